@@ -14,14 +14,14 @@ from bench.command import best, colonnade
 from bench.row import Row, at_most, skipped
 
 PATIENCE = 300
-# Requests a second under which a deploy and a scaling are measuredby default.
+# Requests a second under which a deploy and a scaling are measured by default.
 RATE = 200
 
 
 def start_up(spec: Path) -> Iterable[Row]:
     """What every verb pays before it does its work."""
     done = best(lambda: colonnade("check", "-f", str(spec)))
-    yield at_most("`check`, no server asked (processor)", done.cpu, 0.6, "s")
+    yield at_most("`check`, no server asked (processor)", done.cpu, 0.4, "s")
 
 
 def running(spec: Path) -> Iterable[Row]:
@@ -36,7 +36,7 @@ def running(spec: Path) -> Iterable[Row]:
         if done.code:
             yield skipped(name, (done.errors or done.output).strip().split("\n")[0])
         else:
-            yield at_most(name, done.seconds, 1.5, "s", remark=f"{done.cpu:.2f} s of processor")
+            yield at_most(name, done.seconds, 1, "s", remark=f"{done.cpu:.2f} s of processor")
     memory = sum(machine["memory"] or 0 for machine in machines) / 1e9
     yield at_most(f"memory of the idle site, {len(machines)} machines", memory, 2, "GB")
 

@@ -1,7 +1,7 @@
 """What a request costs on its way to the app: processor time of each daemon, beside HAProxy and nginx set up by hand.
 
-On the lab of the spec, which must run. The chain by hand stands on the same machines, at a port of its own: one load
-balancer, one web server, the same TLS at each hop, the same workers. Both are asked in turns.
+On the lab of the spec, which must run. The chain by hand runs at a port of its own on the same load balancers and web
+servers, with the same TLS at each hop and the same workers. Both are asked in turns.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ from colonnade.model.app import App
 from colonnade.model.site import Role
 
 PORT = 8444
-RATE, SECONDS = 300, 8.0
+# Prometheus scrapes each target once in this time.
+RATE, SECONDS = 300, 10.0
 # The rest of the way may cost so many times what it costs by hand.
 LIMIT = 1.25
-BY_HAND = ("bench-haproxy", "bench-nginx")
-# What the app does with a request, its database included, is the same in both.
-BEHIND = ("pgbouncer", "patroni", "valkey-server", "etcd")
+# The app, PgBouncer and the database are the same in both chains. Other units only add noise.
+PATH = ("haproxy", "nginx", "colonnade-endpoints", "systemd-journald", "bench-haproxy", "bench-nginx")
 HAPROXY = """global
     maxconn 4000
 defaults
@@ -46,7 +46,8 @@ frontend https
     option forwardfor
     default_backend web
 backend web
-    server web {web}:{port} ssl verify none alpn http/1.1
+    default-server ssl verify none alpn http/1.1
+    {web_servers}
 """
 NGINX = """user www-data;
 worker_processes auto;
@@ -97,29 +98,25 @@ def asked(spec: Path) -> Iterable[Row]:
     app = session.site.apps[0]
     idle = _used(session, None, 0)
     try:
-        with _by_hand(session, app) as balancer:
-            for name, stream in _streams(session, app).items():
+        with _by_hand(session, app):
+            for name, stream in _streams(app).items():
                 ours = _used(session, stream, 443) - idle
-                reference = _used(session, stream, PORT, (balancer,)) - idle
-                yield from _rows(name, app, ours, reference)
+                reference = _used(session, stream, PORT) - idle
+                yield from _rows(name, ours, reference)
     except UserError as error:
         yield skipped("what a request costs on its way", f"{error.problem}; try: {error.hint}")
 
 
-def _rows(name: str, app: App, ours: Counter[str], reference: Counter[str]) -> Iterator[Row]:
+def _rows(name: str, ours: Counter[str], reference: Counter[str]) -> Iterator[Row]:
     requests = RATE * SECONDS
     shares = {unit: used / requests for unit, used in ours.most_common(7)}
     yield Row(f"{name}, µs for each request", ", ".join(f"{unit} {share:.0f}" for unit, share in shares.items()))
-    way, by_hand = (_on_the_way(used, app) for used in (ours, reference))
+    way, by_hand = (sum(used[unit] for unit in PATH) for used in (ours, reference))
     remark = f"{way / requests:.0f} µs to {by_hand / requests:.0f} µs"
     yield at_most("  its way against HAProxy and nginx by hand", way / by_hand, LIMIT, "times", remark=remark)
 
 
-def _on_the_way(used: Counter[str], app: App) -> int:
-    return sum(each for unit, each in used.items() if unit not in (*BEHIND, f"colonnade-{app.name}"))
-
-
-def _streams(session: Session, app: App) -> dict[str, Stream]:
+def _streams(app: App) -> dict[str, Stream]:
     """A static file, the smallest page, one with a query and one that writes; those that the spec names."""
     files = sorted(path for path in (app.path / "static").rglob("*") if path.is_file())
     found = {"a static file": f"/static/{files[0].relative_to(app.path / 'static')}"} if files else {}
@@ -132,23 +129,23 @@ def _streams(session: Session, app: App) -> dict[str, Stream]:
     return streams
 
 
-def _used(session: Session, stream: Stream | None, port: int, addresses: tuple[str, ...] = ()) -> Counter[str]:
+def _used(session: Session, stream: Stream | None, port: int) -> Counter[str]:
     """Microseconds of each unit while the requests are made, or for as long without any."""
     machines = spec_of(session).all
     before = used_by_units(machines)
     if stream is None:
         time.sleep(SECONDS)
     else:
-        _make(session, stream, port, addresses or session.site.addresses)
+        _make(session, stream, port)
     used = used_by_units(machines)
     used.subtract(before)
     return used
 
 
-def _make(session: Session, stream: Stream, port: int, addresses: tuple[str, ...]) -> None:
+def _make(session: Session, stream: Stream, port: int) -> None:
     load = Load(
         domain=session.site.domain,
-        addresses=addresses,
+        addresses=session.site.addresses,
         ca_cert=session.vault.ca_cert,
         origin=time.monotonic(),
         streams=(stream,),
@@ -164,22 +161,23 @@ def _make(session: Session, stream: Stream, port: int, addresses: tuple[str, ...
 
 
 @contextmanager
-def _by_hand(session: Session, app: App) -> Iterator[str]:
-    """The address of its load balancer."""
+def _by_hand(session: Session, app: App) -> Iterator[None]:
     lab, site = spec_of(session), session.site
-    balancer, web = site.with_role(Role.LB)[0], site.with_role(Role.WEB)[0]
+    balancers, web_servers = site.with_role(Role.LB), site.with_role(Role.WEB)
     listeners = session.known_design().layout.listeners_of("app", app.name)
     # Half of them are instances that only run during a deploy.
     addresses = [f"{site.by_name[each.server].address}:{each.port}" for each in listeners]
     workers = "\n        ".join(f"server {address} max_fails=1 fail_timeout=1h;" for address in addresses)
     nginx = NGINX.format(port=PORT, app=app.name, workers=workers)
-    haproxy = HAPROXY.format(port=PORT, web=web.address)
-    started = ((web, "nginx", "nginx -g 'daemon off;' -c", nginx), (balancer, "haproxy", "haproxy -db -f", haproxy))
+    lines = "\n    ".join(f"server {server.name} {server.address}:{PORT}" for server in web_servers)
+    haproxy = HAPROXY.format(port=PORT, web_servers=lines)
+    started = [(server, "nginx", "nginx -g 'daemon off;' -c", nginx) for server in web_servers]
+    started += [(server, "haproxy", "haproxy -db -f", haproxy) for server in balancers]
     try:
         for server, name, command, config in started:
             script = START.format(name=name, command=command, config=config, port=PORT)
             nspawn.run_script(lab, lab.named(server.name), script)
-        yield balancer.visitor_addresses[0]
+        yield
     finally:
-        for server in (web, balancer):
+        for server in (*web_servers, *balancers):
             nspawn.run_script(lab, lab.named(server.name), STOP)

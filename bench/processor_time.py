@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import os
-import re
 from collections import Counter
 from pathlib import Path
 
-from colonnade.lab import processes
+from colonnade.errors import UserError
+from colonnade.lab import cgroups
 from colonnade.lab.spec import Machine
-
-UNIT = re.compile(r"/([^/]+)\.service\b")
 
 
 def used_by(pid: int) -> float:
@@ -23,12 +21,27 @@ def used_by(pid: int) -> float:
 
 
 def used_by_units(machines: tuple[Machine, ...]) -> Counter[str]:
-    """Microseconds by unit without `.service`, over all the machines; instances like `web@1` count as `web`."""
-    table = processes.all_processes()
-    members = {pid for machine in machines if (found := processes.find(machine, table)) for pid in found.members}
+    """Microseconds by unit without `.service`, over all the machines; instances like `web@1` count as `web`.
+
+    From control groups, so processes that have ended count too. `others` are systemd and the units that timers start.
+    """
     used = Counter[str]()
-    for process in table:
-        unit = next((match[1] for group in process.groups if (match := UNIT.search(group))), None)
-        if unit and process.pid in members:
-            used[unit.partition("@")[0]] += round(1e6 * used_by(process.pid))
+    for machine in machines:
+        group = cgroups.unified(machine)
+        if group is None:
+            raise UserError(machine.name, "it has no control group of version 2", "colonnade lab ps")
+        used["others"] += _used_by_group(group)
+        for folder, _, _ in os.walk(group):
+            if folder.endswith(".service"):
+                microseconds = _used_by_group(Path(folder))
+                used[Path(folder).stem.partition("@")[0]] += microseconds
+                used["others"] -= microseconds
     return used
+
+
+def _used_by_group(group: Path) -> int:
+    """0 when its unit has ended."""
+    try:
+        return int(dict(line.split() for line in (group / "cpu.stat").read_text().splitlines())["usage_usec"])
+    except OSError:
+        return 0

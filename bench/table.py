@@ -9,7 +9,20 @@ import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from bench import backup, bad_releases, deploy, edge, health_checks, lab_site, load, path, scale, uploads, watching
+from bench import (
+    backup,
+    bad_releases,
+    deploy,
+    edge,
+    health_checks,
+    idle,
+    lab_site,
+    load,
+    path,
+    scale,
+    uploads,
+    watching,
+)
 from bench.command import best, run
 from bench.row import Row, at_most, skipped
 from colonnade.errors import UserError
@@ -44,6 +57,7 @@ PARTS: dict[str, Part] = {
     "start": lab_site.start_up,
     "site": lab_site.running,
     "watching": watching.overhead,
+    "idle": idle.idle_site,
     "edge": edged,
     "load": load.loaded,
     "path": path.asked,

@@ -80,6 +80,12 @@ def is_frozen(machine: Machine) -> bool:
     return switch is not None and switch.read_text().strip() == "1"
 
 
+def unified(machine: Machine) -> Path | None:
+    """The machine's group of version 2, if this computer has that."""
+    switch = _freezer(machine)
+    return switch.parent if switch else None
+
+
 def _freezer(machine: Machine) -> Path | None:
     tops = hierarchies(Path("/proc/self/mountinfo").read_text())
     switches = (Path(f"{top}{path}cgroup.freeze") for top in tops for path in paths(machine))
