@@ -249,9 +249,11 @@ def test_runs_with_the_standard_library_alone(tmp_path: Path) -> None:
     settings = json.loads((tmp_path / "failover.json").read_text())
     (tmp_path / "failover.json").write_text(json.dumps(settings | {"data": str(tmp_path)}))
     command = [sys.executable, "-IS", str(program)]
-    done = subprocess.run(command, capture_output=True, text=True, check=True)
-    assert done.stdout.startswith("<5>") and "postgresql.conf" in done.stdout
-    assert done.stderr == ""
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+        assert process.stdout
+        messages = [process.stdout.readline() for _ in range(2)]
+        process.kill()
+    assert all(message.startswith("<5>") and "postgresql.conf" in message for message in messages)
 
 
 def test_is_installed_only_with_fast_failover() -> None:

@@ -24,7 +24,7 @@ def test_sources_that_end_come_out_sorted_and_whole(arrivals: list[tuple[str, in
     merging, clock, found = LogMerge(SERVERS, None), dict.fromkeys(SERVERS, 0), list[float]()
     for server, step in arrivals:
         clock[server] += step
-        merging.add(line(server, clock[server]), 0)
+        merging.add(server, line(server, clock[server]), 0)
         found += times(merging, 0)
     for server in SERVERS:
         merging.end(server)
@@ -36,9 +36,9 @@ def test_sources_that_end_come_out_sorted_and_whole(arrivals: list[tuple[str, in
 
 def test_a_line_waits_for_a_source_that_has_said_nothing() -> None:
     merging = LogMerge(("a", "b"), None)
-    merging.add(line("a", 2), 0)
+    merging.add("a", line("a", 2), 0)
     assert times(merging, 1000) == []
-    merging.add(line("b", 1), 1000)
+    merging.add("b", line("b", 1), 1000)
     assert times(merging, 1000) == [1]
     merging.end("b")
     assert times(merging, 1000) == [2]
@@ -46,7 +46,7 @@ def test_a_line_waits_for_a_source_that_has_said_nothing() -> None:
 
 def test_a_stream_waits_no_longer_than_its_patience() -> None:
     merging = LogMerge(("a", "b"), 0.5)
-    merging.add(line("a", 2), 10.0)
+    merging.add("a", line("a", 2), 10.0)
     assert times(merging, 10.4) == []
     assert merging.waits
     assert times(merging, 10.5) == [2]
@@ -57,6 +57,13 @@ def test_a_stream_waits_no_longer_than_its_patience() -> None:
 def test_a_server_that_is_back_is_waited_for_again() -> None:
     merging = LogMerge(("a", "b"), 0.5)
     merging.end("b")
-    merging.add(line("b", 1), 0)
-    merging.add(line("a", 2), 0)
+    merging.add("b", line("b", 1), 0)
+    merging.add("a", line("a", 2), 0)
     assert times(merging, 0) == [1]
+
+
+def test_a_busy_server_is_not_held_back_by_a_silent_one() -> None:
+    merging = LogMerge(("a", "b"), 0.5)
+    for quarter in range(4):
+        merging.add("a", line("a", quarter), quarter / 4)
+    assert times(merging, 0.75) == [0, 1]

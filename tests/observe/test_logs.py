@@ -10,7 +10,7 @@ import pytest
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
-from colonnade.observe.logs import Line, Selection, command, parsed, selected_servers
+from colonnade.observe.logs import Line, Selection, command, file_readers, journal_reader, parsed, selected_servers
 from tests.sites import designed
 
 NOON = datetime(2026, 1, 15, 12, 0, 0)
@@ -57,21 +57,23 @@ def test_what_the_site_does_not_have(wanted: dict[str, object]) -> None:
 
 
 def test_words_for_journalctl() -> None:
-    last = shlex.split(command(("a", "b"), lines=9, since=None, follow=False))
+    last = shlex.split(command(journal_reader(("a", "b")), lines=9, since=None, follow=False))
     assert {"--unit=a", "--unit=b", "--lines=9", "--output=json"} <= set(last)
     assert "--follow" not in last
-    assert {"--since=@5.000000", "--no-tail"} <= set(shlex.split(command(("a",), lines=None, since=5, follow=True)))
+    assert {"--since=@5.000000", "--no-tail"} <= set(
+        shlex.split(command(journal_reader(("a",)), lines=None, since=5, follow=True))
+    )
 
 
 def test_a_stream_goes_on_after_its_last_line() -> None:
-    words = shlex.split(command(("a",), lines=5, since=5, follow=True, after="s=1;i=2"))
+    words = shlex.split(command(journal_reader(("a",)), lines=5, since=5, follow=True, after="s=1;i=2"))
     assert {"--after-cursor=s=1;i=2", "--follow", "--no-tail"} <= set(words)
     assert not [word for word in words if word.startswith(("--lines", "--since"))]
 
 
 def test_a_unit_is_one_word_of_the_shell() -> None:
-    assert "--unit=$(reboot)" in shlex.split(command(("$(reboot)",), lines=1, since=None, follow=False))
-    assert "'--unit=$(reboot)'" in command(("$(reboot)",), lines=1, since=None, follow=False)
+    assert "--unit=$(reboot)" in shlex.split(command(journal_reader(("$(reboot)",)), lines=1, since=None, follow=False))
+    assert "'--unit=$(reboot)'" in command(journal_reader(("$(reboot)",)), lines=1, since=None, follow=False)
 
 
 def entry(**fields: object) -> bytes:
@@ -93,3 +95,11 @@ def test_messages_of_every_kind(message: object, text: str) -> None:
 
 def test_what_is_no_entry_is_left_out() -> None:
     assert parsed("web1", b"-- No entries --") is None
+
+
+@pytest.mark.parametrize(
+    ("server", "unit", "count"),
+    [("web1", "nginx", 1), ("web1", "nginx.service", 1), ("web1", "ngin*", 1), ("web1", "ssh", 0), ("lb1", "*", 0)],
+)
+def test_a_log_file_is_read_with_its_unit(server: str, unit: str, count: int) -> None:
+    assert len(file_readers(designed("guestbook").layout.site.by_name[server], (unit,))) == count

@@ -8,7 +8,7 @@ from typing import Any
 
 from colonnade.components.haproxy import RECENT
 from colonnade.model.site import Role, Server
-from colonnade.observe.trace import Hop, hops, parsed, search
+from colonnade.observe.trace import Hop, hops, is_complete, parsed, search
 
 ID = "0ea4cf7c-9f5f-4a2b-8a0e-5ad1c2d3e4f5"
 # As the daemons write them with the log formats of their templates.
@@ -33,6 +33,19 @@ def test_hops_come_in_the_order_of_the_way_whatever_the_order_of_the_answers() -
         Hop("web server", "web2", "asked the application", 8.0),
         Hop("app server", "app1", "worker 2, waited 0 ms, connected in 1 ms", 6.0),
     )
+
+
+def test_the_worker_is_in_the_line_of_the_web_server() -> None:
+    web = seen("web2", WEB) | {"worker": "app1-2 0 1 6"}
+    assert hops([web]) == hops([seen("web2", WEB), seen("web2", ENDPOINT)])
+    assert hops([web, seen("web2", ENDPOINT)]) == hops([web]), "after an error both have a line"
+
+
+def test_a_trace_waits_for_the_web_server_that_the_balancer_chose() -> None:
+    assert not is_complete([seen("web2", WEB)])
+    assert not is_complete([seen("lb1", EDGE), seen("web1", WEB)])
+    assert is_complete([seen("lb1", EDGE), seen("web2", WEB)])
+    assert is_complete([seen("lb1", EDGE.replace("web2", "<NOSRV>"))])
 
 
 def test_a_static_file_ends_at_the_web_server() -> None:

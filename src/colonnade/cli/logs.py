@@ -91,6 +91,7 @@ async def _follow(session: Session, tail: LogQuery, write: Writer) -> None:
 
 async def _last(session: Session, tail: LogQuery, write: Writer) -> None:
     """Each server gave its last so many; of all together only as many are wanted."""
-    kept = deque([line async for line in merged_lines(tail, session.site.by_name)], tail.lines)
-    for line in kept:
+    lines = [line async for line in merged_lines(tail, session.site.by_name)]
+    # A log file that several processes write is only roughly in order.
+    for line in deque(sorted(lines, key=lambda line: line.time), tail.lines):
         write(line)

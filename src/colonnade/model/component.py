@@ -10,7 +10,7 @@ from colonnade.model.cleanup import Cleanup
 from colonnade.model.diagnostic import Diagnostic
 from colonnade.model.drain import Drain
 from colonnade.model.fault import Fault
-from colonnade.model.journal import Journal
+from colonnade.model.journal import Journal, LogFile
 from colonnade.model.layout import Layout, Offer
 from colonnade.model.probe import Probe, Reading, Status
 from colonnade.model.resources import Resource
@@ -105,6 +105,7 @@ class Component:
     """What a drill may break of it on this server."""
     journals: tuple[Journal, ...] = ()
     """What its daemons write when something breaks: a drill's report shows it."""
+    log_files: tuple[LogFile, ...] = ()
     loss_budget: Callable[[Reading, Fault], str | None] = no_budget
     """The budget (docs/drills.md) that covers the loss of what a reading shows, when a drill takes its server."""
     drains: Callable[[Layout, Server], Iterable[Drain]] = no_drains

@@ -3,35 +3,39 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
+from typing import NamedTuple
 
 from colonnade.observe.logs import Line
+
+
+class Arrival(NamedTuple):
+    line: Line
+    time: float
 
 
 class LogMerge:
     """A line goes out once no source can have an older one: each open one has said something, or is silent too long.
 
-    `patience` is how long a silent source is waited for; None waits for ever, which is right where sources end.
+    `patience` is how long a line waits for a silent source; None waits for ever, which is right where sources end.
     """
 
-    def __init__(self, sources: Iterable[str], patience: float | None) -> None:
-        self._waiting: dict[str, deque[Line]] = {name: deque() for name in sources}
+    def __init__(self, sources: Iterable[Hashable], patience: float | None) -> None:
+        self._waiting: dict[Hashable, deque[Arrival]] = {source: deque() for source in sources}
         self._open = set(self._waiting)
-        self._heard = dict.fromkeys(self._waiting, 0.0)
         self._patience = patience
 
-    def add(self, line: Line, now: float) -> None:
-        self._open.add(line.server)
-        self._heard[line.server] = now
-        self._waiting[line.server].append(line)
+    def add(self, source: Hashable, line: Line, now: float) -> None:
+        self._open.add(source)
+        self._waiting[source].append(Arrival(line, now))
 
-    def end(self, source: str) -> None:
+    def end(self, source: Hashable) -> None:
         """It has no more lines, or cannot be reached; a line of it opens it again."""
         self._open.discard(source)
 
     @property
     def ended(self) -> bool:
-        return not self._open and not any(self._waiting.values())
+        return not self._open and not self.waits
 
     @property
     def waits(self) -> bool:
@@ -39,14 +43,13 @@ class LogMerge:
         return any(self._waiting.values())
 
     def ready(self, now: float) -> Iterator[Line]:
-        while any(self._waiting.values()) and not self._awaited(now):
-            first = min((lines[0].time, name) for name, lines in self._waiting.items() if lines)[1]
-            yield self._waiting[first].popleft()
+        while self.waits:
+            oldest = min(filter(None, self._waiting.values()), key=lambda arrivals: arrivals[0].line.time)
+            if self._is_held(oldest[0], now):
+                return
+            yield oldest.popleft().line
 
-    def _awaited(self, now: float) -> bool:
-        """Somebody may yet have an older line than those that wait."""
-        silent = [name for name in self._open if not self._waiting[name]]
-        if self._patience is None:
-            return bool(silent)
-        held = max(self._heard[name] for name, lines in self._waiting.items() if lines)
-        return bool(silent) and now - held < self._patience
+    def _is_held(self, arrival: Arrival, now: float) -> bool:
+        """A silent source may yet have an older line."""
+        has_silent_source = any(not self._waiting[source] for source in self._open)
+        return has_silent_source and (self._patience is None or now - arrival.time < self._patience)

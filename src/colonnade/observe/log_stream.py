@@ -7,12 +7,13 @@ from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing, suppress
 from dataclasses import dataclass, field
 from time import monotonic
+from typing import NamedTuple
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
 from colonnade.observe.log_merge import LogMerge
-from colonnade.observe.logs import Line, command, parsed
-from colonnade.remote.connection import connect
+from colonnade.observe.logs import Line, command, file_readers, journal_reader, parsed
+from colonnade.remote.connection import Remote, connect
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
 PATIENCE = 0.5
@@ -22,6 +23,17 @@ RETRY = 2.0
 AHEAD = 1000
 # journalctl's word for units that have not written anything yet.
 NOTHING = "No data available"
+
+
+class Log(NamedTuple):
+    """The journal of a server, or one of its log files."""
+
+    server: str
+    reader: str
+
+
+Queue = asyncio.Queue[tuple[Log, Line | None]]
+"""None: the log has no more lines for now."""
 
 
 @dataclass(frozen=True)
@@ -35,20 +47,29 @@ class LogQuery:
     follow: bool
     log: Callable[[str], None]
 
-    def command(self, server: str, after: str) -> str:
-        return command(self.units[server], lines=self.lines, since=self.since, follow=self.follow, after=after)
+    def readers(self, server: Server) -> list[str]:
+        units = self.units[server.name]
+        return [journal_reader(units), *file_readers(server, units)]
+
+    def command(self, reader: str, after: str) -> str:
+        return command(reader, lines=self.lines, since=self.since, follow=self.follow, after=after)
 
 
 @dataclass
 class Source:
-    """One server's part of the stream: its lines go into the queue, and its name when it has no more for now."""
+    """One server's part of the stream: the lines of its journal and its log files go into the queue."""
 
     tail: LogQuery
     server: Server
-    queue: asyncio.Queue[Line | str]
-    after: str = ""
+    queue: Queue
+    cursors: dict[str, str] = field(default_factory=dict)
+    """By reader."""
     last_problem: str = ""
     failure: UserError | None = field(default=None, init=False)
+
+    @property
+    def logs(self) -> list[Log]:
+        return [Log(self.server.name, reader) for reader in self.tail.readers(self.server)]
 
     async def run(self) -> None:
         await self._once()
@@ -58,22 +79,27 @@ class Source:
 
     async def _once(self) -> None:
         try:
-            await self._read()
+            async with connect(self.server, self.tail.access) as remote:
+                if self.last_problem:
+                    self.tail.log(f"{self.server.name}: answers again")
+                    self.last_problem = ""
+                await asyncio.gather(*(self._read(remote, log) for log in self.logs))
+        except UserError as error:
+            self._report(error)
+        for log in self.logs:
+            await self.queue.put((log, None))
+
+    async def _read(self, remote: Remote, log: Log) -> None:
+        words = self.tail.command(log.reader, self.cursors.get(log.reader, ""))
+        try:
+            async with aclosing(remote.lines(words)) as lines:
+                async for raw in lines:
+                    if line := parsed(self.server.name, raw):
+                        self.cursors[log.reader] = line.cursor
+                        await self.queue.put((log, line))
         except UserError as error:
             if NOTHING not in error.problem:
                 self._report(error)
-        await self.queue.put(self.server.name)
-
-    async def _read(self) -> None:
-        words = self.tail.command(self.server.name, self.after)
-        async with connect(self.server, self.tail.access) as remote, aclosing(remote.lines(words)) as lines:
-            if self.last_problem:
-                self.tail.log(f"{self.server.name}: answers again")
-                self.last_problem = ""
-            async for raw in lines:
-                if line := parsed(self.server.name, raw):
-                    self.after = line.cursor
-                    await self.queue.put(line)
 
     def _report(self, error: UserError) -> None:
         self.failure = error
@@ -84,11 +110,11 @@ class Source:
 
 async def merged_lines(tail: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[Line, None]:
     """Lines in the order of time; ends with the last server's, or never. UserError when no server answers at all."""
-    queue: asyncio.Queue[Line | str] = asyncio.Queue(AHEAD)
+    queue: Queue = asyncio.Queue(AHEAD)
     sources = [Source(tail, servers[name], queue) for name in tail.units]
     tasks = [asyncio.create_task(source.run()) for source in sources]
     try:
-        merging = LogMerge(tail.units, PATIENCE if tail.follow else None)
+        merging = LogMerge((log for source in sources for log in source.logs), PATIENCE if tail.follow else None)
         while tail.follow or not merging.ended:
             await _take(queue, merging)
             for line in merging.ready(monotonic()):
@@ -102,8 +128,11 @@ async def merged_lines(tail: LogQuery, servers: Mapping[str, Server]) -> AsyncGe
         raise failures[0]
 
 
-async def _take(queue: asyncio.Queue[Line | str], merging: LogMerge) -> None:
+async def _take(queue: Queue, merging: LogMerge) -> None:
     """Takes what has come; waits no longer than lines may be held back."""
     with suppress(TimeoutError):
-        got = await asyncio.wait_for(queue.get(), PATIENCE if merging.waits else None)
-        merging.end(got) if isinstance(got, str) else merging.add(got, monotonic())
+        log, line = await asyncio.wait_for(queue.get(), PATIENCE if merging.waits else None)
+        if line:
+            merging.add(log, line, monotonic())
+        else:
+            merging.end(log)

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
+from fnmatch import fnmatch
 
 from colonnade.components import discover
 from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.resources import Unit
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Server
 
 FIELDS = "MESSAGE,PRIORITY,UNIT,_SYSTEMD_UNIT,SYSLOG_IDENTIFIER"
+# Until its next apply, a site of an older colonnade has these lines in the journal.
+IF_INSTALLED = '[ ! -x "$0" ] || exec "$0" "$@"'
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,10 +89,25 @@ def _of_role(server: ServerDesign, role: Role | None) -> Iterable[str]:
         yield "colonnade-*-*"
 
 
-def command(units: Iterable[str], *, lines: int | None, since: float | None, follow: bool, after: str = "") -> str:
-    """journalctl on one server. It ends by itself once nobody reads any more."""
+def journal_reader(units: Iterable[str]) -> str:
+    """journalctl on one server. It ends by itself when nothing reads its output."""
     words = ["journalctl", "--quiet", "--no-pager", "--output=json", f"--output-fields={FIELDS}"]
-    words += [f"--unit={unit}" for unit in units]
+    return shlex.join([*words, *(f"--unit={unit}" for unit in units)])
+
+
+def file_readers(server: Server, units: Collection[str]) -> list[str]:
+    """Commands like `journal_reader` for the log files of these units."""
+    files = (file for component in discover().values() if component.on(server) for file in component.log_files)
+    return [
+        shlex.join(["sh", "-c", IF_INSTALLED, file.reader, file.path])
+        for file in files
+        if any(fnmatch(file.unit, unit) or file.unit == f"{unit}.service" for unit in units)
+    ]
+
+
+def command(reader: str, *, lines: int | None, since: float | None, follow: bool, after: str = "") -> str:
+    """A reader with the options that select its lines."""
+    words = []
     if after:
         words.append(f"--after-cursor={after}")
     elif since is not None:
@@ -97,8 +115,8 @@ def command(units: Iterable[str], *, lines: int | None, since: float | None, fol
     if lines is not None and not after:
         words.append(f"--lines={lines}")
     if follow:
-        words.append("--follow" if lines is not None and not after else "--follow --no-tail")
-    return " ".join(word if word.startswith("--follow") else shlex.quote(word) for word in words)
+        words += ["--follow"] if lines is not None and not after else ["--follow", "--no-tail"]
+    return " ".join([reader, *map(shlex.quote, words)])
 
 
 def parsed(server: str, raw: bytes) -> Line | None:

@@ -20,13 +20,13 @@ class RequestLogs:
 
 
 async def request_logs(site: Site, fleet: Fleet, request: str, since: float) -> RequestLogs:
-    async def one(remote: Remote) -> list[Line]:
+    async def search_journal(remote: Remote) -> list[Line]:
         _, output, _ = await remote.run(search(request, since))
         lines = (parsed(remote.server.name, raw) for raw in output.splitlines())
         return [line for line in lines if line and not _is_hop(line.message)]
 
     path = hops(await records(site, fleet, request, since))
-    answers, _ = await fleet.run_on(one)
+    answers, _ = await fleet.run_on(search_journal)
     lines = (line for server_lines in answers.values() for line in server_lines)
     return RequestLogs(path, tuple(sorted(lines, key=lambda line: line.time)))
 

@@ -7,6 +7,7 @@ import json
 import ssl
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import starmap
 from time import perf_counter, time
 from typing import Any
 from urllib.parse import urlsplit
@@ -14,15 +15,18 @@ from urllib.parse import urlsplit
 from colonnade.components.haproxy import RECENT
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
+from colonnade.observe import logs
 from colonnade.observe.https import Answer, get
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
 TIMEOUT = 30.0
-# Logs reach the journal within milliseconds; a busy server may take longer.
+# nginx writes its buffer within 0.25 s; a busy server may take longer.
 LOG_SECONDS = 3.0
 # Seconds by which a server's clock may be ahead of the operator's.
 RECENTLY = 120.0
+# HAProxy logs this when it has answered a request itself.
+NO_SERVER = "<NOSRV>"
 
 
 @dataclass(frozen=True)
@@ -82,24 +86,35 @@ def _status_and_id(answer: Answer) -> tuple[int, str]:
 
 
 async def _wait_for_records(site: Site, fleet: Fleet, request_id: str) -> list[dict[str, Any]]:
-    """What was written down of the request; looked for until the balancer's own line is there."""
+    """What was written down of the request; looked for until all hops have logged it."""
     since, deadline = time() - RECENTLY, perf_counter() + LOG_SECONDS
     while True:
         seen = await records(site, fleet, request_id, since)
-        if any(r.get("frontend") == "https" for r in seen) or perf_counter() > deadline:
+        if is_complete(seen) or perf_counter() > deadline:
             return seen
         await asyncio.sleep(0.2)
+
+
+def is_complete(records: list[dict[str, Any]]) -> bool:
+    """Whether the balancer has logged the request, and the web server that it chose."""
+    logged = {NO_SERVER, *(record["at"] for record in records if "app_seconds" in record)}
+    return any(record.get("frontend") == "https" and record["server"] in logged for record in records)
 
 
 async def records(site: Site, fleet: Fleet, request_id: str, since: float) -> list[dict[str, Any]]:
     """Log lines of balancers and web servers with the id, each with the server it comes from."""
     names = [s.name for s in site.servers if s.roles & {Role.LB, Role.WEB} and s.name in fleet.remotes]
 
-    async def one(remote: Remote) -> list[dict[str, Any]]:
-        _, output, _ = await remote.run(search(remote.server, request_id, since))
-        return [{**record, "at": remote.server.name} for record in parsed(output.decode(errors="replace"))]
+    async def search_logs(remote: Remote) -> list[dict[str, Any]]:
+        server = remote.server
+        _, output, _ = await remote.run(search(server, request_id, since))
+        messages = [output.decode(errors="replace")]
+        for reader in logs.file_readers(server, ("*",)):
+            _, output, _ = await remote.run(f"{reader} --since=@{since:.3f} --grep={request_id}")
+            messages += [line.message for raw in output.splitlines() if (line := logs.parsed(server.name, raw))]
+        return [{**record, "at": server.name} for record in parsed("\n".join(messages))]
 
-    answers, _ = await fleet.run_on(one, names)
+    answers, _ = await fleet.run_on(search_logs, names)
     return [record for answer in answers.values() for record in answer]
 
 
@@ -127,20 +142,27 @@ def _document(line: str) -> dict[str, Any] | None:
 
 def hops(records: list[dict[str, Any]]) -> tuple[Hop, ...]:
     """Balancer, web server, app server and worker, in the order of the way."""
-    hops_so_far = []
-    for record in records:
-        if record.get("frontend") == "https":
-            hops_so_far.append(
-                (0, Hop("balancer", record["at"], f"chose {record['server']}", float(record["total_ms"])))
-            )
-        elif "app_seconds" in record:
-            hops_so_far.append((1, Hop("web server", record["at"], _nginx(record), float(record["seconds"]) * 1000)))
-        elif str(record.get("frontend", "")).startswith("app-"):
-            server, _, worker = record["server"].rpartition("-")
-            waited = f"worker {worker}, waited {record['queue_ms']} ms, connected in {record['connect_ms']} ms"
-            hops_so_far.append((2, Hop("app server", server, waited, float(record["response_ms"]))))
-    return tuple(hop for _, hop in sorted(hops_so_far, key=lambda pair: pair[0]))
+    balancers = [record for record in records if record.get("frontend") == "https"]
+    web_servers = [record for record in records if "app_seconds" in record]
+    # An endpoint has a line of its own only after an error or a retry.
+    workers = {record["at"]: record["worker"].split() for record in web_servers if record.get("worker")} | {
+        record["at"]: [record[field] for field in ("server", "queue_ms", "connect_ms", "response_ms")]
+        for record in records
+        if str(record.get("frontend", "")).startswith("app-")
+    }
+    return (*map(_balancer, balancers), *map(_web_server, web_servers), *starmap(_app_server, workers.values()))
 
 
-def _nginx(record: dict[str, Any]) -> str:
-    return "asked the application" if record.get("app_seconds") else "answered from its own files"
+def _balancer(record: dict[str, Any]) -> Hop:
+    return Hop("balancer", record["at"], f"chose {record['server']}", float(record["total_ms"]))
+
+
+def _web_server(record: dict[str, Any]) -> Hop:
+    detail = "asked the application" if record["app_seconds"] else "answered from its own files"
+    return Hop("web server", record["at"], detail, float(record["seconds"]) * 1000)
+
+
+def _app_server(member: str, queue_ms: str, connect_ms: str, response_ms: str) -> Hop:
+    server, _, worker = member.rpartition("-")
+    detail = f"worker {worker}, waited {queue_ms} ms, connected in {connect_ms} ms"
+    return Hop("app server", server, detail, float(response_ms))

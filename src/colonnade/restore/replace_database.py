@@ -10,7 +10,7 @@ from time import monotonic
 
 from colonnade.components.databases import APPLY as APPLY_ROLES
 from colonnade.components.patroni import RESET
-from colonnade.components.patroni.guards import guard_timers
+from colonnade.components.patroni.guards import guard_units
 from colonnade.components.patroni.probes import is_copying, role_of
 from colonnade.components.pgbackrest import ROOT
 from colonnade.components.shared.backup_options import backup_servers
@@ -114,7 +114,7 @@ class DatabaseReplacement:
 
     async def _start(self, names: tuple[str, ...], within: float) -> tuple[str, ...]:
         """Those that neither lead nor stream after so many seconds. Nobody limits the time for copying the data."""
-        await self._run(f"systemctl start patroni {' '.join(guard_timers(self.layout))}", names)
+        await self._run(f"systemctl start patroni {' '.join(guard_units(self.layout))}", names)
         waiting, deadline = names, monotonic() + within
         while monotonic() < deadline:
             readings = await run_probes(self.layout, self.fleet, names)

@@ -56,6 +56,19 @@ def test_health_checks_keep_a_connection_until_the_server_is_drained(guestbook: 
     guestbook.await_verdict()
 
 
+@pytest.mark.parametrize("backend", ["primary", "cache-web"])
+def test_a_healthy_primary_is_the_only_server_that_is_checked(guestbook: LabSite, backend: str) -> None:
+    guestbook.await_verdict()
+
+    def is_checked_alone() -> bool:
+        command = f"echo show servers state {backend} | socat stdio /run/colonnade-endpoints/admin.sock"
+        rows = [row.split() for row in on(guestbook, "app1", command).splitlines() if f" {backend} " in row]
+        # srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
+        return sorted((int(row[5]), int(row[13]) & 4) for row in rows) == [(0, 0), (0, 0), (2, 4)]
+
+    until(is_checked_alone, "replicas should not be asked whether they are the primary", 10)
+
+
 def worker_clients(site: LabSite, server: str) -> set[str]:
     """Addresses and ports that are connected to the first worker, whichever instance serves."""
     lines = on(site, server, "ss -Htn state established '( sport = :8001 or sport = :8051 )'").splitlines()

@@ -32,6 +32,7 @@ ROOT = "/etc/colonnade/endpoints"
 CONFIG = f"{ROOT}/haproxy.cfg"
 LUA = f"{ROOT}/wait.lua"
 CHECKS_LUA = f"{ROOT}/checks.lua"
+ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -116,6 +117,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         health_user=HEALTH,
         lua=LUA,
         checks_lua=CHECKS_LUA,
+        one_primary_lua=ONE_PRIMARY_LUA,
         longest=LONGEST_SILENCE,
         socket=SOCKET,
         drained=DRAINED,
@@ -138,6 +140,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(FOLDER)
     yield File(LUA, render("endpoints", LUA, patience=QUEUE_SECONDS))
     yield File(CHECKS_LUA, render("endpoints", CHECKS_LUA))
+    yield File(ONE_PRIMARY_LUA, render("endpoints", ONE_PRIMARY_LUA))
     yield File(
         CONFIG,
         config(layout, server.has(Role.APP), server.has(Role.WEB), number),
@@ -150,7 +153,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, LUA, CHECKS_LUA, trusted_path(*MONITORS), *certificate.paths),
+        reload_on=(CONFIG, LUA, CHECKS_LUA, ONE_PRIMARY_LUA, trusted_path(*MONITORS), *certificate.paths),
         effect="connections are cut once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))

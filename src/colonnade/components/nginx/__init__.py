@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.nginx import access_log
 from colonnade.components.nginx.options import MAX_BODY, NginxOptions
 from colonnade.components.nginx.probes import probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -46,6 +47,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         tls=certificate,
         health=HEALTH,
         root=STATIC,
+        access_log=access_log.ACCESS_LOG.path,
         balancers=layout.with_role(Role.LB),
         has_uploads=bool(apps_with_uploads(site)),
         longest=LONGEST_SILENCE + 60,
@@ -55,8 +57,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(STATIC)
     for app in site.apps:
         yield from release_folders(f"{STATIC}/{app.name}")
+    yield from access_log.resources(options.access_log)
     yield File(CONFIG, text, check="nginx -t -q -c {path}")
-    yield File(DROP_IN, render("nginx", DROP_IN))
+    yield File(DROP_IN, render("nginx", DROP_IN, logs=access_log.FOLDER))
     yield Unit(
         "nginx.service",
         restart_on=(DROP_IN,),
@@ -89,6 +92,7 @@ COMPONENT = Component(
     probes=probes,
     faults=faults,
     journals=(restarts_journal("nginx.service"),),
+    log_files=(access_log.ACCESS_LOG,),
     survives=survives,
     manual_upgrades=("nginx",),
     loss_budget=server_lost,

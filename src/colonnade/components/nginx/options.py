@@ -20,3 +20,6 @@ class NginxOptions(BaseModel):
     timeout: int = Field(
         60, ge=1, le=3600, description="seconds an application may take to answer, where it has no timeout of its own"
     )
+    access_log: str = Field(
+        "512M", pattern=r"^\d+[KMGT]$", description="disk space for the access log on each web server"
+    )

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from pathlib import Path
 from typing import Any
 
 from colonnade.components.patroni.configuration import ETCD_PORT
@@ -17,43 +16,54 @@ from colonnade.model.site import Role, Server, host_port
 
 FAILOVER = "/etc/colonnade/patroni/failover"
 CANARY = "/etc/colonnade/patroni/canary"
-BOOT = "/etc/systemd/system/colonnade-failover-boot.service"
+UNITS = "/etc/systemd/system"
+CANARY_TIMER = "colonnade-canary.timer"
+FAILOVER_SERVICE = "colonnade-failover.service"
+BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
 def guards(layout: Layout, server: Server) -> Iterable[Resource]:
-    """Two timers, each with a program; nothing of them runs in between."""
-    members, options = layout.with_role(Role.DB), layout.site.option(PatroniOptions)
-    if len(members) > 1:
-        yield File(CANARY, program("patroni", "canary.sh"), mode=0o755)
-        yield from _timer(layout, server, "canary")
-    if options.fast_failover:
-        addresses = {member.name: member.address for member in members}
-        settings = json_settings(server=server.name, members=addresses, site=layout.site.name, data=DATA)
-        yield File(f"{FAILOVER}.json", settings)
-        yield File(FAILOVER, program("patroni", "failover.py"), mode=0o755)
-        yield from _timer(layout, server, "failover")
-        yield File(BOOT, render("patroni", BOOT, **_context(layout, server)))
-        yield Unit(Path(BOOT).name)
+    if CANARY_TIMER in guard_units(layout):
+        yield Package("etcd-client")
+        yield from _canary(layout, server)
+    if FAILOVER_SERVICE in guard_units(layout):
+        yield from _failover(layout, server)
 
 
-def guard_timers(layout: Layout) -> tuple[str, ...]:
+def guard_units(layout: Layout) -> tuple[str, ...]:
     """Units that run on every database server."""
-    canary = ("colonnade-canary.timer",) if len(layout.with_role(Role.DB)) > 1 else ()
-    return (*canary, *(("colonnade-failover.timer",) if layout.site.option(PatroniOptions).fast_failover else ()))
+    if len(layout.with_role(Role.DB)) < 2:
+        return ()
+    return (CANARY_TIMER, FAILOVER_SERVICE) if layout.site.option(PatroniOptions).fast_failover else (CANARY_TIMER,)
 
 
-def _timer(layout: Layout, server: Server, name: str) -> Iterable[Resource]:
-    service, timer = (f"/etc/systemd/system/colonnade-{name}.{kind}" for kind in ("service", "timer"))
-    context = _context(layout, server)
-    yield Package("etcd-client")
-    yield File(service, render("patroni", service, **context))
-    yield File(timer, render("patroni", timer, **context))
-    yield Unit(f"colonnade-{name}.timer", reload_on=(timer,))
+def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield File(CANARY, program("patroni", "canary.sh"), mode=0o755)
+    yield from _unit_files(layout, server, "colonnade-canary.service", CANARY_TIMER)
+    yield Unit(CANARY_TIMER, reload_on=(f"{UNITS}/{CANARY_TIMER}",))
+
+
+def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
+    addresses = {member.name: member.address for member in layout.with_role(Role.DB)}
+    settings = json_settings(server=server.name, members=addresses, site=layout.site.name, data=DATA)
+    yield File(f"{FAILOVER}.json", settings)
+    yield File(FAILOVER, program("patroni", "failover.py"), mode=0o755)
+    yield from _unit_files(layout, server, FAILOVER_SERVICE, BOOT_SERVICE)
+    yield Unit(BOOT_SERVICE)
+    files = (FAILOVER, f"{FAILOVER}.json", f"{UNITS}/{FAILOVER_SERVICE}")
+    yield Unit(FAILOVER_SERVICE, restart_on=files, interrupts=False)
+
+
+def _unit_files(layout: Layout, server: Server, *names: str) -> Iterable[File]:
+    for name in names:
+        path = f"{UNITS}/{name}"
+        yield File(path, render("patroni", path, **_context(layout, server)))
 
 
 def _context(layout: Layout, server: Server) -> dict[str, Any]:
     """Of the units' templates."""
     return {
+        "data": DATA,
         "options": layout.site.option(PatroniOptions),
         "tls": layout.certificate("patroni", server),
         "endpoints": ",".join(host_port(voter.address, ETCD_PORT) for voter in layout.with_role(Role.ETCD)),

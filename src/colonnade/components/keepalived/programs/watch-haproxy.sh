@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/bin/bash
 # managed by colonnade: change colonnade.toml and apply, not this file
 # Writes into a file, which keepalived watches, whether this load balancer may hold virtual addresses: 0 if so, else 1.
 # keepalived itself must not start programs. For that the kernel makes it wait for a lock that any other process may hold,
@@ -6,7 +6,8 @@
 . "${0%/*}/settings"
 said=
 while :; do
-    if timeout 3 "${0%/*}/haproxy-alive"; then lost=0; else lost=1; fi
+    # A subshell costs a third of a new bash. The check has its own timeouts.
+    if (. "${0%/*}/haproxy-alive"); then lost=0; else lost=1; fi
     [ "$lost" = "$said" ] || echo "$lost" >"$LOST"
     said=$lost
     sleep 1

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -IS
 # managed by colonnade: change colonnade.toml and apply, not this file
-"""Replaces a primary within seconds when its server is lost. A timer runs this every second on each database server.
+"""Replaces a primary within seconds when its server is lost. Runs on each database server.
 
 Patroni promotes a replica when the primary's lease in etcd ends, up to 20 s after the loss. This program deletes the
 lease earlier. That is safe only if the old primary can commit nothing more, because it may still run behind a broken
@@ -23,6 +23,7 @@ import os
 import re
 import select
 import socket
+import subprocess
 import sys
 import time
 from binascii import a2b_base64
@@ -33,6 +34,8 @@ FENCE = "/run/colonnade-failover"
 FENCE_TABLE = "table inet colonnade_failover"
 ETCD_PORT, POSTGRES_PORT, PATRONI_PORT = 2379, 5432, 8008
 
+# Seconds between two checks.
+INTERVAL = 1
 # Seconds without an answer after which a primary is lost.
 SILENCE = 2
 # Seconds for which a vote counts. The fence stays longer than that.
@@ -48,10 +51,17 @@ STILL_FENCED = "{primary} is still fenced: {reason}"
 def main() -> None:
     with open(SETTINGS) as file:
         cluster = Cluster(**json.load(file))
+    if sys.argv[1:] == ["boot"]:
+        return withdraw_after_boot(cluster)
+    while True:
+        check(cluster)
+        time.sleep(INTERVAL)
+
+
+def check(cluster: Cluster) -> None:
+    """Keeps nothing in memory for the next check, so the program can be restarted at any time."""
     try:
-        if sys.argv[1:] == ["boot"]:
-            withdraw_after_boot(cluster)
-        elif os.path.exists(FENCE):
+        if os.path.exists(FENCE):
             review_fence(cluster)
         elif primary := cluster.followed_primary():
             replace_if_lost(cluster, primary)
@@ -297,8 +307,6 @@ def etcd(*words: str, text: str = "") -> dict:
 
 
 def run(*command: str, text: str = "") -> str:
-    import subprocess  # Only when a primary is lost: the import would take a quarter of each run.
-
     try:
         return subprocess.run(command, input=text, stdout=subprocess.PIPE, text=True, timeout=5, check=True).stdout
     except subprocess.SubprocessError as error:

@@ -1,0 +1,33 @@
+"""The access log: a buffered file, because the journal costs as much for each line as nginx for the request."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cache
+
+from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.rendering import render
+from colonnade.model.journal import LogFile
+from colonnade.model.resources import Directory, File, Resource, Unit
+
+# Not /var/log/nginx: where logrotate is installed, Debian's package rotates the files there.
+FOLDER = "/var/log/colonnade-nginx"
+PROGRAMS = "/etc/colonnade/nginx"
+SERVICE = "/etc/systemd/system/colonnade-access-log.service"
+TIMER = "/etc/systemd/system/colonnade-access-log.timer"
+ACCESS_LOG = LogFile("nginx.service", f"{FOLDER}/access.log", f"{PROGRAMS}/read-access-log")
+
+
+@cache
+def resources(space: str) -> Iterable[Resource]:
+    """`space` is for both files together: `512M`."""
+    return (
+        # nginx's workers open the new file after a rotation. Apps must not read the requests of other apps.
+        Directory(FOLDER, group="www-data", mode=0o710),
+        Directory(PROGRAMS),
+        File(ACCESS_LOG.reader, program("nginx", "read_access_log.py"), mode=0o755),
+        *shell_programs("nginx", PROGRAMS, "rotate-access-log", ACCESS_LOG=ACCESS_LOG.path, SPACE=space),
+        File(SERVICE, render("nginx", SERVICE, programs=PROGRAMS, folder=FOLDER)),
+        File(TIMER, render("nginx", TIMER)),
+        Unit("colonnade-access-log.timer", restart_on=(TIMER,), interrupts=False),
+    )

@@ -1,0 +1,122 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""Prints nginx's access log as `journalctl --output=json` prints a journal, with the options of the same names.
+
+The log is two files: FILE, and the older FILE.1. A cursor is the inode of a file and a position in it, so it stays
+valid when FILE is renamed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import re
+import select
+import signal
+import sys
+from collections.abc import Iterator
+from contextlib import suppress
+from mmap import PROT_READ, mmap
+from typing import BinaryIO
+
+# A line that a crash or a full disk has cut short has no end, and the next line follows it directly.
+LINE = re.compile(rb'.*(\{"time":(\d+\.\d{3}),.*\})\n')
+# Each worker of nginx has a buffer of its own, so lines are out of order, by less than this many seconds.
+DISORDER = 2.0
+POLL_MILLISECONDS = 50
+
+
+def main() -> None:
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    options = parse_options()
+    files = open_files(options.file, {})
+    if options.after_cursor:
+        seek_cursor(files, options.after_cursor)
+    else:
+        remaining = options.lines
+        for file in reversed(files.values()):
+            remaining -= seek_back(file, remaining, options.since)
+    while True:
+        for inode, file in files.items():
+            for entry in entries(inode, file, options.since, options.grep.encode()):
+                print(json.dumps(entry))
+        sys.stdout.flush()
+        if not options.follow or output_closes():
+            return
+        files = open_files(options.file, files)
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("file")
+    parser.add_argument("--since", type=lambda text: float(text.removeprefix("@")), default=0.0)
+    parser.add_argument("--lines", type=int, default=sys.maxsize)
+    parser.add_argument("--after-cursor")
+    parser.add_argument("--grep", default="", help="plain text")
+    parser.add_argument("--follow", action="store_true")
+    parser.add_argument("--no-tail", action="store_true", help="the default")
+    return parser.parse_args()
+
+
+def open_files(path: str, opened: dict[int, BinaryIO]) -> dict[int, BinaryIO]:
+    """The files by inode, the older first. Those that are open keep their positions."""
+    files = {inode: file for inode, file in opened.items() if os.fstat(file.fileno()).st_nlink}
+    for name in (f"{path}.1", path):
+        with suppress(FileNotFoundError):
+            if (inode := os.stat(name).st_ino) not in files:
+                files[inode] = open(name, "rb")  # noqa: SIM115  it stays open until the file is deleted
+    return files
+
+
+def seek_cursor(files: dict[int, BinaryIO], cursor: str) -> None:
+    """Skips what was printed up to the cursor. If its file was deleted, all lines are newer."""
+    last_inode, position = map(int, cursor.split(":"))
+    if last_inode not in files:
+        return
+    for inode, file in files.items():
+        size = file.seek(0, os.SEEK_END)
+        if inode == last_inode:
+            # A crash loses the end of the file.
+            file.seek(min(position, size))
+            return
+
+
+def seek_back(file: BinaryIO, lines: int, since: float) -> int:
+    """Goes back from the end by so many lines, or to the time. Returns by how many lines."""
+    if not os.fstat(file.fileno()).st_size:
+        return 0
+    with mmap(file.fileno(), 0, prot=PROT_READ) as content:
+        position, count = content.rfind(b"\n") + 1, 0
+        while position and count < lines:
+            start = content.rfind(b"\n", 0, position - 1) + 1
+            match = LINE.match(content[start:position])
+            if match and float(match[2]) < since - DISORDER:
+                break
+            position, count = start, count + 1
+    file.seek(position)
+    return count
+
+
+def entries(inode: int, file: BinaryIO, since: float, text: bytes) -> Iterator[dict[str, str]]:
+    """The complete lines from the file's position on, with the field names of a journal."""
+    while (line := file.readline()).endswith(b"\n"):
+        if text in line and (match := LINE.match(line)) and float(match[2]) >= since:
+            yield {
+                "__CURSOR": f"{inode}:{file.tell()}",
+                "__REALTIME_TIMESTAMP": str(round(float(match[2]) * 1e6)),
+                "UNIT": "nginx.service",
+                "MESSAGE": match[1].decode(errors="replace"),
+            }
+    file.seek(-len(line), os.SEEK_CUR)
+
+
+def output_closes() -> bool:
+    """Waits a moment. True if nothing reads the output any more."""
+    poll = select.poll()
+    poll.register(sys.stdout, select.POLLERR | select.POLLHUP)
+    return bool(poll.poll(POLL_MILLISECONDS))
+
+
+if __name__ == "__main__":
+    main()
