@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from colonnade.drill.history import StatusSample
-from colonnade.drill.status_watch import is_whole
+from colonnade.drill.status_watch import has_recovered
 
 DRAINED, LOST = "web1 is drained", "db2: patroni.service: replica, none"
 
@@ -23,4 +23,4 @@ DRAINED, LOST = "web1 is drained", "db2: patroni.service: replica, none"
 def test_what_was_missing_before_may_be_missing_after(
     verdict: str, reasons: tuple[str, ...], known: tuple[str, ...], whole: bool
 ) -> None:
-    assert is_whole(StatusSample(1.0, verdict, reasons), known) is whole
+    assert has_recovered(StatusSample(1.0, verdict, reasons), known) is whole

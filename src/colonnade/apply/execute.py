@@ -66,10 +66,10 @@ class Execution:
         return self.outcome
 
     async def _phase(self, changes: Changes) -> None:
-        """What nobody can notice goes everywhere at once, the rest a failure domain at a time.
+        """Changes without impact run everywhere at once, the rest a failure domain at a time.
 
         Servers that need not stop anything go before those that begin, which may have to be let in by them (pg_hba);
-        those that stop go last, when the ones that begin may stand in for them.
+        those that stop go last, when the ones that start can replace them.
         """
         first, rest = split_unused(changes)
         stopping = {
@@ -92,12 +92,12 @@ class Execution:
         if self.outcome.failures:
             return
 
-        async def one(remote: Remote) -> None:
+        async def apply_on_server(remote: Remote) -> None:
             server_changes = changes[remote.server.name]
             carry_out = {PROGRAMS: self._send_programs, RELEASE: self._copy_app_state}
             await carry_out.get(server_changes[0].component, self._steps)(remote, server_changes)
 
-        _, failures = await self.fleet.run_on(one, changes)
+        _, failures = await self.fleet.run_on(apply_on_server, changes)
         self.outcome.failures.update(failures)
 
     async def _send_programs(self, remote: Remote, changes: tuple[Change, ...]) -> None:
@@ -116,7 +116,7 @@ class Execution:
     async def _steps(self, remote: Remote, changes: tuple[Change, ...]) -> None:
         name = remote.server.name
 
-        def each(answer: dict[str, Any]) -> None:
+        def on_answer(answer: dict[str, Any]) -> None:
             change = changes[answer["step"]]
             if not answer["ok"]:
                 raise UserError(name, answer["problem"], "repair the cause and apply again", detail=answer["detail"])
@@ -124,7 +124,7 @@ class Execution:
             self.report(name, change.component, f"{change.action} {change.target}")
 
         self.report(name, changes[0].component, "")
-        await follow(remote, "apply", each, steps=[dict(change.step) for change in changes])
+        await follow(remote, "apply", on_answer, steps=[dict(change.step) for change in changes])
 
     async def _domains(self, changes: Changes) -> list[tuple[str, ...]]:
         """Servers by failure domain. Where something stops, each server alone, those with an objection last."""
@@ -134,11 +134,11 @@ class Execution:
             return [tuple(group) for _, group in groupby(ranked, key=lambda n: site.by_name[n].domain)]
         readings = await self._run_probes()
         late = {n for n in changes if objection(site, readings, site.by_name[n], changes[n])}
-        # Not even two servers of one domain together: each was asked whether it may stop while the other stands.
+        # Not even two servers of one domain together: each was asked whether it may stop while the other runs.
         return [(n,) for n in sorted(changes, key=lambda n: (n in late, site.by_name[n].domain))]
 
     async def _apply_drained(self, changes: Changes) -> None:
-        """Lifts objections, drains what stops, acts, and waits until what was well before is well again."""
+        """Lifts objections, drains what stops, acts, and waits until what was healthy before is healthy again."""
         before = await self._run_probes(changes)
         for name, server_changes in changes.items():
             if any(change.stops for change in server_changes):
@@ -199,10 +199,10 @@ def split_unused(changes: Changes) -> tuple[Changes, Changes]:
         if not change.first
     }
 
-    def some(is_used: bool) -> Changes:
+    def select_changes(is_used: bool) -> Changes:
         def chosen(server_changes: tuple[Change, ...]) -> tuple[Change, ...]:
             return tuple(change for change in server_changes if ((change.server, change.component) in used) is is_used)
 
         return {name: selected for name, server_changes in changes.items() if (selected := chosen(server_changes))}
 
-    return some(False), some(True)
+    return select_changes(False), select_changes(True)

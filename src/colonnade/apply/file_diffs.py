@@ -16,10 +16,10 @@ async def with_diffs(plan: Plan, fleet: Fleet) -> Plan:
     """The plan with a unified diff in each change of files that are there. One more round trip where there are any."""
     paths_on = {name: paths for name in fleet.remotes if (paths := _paths(plan, name))}
 
-    async def one(remote: Remote) -> Any:
+    async def read_contents(remote: Remote) -> Any:
         return await ask(remote, "content", paths=paths_on[remote.server.name])
 
-    texts, _ = await fleet.run_on(one, paths_on)
+    texts, _ = await fleet.run_on(read_contents, paths_on)
     return replace(plan, changes=tuple(_with_diff(c, texts.get(c.server, {})) for c in plan.changes))
 
 

@@ -15,16 +15,16 @@ from colonnade.version import VERSION
 def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
     """Of all servers together: one that the last apply could not reach still has an older record."""
     records = [server.manifest.get("last_apply") for server in actual.values() if server.manifest["units"]]
-    known = [record for record in records if record]
-    if not known or len(known) < len(records):
+    present = [record for record in records if record]
+    if not present or len(present) < len(records):
         return None
-    versions = [record["colonnade"] for record in known]
+    versions = [record["colonnade"] for record in present]
     other = next((version for version in versions if version != VERSION), VERSION)
-    return LastApply(other, any(record["spec"] != spec for record in known))
+    return LastApply(other, any(record["spec"] != spec for record in present))
 
 
 async def record_apply(fleet: Fleet, servers: Collection[str], spec: str) -> None:
-    """After an apply that was carried out whole. A server that cannot be reached any more keeps its older record."""
+    """After a complete apply. A server that cannot be reached any more keeps its older record."""
     step = {"op": "record-apply", "last_apply": {"colonnade": VERSION, "spec": spec}}
 
     async def record(remote: Remote) -> None:

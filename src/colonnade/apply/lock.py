@@ -31,7 +31,7 @@ def holder(verb: str) -> str:
 
 @asynccontextmanager
 async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
-    """UserError with exit code 5 that names the holder when somebody else is at work.
+    """UserError with exit code 5 that names the holder when the lock is taken.
 
     Another operator may have rotated secrets until now: with older ones nothing is changed either.
     """

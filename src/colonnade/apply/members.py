@@ -1,4 +1,4 @@
-"""What every server remembers of the site: who belongs to it. Without it nobody would know who has left. Pure."""
+"""The list of members that every server stores, by which removed servers are detected. Pure."""
 
 from __future__ import annotations
 

@@ -14,9 +14,9 @@ from colonnade.remote.fleet import Fleet
 async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[str]) -> dict[str, list[str]]:
     """Units by server; servers without any are left out. Raises the error of a server that does not answer."""
 
-    async def look(remote: Remote) -> Any:
+    async def find_units(remote: Remote) -> Any:
         return await ask(remote, "processes_with_passwords", passwords=list(passwords))
 
     names = [server.name for server in site.with_role(Role.APP) if server.name in fleet.remotes]
-    units_on = await fleet.run_or_raise(look, names if passwords else [])
+    units_on = await fleet.run_or_raise(find_units, names if passwords else [])
     return {name: units for name, units in units_on.items() if units}

@@ -23,7 +23,7 @@ def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> No
 
 
 def require_free_ports(design: Design, actual: Mapping[str, Actual]) -> None:
-    """UserError when somebody else's program listens where one of ours is to listen."""
+    """UserError if another program listens on a port that the site needs."""
     problems = [p for name in design.servers if name in actual for p in used_ports(design, name, actual[name])]
     if problems:
         where, problem, hint = problems[0]

@@ -1,4 +1,4 @@
-"""What a verb did, left with the monitors: so that changes stand on the same timeline as what they caused."""
+"""Records a command's run on the monitors, so that changes and their effects are on one timeline."""
 
 from __future__ import annotations
 

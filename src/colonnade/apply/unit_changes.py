@@ -35,7 +35,7 @@ def _running(server: str, component: str, unit: Unit, hashes: Mapping[str, str],
     step = {"op": "unit", "component": component, "name": unit.name, "action": action, "enable": True}
     watch = {"ready": unit.ready, "within": unit.ready_within, "conditional": unit.conditional, "stamps": stamps}
     if unit.name not in actual.manifest["units"]:
-        # Nobody has used it yet.
+        # It has not been used yet.
         yield Change(server, component, "start", unit.name, step={**step, **watch})
         return
     rests = unit.conditional and actual.units.get(unit.name, ("",))[0] in RESTING
@@ -66,7 +66,7 @@ def _action(unit: Unit, stamps: list[str], hashes: Mapping[str, str], actual: Ac
 
 
 def _edited(paths: tuple[str, ...], hashes: Mapping[str, str], actual: Actual) -> bool:
-    """Somebody changed a file on the server: the daemon may have read that, so restoring the file is not enough."""
+    """A file was edited on the server: the daemon may have read that, so restoring the file is not enough."""
     return any((actual.files.get(path) or ("",))[0] != hashes.get(path) for path in paths)
 
 

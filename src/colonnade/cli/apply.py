@@ -104,7 +104,7 @@ def _confirm(session: Session, state: SiteState, plan: Plan, seconds: float, yes
 
 
 async def _require_same(session: Session, plan: Plan) -> None:
-    """While somebody reads a plan, a colleague may apply or deploy. UserError if it would be another one now."""
+    """UserError if the plan has changed: a colleague may apply or deploy while the operator reads it."""
     async with read_site_state(session) as state:
         if state.plan().changes != plan.changes:
             text = "the servers have changed since this plan was made; nothing was changed"

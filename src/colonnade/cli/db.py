@@ -42,15 +42,15 @@ def import_database(
     environment: EnvironmentOption = None,
 ) -> None:
     """Replace an app's database by a dump or by a running database, in one transaction."""
-    found = source_of(source)
+    origin = source_of(source)
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)
     if not yes:
-        log(f"Everything in the database of {chosen.name} is replaced by {found.name}, in one transaction.")
-        if found.variables:
+        log(f"Everything in the database of {chosen.name} is replaced by {origin.name}, in one transaction.")
+        if origin.variables:
             log("Stop the writes to it first: what is written there from now on stays there.")
         confirm("Go on?")
-    asyncio.run(_import(session, chosen, found))
+    asyncio.run(_import(session, chosen, origin))
 
 
 async def _import(session: Session, app: App, source: Source) -> None:
@@ -79,15 +79,15 @@ def follow_database(
     environment: EnvironmentOption = None,
 ) -> None:
     """Copy a running database that cannot pause, and keep up with it until --finish."""
-    found = source_of(source)
-    if not found.variables:
+    origin = source_of(source)
+    if not origin.variables:
         raise UserError(source, "a file does not change", "colonnade db import", exit_code=Exit.USAGE)
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)
     if not finish and not yes:
-        log(f"Everything in the database of {chosen.name} is replaced by {found.name}.")
+        log(f"Everything in the database of {chosen.name} is replaced by {origin.name}.")
         confirm("Go on?")
-    asyncio.run((_finish if finish else _follow)(session, chosen, found))
+    asyncio.run((_finish if finish else _follow)(session, chosen, origin))
 
 
 async def _follow(session: Session, app: App, source: Source) -> None:

@@ -102,7 +102,7 @@ def run_drills(
         # Also after Ctrl-C: drills that have ended are reported.
         campaign = Campaign(tuple(ended))
         if ended:
-            _tell(campaign, folder, output)
+            _report_campaign(campaign, folder, output)
     raise typer.Exit(Exit.OK if campaign.verdict is Verdict.PASS else Exit.FAILED)
 
 
@@ -140,7 +140,7 @@ def _require_permission(target: DrillTarget, typed: str) -> None:
     raise UserError("", f"{problem}: nothing was broken", hint, exit_code=Exit.NEEDS_CONFIRMATION)
 
 
-def _tell(campaign: Campaign, folder: Path, output: str) -> None:
+def _report_campaign(campaign: Campaign, folder: Path, output: str) -> None:
     _write_report(campaign, folder)
     print_json(as_document(campaign)) if output == "json" else print(as_text(campaign))
     log(f"report: {folder / 'report.html'}")

@@ -156,7 +156,7 @@ def stop(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
 
 @app.command()
 def pause(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
-    """Let a machine stand still, as a paused virtual machine does. `lab start` lets it go on."""
+    """Pause a machine, as a hypervisor would. `lab start` resumes it."""
     lab.pause(spec_of(open_session(file, LAB)), name)
 
 

@@ -1,4 +1,4 @@
-"""`colonnade logs`: one stream of what all servers write down."""
+"""`colonnade logs`: merges the journals of all servers."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ from colonnade.apply.run_metrics import recorded_run
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.patch import as_document, as_text, stop_message, summary
-from colonnade.cli.status import look
+from colonnade.cli.status import read_site_status
 from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server
@@ -110,7 +110,7 @@ async def _patch(session: Session, design: Design, servers: tuple[Server, ...], 
         turns = plan_turns(session.site, state.status.servers, state.updates)
         if turns:
             log(as_text(session.site, turns))
-        health = Health(design.layout, connections, partial(look, session))
+        health = Health(design.layout, connections, partial(read_site_status, session))
         run = PatchRun(design, connections, health, lambda server, text: log(f"  {server}: {text}"), watch)
         outcome = await run.run(state.updates)
         if output == "json":
@@ -140,5 +140,5 @@ async def _read(
     for failure in fleet.failures.values():
         raise failure
     # Before the servers are busy with lists of packages.
-    status, alerts = await asyncio.gather(look(session, fleet), critical_alerts(design.layout, fleet))
+    status, alerts = await asyncio.gather(read_site_status(session, fleet), critical_alerts(design.layout, fleet))
     return PatchState(await read_updates(design, fleet, servers, download=download), status, alerts)

@@ -57,8 +57,8 @@ async def _with_copy(fleet: Fleet) -> Remote:
         return status == 0
 
     answers, _ = await fleet.run_on(has_copy)
-    for name, found in answers.items():
-        if found:
+    for name, copy_exists in answers.items():
+        if copy_exists:
             return fleet.remotes[name]
     raise UserError(
         "psql", "there is no copy beside the database", 'colonnade restore --beside --to "2026-12-17 14:03"'

@@ -64,7 +64,7 @@ def restore(
         expected = "expected one of --to, --undo, --end-beside and --from-nothing"
         raise UserError("restore", expected, "colonnade restore --help", exit_code=Exit.USAGE)
     if beside and not to:
-        # Without this, --undo would replace the database that somebody wants left alone.
+        # Without this, --undo would replace the database that the operator wants to keep.
         raise UserError("--beside", "expected with --to", "colonnade restore --to TIME --beside", exit_code=Exit.USAGE)
     moment = parse_time("--to", to, datetime.now()) if to else None
     session = open_session(file, environment)

@@ -1,4 +1,4 @@
-"""`colonnade run-once JOB`: a job by hand, wherever an app server is well."""
+"""`colonnade run-once JOB`: runs a job by hand on a healthy app server."""
 
 from __future__ import annotations
 

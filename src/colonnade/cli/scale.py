@@ -43,7 +43,7 @@ def scale(
 ) -> None:
     """Add or remove servers: edits the spec and applies it. In the lab it creates and deletes machines."""
     loaded = load(file, environment)
-    order = _addressed(loaded, _wanted(loaded, targets or [], add or [], remove or []))
+    order = _addressed(loaded, _parse_order(loaded, targets or [], add or [], remove or []))
     path = _role_name(loaded, order)
     before = read_text(path)
     after = edited_text(before, order, path.name, loaded.listed)
@@ -57,7 +57,7 @@ def scale(
     _converge(file, environment, yes)
 
 
-def _wanted(loaded: Loaded, words: list[str], add: list[str], remove: list[str]) -> Order:
+def _parse_order(loaded: Loaded, words: list[str], add: list[str], remove: list[str]) -> Order:
     if not (words or remove):
         raise UserError("", "nothing to scale", "colonnade scale app=3", exit_code=Exit.USAGE)
     apps = [app.name for app in loaded.site.apps]

@@ -42,7 +42,9 @@ def status(
 
 async def _once(session: Session, output: str) -> SiteStatus:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
-        status, error = await asyncio.gather(look(session, fleet), revision_error(session.site, session.vault, fleet))
+        status, error = await asyncio.gather(
+            read_site_status(session, fleet), revision_error(session.site, session.vault, fleet)
+        )
     show(session, status, output)
     if error:
         log(f"warning: {error}")
@@ -52,7 +54,7 @@ async def _once(session: Session, output: str) -> SiteStatus:
     return status
 
 
-async def look(session: Session, fleet: Fleet) -> SiteStatus:
+async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
     """One look at every server and, as a user would, at every virtual address."""
     layout = session.layout()
     readings, outside, planned = await asyncio.gather(
@@ -67,7 +69,7 @@ async def _watch(session: Session, output: str) -> NoReturn:
     """Connects anew each time: a server that came back is seen, one that went is not waited for."""
     while True:
         async with open_fleet(session.site.servers, session.site.access) as fleet:
-            status = await look(session, fleet)
+            status = await read_site_status(session, fleet)
         if output == "text":
             typer.echo("\x1b[2J\x1b[H", nl=False)
         show(session, status, output)

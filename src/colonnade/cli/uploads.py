@@ -89,7 +89,7 @@ def app_with_uploads(site: Site, name: str | None) -> App:
 
 def mounted_server(app: App, readings: Readings) -> str:
     """An app server that has the files. UserError when there is none."""
-    for server, own in readings.items():
-        if any(reading.name == uploads_unit(app) and reading.status is Status.OK for reading in own):
+    for server, server_readings in readings.items():
+        if any(reading.name == uploads_unit(app) and reading.status is Status.OK for reading in server_readings):
             return server
     raise UserError(app.name, "no app server has the uploaded files", "after a new key in the spec: colonnade apply")

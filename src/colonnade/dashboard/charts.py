@@ -1,4 +1,4 @@
-"""The last 15 minutes as lines: requests, errors, latencies. Where nobody saw anything, the line has a hole."""
+"""The last 15 minutes as lines: requests, errors, latencies. Missing data leaves a gap."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ from colonnade.model.site import Role
 # Boxes of two lines; an IPv4 address in bold needs the width.
 BOX, HIGH = 150.0, 46.0
 GAP, SPACE, HEAD = 86.0, 12.0, 26.0
-# A column of more makes a picture nobody reads; the table names all.
+# A longer column is unreadable; the table lists all servers.
 MOST = 6
 # The mean width of a letter at 13 px bold and 11.5 px.
 LETTER, SMALL = 7.4, 6.1
@@ -51,7 +51,7 @@ def wide(snapshot: Snapshot) -> Markup:
     beside = [by_key[key] for key in BESIDE if key in by_key]
     strip = HEAD + HIGH + 2 if beside else 0.0
     tall = max(_height(columns[-1]), max(_height(column) for column in columns[:-1]) + strip)
-    # The last column is as high as the picture; what no request passes stands below the others.
+    # The last column is as high as the picture; what no request passes is drawn below the others.
     spots, heads = _columns(columns[:-1], 0.0, tall - strip)
     last, titles = _columns(columns[-1:], (len(columns) - 1) * (BOX + GAP), tall)
     more, names = _strip(beside, tall - strip)

@@ -56,10 +56,10 @@ def groups(snapshot: Snapshot) -> tuple[Group, ...]:
 def _addresses(snapshot: Snapshot) -> Iterable[Node]:
     outside = {reading.name: reading for reading in snapshot.status.outside}
     for address in snapshot.outline.addresses:
-        seen = outside.get(address)
+        reading = outside.get(address)
         held = address_holders(snapshot.status.servers, address)
-        state = seen.status if seen else Status.UNKNOWN if len(held) != 1 else Status.OK
-        word = seen.text if seen else f"held by {' and '.join(held)}" if held else "holder unseen"
+        state = reading.status if reading else Status.UNKNOWN if len(held) != 1 else Status.OK
+        word = reading.text if reading else f"held by {' and '.join(held)}" if held else "holder unseen"
         yield Node(f"vip:{address}", address, state, word)
 
 
@@ -67,7 +67,7 @@ def _node(snapshot: Snapshot, role: str, row: Row) -> Node:
     readings = [
         r for r in snapshot.status.servers.get(row.name, ()) if r.component in snapshot.outline.components[role]
     ]
-    # A role whose own daemons have no probe is as well as its server.
+    # A role whose own daemons have no probe is as healthy as its server.
     state = worst_status(readings) if readings else row.state
     titles = [cluster.title for cluster in snapshot.outline.clusters if cluster.role == role]
     leader = any(mark.startswith(f"{title} primary") for title in titles for mark in row.marks)

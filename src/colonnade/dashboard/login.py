@@ -35,8 +35,8 @@ class Users:
     passwords: Mapping[str, tuple[bytes, bytes]] = field(repr=False)
     key: bytes = field(repr=False)
 
-    def known(self, name: str, password: str) -> bool:
-        """Takes as long for a name that nobody has."""
+    def authenticate(self, name: str, password: str) -> bool:
+        """Takes the same time for an unknown user."""
         salt, expected = self.passwords.get(name, (b"nobody", b""))
         return hmac.compare_digest(hashed(password, salt), expected)
 
@@ -85,7 +85,7 @@ class Login:
         return [
             Route("/login", self.show, methods=["GET"]),
             Route("/login", self.take, methods=["POST"]),
-            Route("/logout", self.leave, methods=["POST"]),
+            Route("/logout", self.log_out, methods=["POST"]),
             Route("/healthz", self.is_valid),
         ]
 
@@ -102,7 +102,7 @@ class Login:
         form = await fields(request)
         name, password = form.get("name", ""), form.get("password", "")
         async with self._turn:
-            accepted = await asyncio.to_thread(self.users.known, name, password)
+            accepted = await asyncio.to_thread(self.users.authenticate, name, password)
         if not accepted:
             self.attempts.note(address, now)
             return self._form("Name or password is wrong.", 403)
@@ -110,7 +110,7 @@ class Login:
         keep(answer, self.users.session(name, time() + SESSION_SECONDS), SESSION_SECONDS)
         return answer
 
-    async def leave(self, _: Request) -> Response:
+    async def log_out(self, _: Request) -> Response:
         answer = RedirectResponse("/login", 303)
         keep(answer, "", 0)
         return answer

@@ -60,9 +60,9 @@ def readings(outline: Outline, units: Mapping[str, Mapping[str, str]], answers: 
         return {place.name: _missing_servers({}, why) for place in outline.servers}
     readings = {}
     for place in outline.servers:
-        server, own = _server(place.name, answers), units.get(place.name, {})
-        heard = tuple(_of(server, own, outline, answers)) if server.heard else ()
-        readings[place.name] = heard or _missing_servers(own, "no monitor hears it")
+        server, server_units = _server(place.name, answers), units.get(place.name, {})
+        heard = tuple(_of(server, server_units, outline, answers)) if server.heard else ()
+        readings[place.name] = heard or _missing_servers(server_units, "no monitor hears it")
     return readings
 
 
@@ -111,11 +111,11 @@ def _days(name: str, answers: Answers) -> Iterable[Reading]:
 def _public_certificates(name: str, answers: Answers) -> Iterable[Reading]:
     certificates: dict[str, dict[str, Any]] = {}
     for sample in _server_answers(answers, "public", name):
-        known = certificates.setdefault(sample.labels["name"], {})
+        certificate = certificates.setdefault(sample.labels["name"], {})
         key = sample.labels["__name__"].removeprefix(METRIC).removesuffix("_timestamp_seconds")
-        known |= sample.labels if key == "info" else {key: sample.value}
-    for host, known in certificates.items():
-        yield Reading("public_certificates", f"certificate of {host}", *describe(host, known))
+        certificate |= sample.labels if key == "info" else {key: sample.value}
+    for host, certificate in certificates.items():
+        yield Reading("public_certificates", f"certificate of {host}", *describe(host, certificate))
 
 
 def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answers) -> tuple[dict[str, str], str]:
@@ -181,26 +181,30 @@ def links(answers: Answers) -> Iterable[Link]:
     workers: dict[tuple[str, str], dict[str, list[tuple[bool, float | None]]]] = {}
     endpoints: dict[Link, None] = {}
     for sample in answers.get("states") or ():
-        here, proxy, there = key = _key(sample)
+        source, proxy, there = key = _key(sample)
         up, rate = sample.labels.get("state") == "UP", rates.get(key)
         if proxy == "web":
             drained = sample.labels.get("state") in ("DRAIN", "MAINT", "NOLB")
             state = Status.OK if up else Status.DEGRADED if drained else Status.DOWN
-            yield Link(f"lb:{here}", f"web:{there}", state, rate, "drained" if drained else "")
+            yield Link(f"lb:{source}", f"web:{there}", state, rate, "drained" if drained else "")
         elif proxy.startswith("app-"):
-            of_server = workers.setdefault((here, there.rpartition("-")[0]), {})
+            of_server = workers.setdefault((source, there.rpartition("-")[0]), {})
             of_server.setdefault(worker_name(there), []).append((up, rate))
         elif up:
             kind = endpoint(proxy)
-            endpoints[Link(f"app:{here}", f"{TIERS[kind]}:{there}", text=kind)] = None
+            endpoints[Link(f"app:{source}", f"{TIERS[kind]}:{there}", text=kind)] = None
     yield from endpoints
-    for (here, there), several in workers.items():
+    for (source, there), several in workers.items():
         # One of a worker's two instances rests.
         count = sum(any(up for up, _ in instances) for instances in several.values())
         state = Status.DOWN if not count else Status.OK if count == len(several) else Status.DEGRADED
         rated = [rate for instances in several.values() for _, rate in instances if rate is not None]
         yield Link(
-            f"web:{here}", f"app:{there}", state, sum(rated) if rated else None, f"{count} of {len(several)} workers up"
+            f"web:{source}",
+            f"app:{there}",
+            state,
+            sum(rated) if rated else None,
+            f"{count} of {len(several)} workers up",
         )
 
 

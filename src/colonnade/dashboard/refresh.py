@@ -20,13 +20,13 @@ RENDER_SECONDS = 1.0
 KEPT = 100
 
 
-async def keep_refreshing(hub: LiveUpdates, outline: Outline, look: Callable[[], Observation]) -> None:
+async def keep_refreshing(hub: LiveUpdates, outline: Outline, observe: Callable[[], Observation]) -> None:
     """Until cancelled."""
     events: deque[Event] = deque(maxlen=KEPT)
     before: Snapshot | None = None
     last_render = 0.0
     while True:
-        observation = look()
+        observation = observe()
         now = build_snapshot(outline, observation)
         events.extend(status_events(before, now) if before else ())
         if before is None or states(before) != states(now) or monotonic() - last_render >= RENDER_SECONDS:

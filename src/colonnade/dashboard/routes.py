@@ -30,7 +30,7 @@ HEADERS = {
 
 
 def application(hub: LiveUpdates, token: str, hosts: Collection[str]) -> ASGIApp:
-    """For the operator's own computer: everything lies under a path that nobody can guess."""
+    """For the operator's own computer: everything is under an unguessable path."""
     return guarded(Starlette(routes=[Mount(f"/{token}", routes=routes(hub))]), hosts)
 
 
@@ -65,7 +65,7 @@ def _text(path: Path) -> str:
 
 
 def guarded(app: ASGIApp, hosts: Collection[str]) -> ASGIApp:
-    """Refuses other names in Host: a page of somebody else's could have the browser ask here by a name of theirs."""
+    """Refuses other names in Host, to prevent DNS rebinding."""
 
     async def answer(scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":

@@ -34,7 +34,7 @@ class Load:
 
 @dataclass(frozen=True, slots=True)
 class Point:
-    """The traffic of a few seconds that end at `at` (seconds since 1970). None where nobody saw it."""
+    """The traffic of a few seconds that end at `at` (seconds since 1970). None if not measured."""
 
     at: float
     requests: float | None = None
@@ -88,11 +88,11 @@ class Observation:
     loads: Mapping[str, Load] = field(default_factory=dict)
     flow: tuple[Point, ...] = ()
     alerts: tuple[Alert, ...] | None = None
-    """None when nobody can be asked for them."""
+    """None if they cannot be queried."""
     events: tuple[Event, ...] = ()
     sources: tuple[Source, ...] = ()
     diagnosis: Diagnosis | None = None
-    """None if `colonnade doctor` has not run, or nobody can be asked for it."""
+    """None if `colonnade doctor` has not run, or its result cannot be queried."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,7 @@ from colonnade.observe.status import UNKNOWN, address_holders, cluster_primaries
 
 
 def status_events(before: Snapshot, after: Snapshot) -> Iterable[Event]:
-    """Nothing while nobody could be seen: an operator's link that broke changes no site. Nothing either until every
+    """Nothing while no server is reachable: an operator's link that broke changes no site. Nothing either until every
     server has been asked once: what is seen for the first time may have been so for months."""
     first = any(row.remarks == NOT_CHECKED for row in before.rows)
     if first or UNKNOWN in (before.status.verdict, after.status.verdict):
@@ -20,8 +20,8 @@ def status_events(before: Snapshot, after: Snapshot) -> Iterable[Event]:
         old, new = primaries(before.status.servers, part.cluster.component, part.app), part.servers
         what = f"the {part.cluster.title}{part.of}"
         if new and old != new and len(new) == 1:
-            was = f", before {old[0]}" if old else ""
-            yield Event(after.at, "failover", f"{new[0]} is primary of {what}{was}", new[0])
+            previously = f", before {old[0]}" if old else ""
+            yield Event(after.at, "failover", f"{new[0]} is primary of {what}{previously}", new[0])
         elif old and not new:
             yield Event(after.at, "failover", f"{what} has no primary, before {old[0]}", old[0])
     for address in after.outline.addresses:

@@ -32,7 +32,7 @@ def diagnostics_of(layout: Layout, server: Server) -> tuple[Diagnostic, ...]:
 async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
     """The soonest first. One round trip to each server, and one to a monitor."""
     diagnostics = {server.name: diagnostics_of(layout, server) for server in layout.site.servers}
-    queries = sorted({d.promql for each in diagnostics.values() for d in each if d.promql})
+    queries = sorted({d.promql for server_diagnostics in diagnostics.values() for d in server_diagnostics if d.promql})
 
     async def run(remote: Remote) -> dict[str, Output]:
         return await run_commands(remote, [d.command for d in diagnostics[remote.server.name] if d.command])
@@ -60,8 +60,8 @@ def _findings(
 ) -> list[Finding]:
     now = time()
     findings = [unreachable(server, error) for server, error in failures.items()]
-    for server, own in diagnostics.items():
-        for diagnostic in own:
+    for server, server_diagnostics in diagnostics.items():
+        for diagnostic in server_diagnostics:
             if server in outputs or not diagnostic.command:
                 output = outputs.get(server, {}).get(diagnostic.command, Output(0, ""))
                 findings += findings_of(server, diagnostic, output, histories, now)

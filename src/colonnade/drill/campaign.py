@@ -47,7 +47,7 @@ class Run:
     drill: Drill
     seed: int
     error_budget: float | None = None
-    """Percent of requests; None in the lab, where nobody suffers."""
+    """Percent of requests; None in the lab, which has no real visitors."""
 
 
 def faults_of(target: DrillTarget) -> tuple[Fault, ...]:
@@ -77,7 +77,7 @@ def readings_of(app: App, readings: Readings) -> Readings:
 async def run_all(
     target: DrillTarget,
     planned: Sequence[Run],
-    tell: Log,
+    log: Log,
     require: Callable[[SiteStatus], None],
     done: Callable[[Outcome], None],
 ) -> None:
@@ -86,40 +86,40 @@ async def run_all(
     UserError when the first cannot begin: nothing has been broken.
     """
     for number, run in enumerate(planned, 1):
-        tell(f"{number}/{len(planned)} {run.drill.name}, seed {run.seed}: {run.drill.title}")
+        log(f"{number}/{len(planned)} {run.drill.name}, seed {run.seed}: {run.drill.title}")
 
         def inner(text: str) -> None:
-            tell(f"  {text}")
+            log(f"  {text}")
 
         began = perf_counter()
         outcome = await _run_drill(target, run, inner, require, first=number == 1)
         done(outcome)
-        tell(f"  {outcome.verdict}")
+        log(f"  {outcome.verdict}")
         await _sum_up(target, outcome, perf_counter() - began)
 
 
 async def _sum_up(target: DrillTarget, outcome: Outcome, seconds: float) -> None:
-    """Left with the monitors, so that the drill stands on the timeline beside what it caused."""
+    """Recorded on the monitors, so that the drill and its effects are on one timeline."""
     samples = run_samples("drill", outcome.verdict is Verdict.PASS, seconds, {"drill": outcome.drill})
     async with open_fleet(target.site.with_role(Role.MONITOR), target.site.access) as fleet:
         await write_metrics(target.site, fleet, f"drill-{outcome.drill}", samples)
 
 
 async def _run_drill(
-    target: DrillTarget, drill: Run, tell: Log, require: Callable[[SiteStatus], None], *, first: bool
+    target: DrillTarget, drill: Run, log: Log, require: Callable[[SiteStatus], None], *, first: bool
 ) -> Outcome:
     """Begins again where nothing was broken: what an earlier drill has left may need time, and so may the computer."""
     outcome = _refused(target, drill, "")
     for attempt in range(ATTEMPTS):
         try:
-            outcome = await run(target, drill, tell, require)
+            outcome = await run(target, drill, log, require)
         except UserError as refused:
             if first:
                 raise
             outcome = _refused(target, drill, str(refused))
         if outcome.history.injections or not outcome.error or attempt == ATTEMPTS - 1:
             break
-        tell(f"nothing was broken yet, again in {PAUSE:.0f} s: {outcome.error}")
+        log(f"nothing was broken yet, again in {PAUSE:.0f} s: {outcome.error}")
         await asyncio.sleep(PAUSE)
     return outcome
 
@@ -129,11 +129,11 @@ def _refused(target: DrillTarget, run: Run, why: str) -> Outcome:
     return Outcome(target.site, run.drill.name, run.drill.title, run.seed, (), History(()), (), (), now, why)
 
 
-async def run(target: DrillTarget, run: Run, tell: Log, require: Callable[[SiteStatus], None]) -> Outcome:
+async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteStatus], None]) -> Outcome:
     """One drill from beginning to end. UserError when it cannot begin: then nothing was broken."""
     if target.lab:
         for name in restore_lost(target.lab):
-            tell(f"{name}: started again, an earlier drill had left it without power")
+            log(f"{name}: started again, an earlier drill had left it without power")
     async with AsyncExitStack() as stack:
         fleet = await stack.enter_async_context(open_fleet(target.site.servers, target.site.access))
         if not _applies_itself(run.drill):
@@ -141,7 +141,7 @@ async def run(target: DrillTarget, run: Run, tell: Log, require: Callable[[SiteS
                 site_lock(target.site, target.layout.vault, fleet, f"drill {run.drill.name}")
             )
         for line in _log_outcome(await undo_leftovers(fleet)):
-            tell(line)
+            log(line)
         status = await check_status(target)
         require(status)
         readings = readings_of(target.app, status.servers)
@@ -150,9 +150,9 @@ async def run(target: DrillTarget, run: Run, tell: Log, require: Callable[[SiteS
         operator = Operator(fleet, target.command_options, target.app)
         injector = Injector(fleet, target.site.access, power, operator)
         budget = budget_for_run(run.drill, target.site, planned, readings)
-        known = tuple(status.reasons)
+        known_reasons = tuple(status.reasons)
         return await DrillRun(
-            target, run.drill, planned, budget, run.seed, injector, tell, Recorder(), run.error_budget, known
+            target, run.drill, planned, budget, run.seed, injector, log, Recorder(), run.error_budget, known_reasons
         ).run()
 
 

@@ -20,7 +20,7 @@ USUAL = 5.0
 
 
 def budget_exceeded(operations: Sequence[Operation], now: float, percent: float) -> str | None:
-    """Why the budget is burnt. A stall is too: nothing has failed yet, and nobody gets a page."""
+    """Why the budget is exceeded. A stall counts too: no request has failed yet, but no page is served."""
     recent = []
     for operation in reversed(operations):
         if operation.ended < now - WINDOW:

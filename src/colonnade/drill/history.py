@@ -87,7 +87,7 @@ class History:
     operations: tuple[Operation, ...]
     injections: tuple[Injection, ...] = ()
     events: tuple[Event, ...] = ()
-    looks: tuple[StatusSample, ...] = ()
+    status_samples: tuple[StatusSample, ...] = ()
 
     def of(self, workload: str) -> tuple[Operation, ...]:
         """The operations of one workload."""

@@ -20,7 +20,7 @@ class Recorder:
     """Real time of the clock's zero, for the daemons' journals."""
     operations: list[Operation] = field(default_factory=list)
     injections: list[Injection] = field(default_factory=list)
-    looks: list[StatusSample] = field(default_factory=list)
+    status_samples: list[StatusSample] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
     final: dict[str, Mapping[str, frozenset[str]]] = field(default_factory=dict)
     """What there was of a workload in each place, read when all had healed: `ledger` has ids by database server,
@@ -38,5 +38,5 @@ class Recorder:
             tuple(self.operations),
             tuple(sorted(self.injections, key=lambda injection: injection.injected or 0.0)),
             tuple(sorted(self.events, key=lambda event: event.at)),
-            tuple(self.looks),
+            tuple(self.status_samples),
         )

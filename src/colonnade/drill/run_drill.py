@@ -26,7 +26,7 @@ from colonnade.drill.recorder import Recorder
 from colonnade.drill.schedule import BEFORE, Planned
 from colonnade.drill.site_load import load
 from colonnade.drill.sql.routes import Routes, open_routes
-from colonnade.drill.status_watch import fully_redundant, is_whole
+from colonnade.drill.status_watch import fully_redundant, has_recovered
 from colonnade.drill.streams.connections import held, open_connections
 from colonnade.drill.target import DrillTarget
 from colonnade.drill.workload import WORKLOADS
@@ -61,7 +61,7 @@ class DrillRun:
     recorder: Recorder
     error_budget: float | None = None
     """Percent of the requests that may fail; None: whatever it costs."""
-    known: tuple[str, ...] = ()
+    known_reasons: tuple[str, ...] = ()
     """Why the site was degraded before."""
 
     async def run(self) -> Outcome:
@@ -144,17 +144,17 @@ class DrillRun:
             for planned in self.schedule:
                 group.create_task(self._inject(planned, begun, routes))
         self.log("waiting until nothing is missing")
-        if await fully_redundant(self.target, self.recorder, self.recorder.clock.now(), HEALING, self.known):
+        if await fully_redundant(self.target, self.recorder, self.recorder.clock.now(), HEALING, self.known_reasons):
             await asyncio.sleep(AFTER)
 
     def _require_healthy(self) -> None:
         """Only after the copies have been read: those that are there tell what was lost."""
-        if not is_whole(self.recorder.looks[-1], self.known):
+        if not has_recovered(self.recorder.status_samples[-1], self.known_reasons):
             raise UserError(
                 self.drill.name,
                 f"the site was not whole again {HEALING:.0f} s after its healing",
                 "colonnade status",
-                detail="\n".join(self.recorder.looks[-1].reasons),
+                detail="\n".join(self.recorder.status_samples[-1].reasons),
             )
 
     async def _inject(self, planned: Planned, begun: float, routes: Routes) -> None:

@@ -39,11 +39,11 @@ class Planned:
 
 def schedule(drill: Drill, site: Site, offered: Iterable[Fault], readings: Readings, seed: int) -> tuple[Planned, ...]:
     """What will be broken where. UserError when the drill does not apply to this site."""
-    chance, offered_faults = Random(f"{drill.name}/{seed}"), tuple(offered)  # noqa: S311  no secret follows from it
+    rng, offered_faults = Random(f"{drill.name}/{seed}"), tuple(offered)  # noqa: S311  no secret follows from it
     planned: list[Planned] = []
     for step in drill.steps:
         taken = {planned_fault.fault.server for planned_fault in planned}
-        faults = _chosen(drill, step, site, offered_faults, readings, chance, taken)
+        faults = _chosen(drill, step, site, offered_faults, readings, rng, taken)
         apart = APART + step.duration if step.where is TargetRule.TIERS else 0.0
         first = BEFORE + step.after
         planned += [Planned(first + apart * rank, fault, step.duration) for rank, fault in enumerate(faults)]
@@ -56,7 +56,7 @@ def _chosen(
     site: Site,
     offered: tuple[Fault, ...],
     readings: Readings,
-    chance: Random,
+    rng: Random,
     taken: set[str],
 ) -> list[Fault]:
     """The faults of one break. Of several on one server (workers of an app) one is drawn."""
@@ -65,7 +65,7 @@ def _chosen(
         if (fault.component, fault.name) == (step.component, step.fault) and fault.server not in taken:
             by_server.setdefault(fault.server, []).append(fault)
     able = [name for name in sorted(by_server) if not step.whole_server or keeps_quorum(site, {*taken, name})]
-    servers = _servers(step, site, able, readings, chance)
+    servers = _servers(step, site, able, readings, rng)
     if not servers:
         raise UserError(
             drill.name,
@@ -73,18 +73,18 @@ def _chosen(
             "colonnade drill list shows those that do",
             exit_code=Exit.USAGE,
         )
-    return [chance.choice(by_server[server]) for server in servers]
+    return [rng.choice(by_server[server]) for server in servers]
 
 
-def _servers(step: FaultStep, site: Site, able: list[str], readings: Readings, chance: Random) -> list[str]:
+def _servers(step: FaultStep, site: Site, able: list[str], readings: Readings, rng: Random) -> list[str]:
     """Names of the servers meant, among those that offer the fault."""
     if step.where is TargetRule.TIERS:
-        return _one_per_tier(site, able, chance)
+        return _one_per_tier(site, able, rng)
     subject = [name for name in able if _has(readings, name, step.subject)]
     if step.where is TargetRule.MAJORITY:
-        return sorted(chance.sample(subject, len(subject) // 2 + 1)) if len(subject) > 1 else []
+        return sorted(rng.sample(subject, len(subject) // 2 + 1)) if len(subject) > 1 else []
     fitting = [name for name in subject if _fits(step, readings[name])]
-    return [chance.choice(fitting)] if fitting else []
+    return [rng.choice(fitting)] if fitting else []
 
 
 def _has(readings: Readings, server: str, component: str) -> bool:
@@ -103,11 +103,11 @@ def _fits(step: FaultStep, readings: tuple[Reading, ...]) -> bool:
     return True
 
 
-def _one_per_tier(site: Site, able: list[str], chance: Random) -> list[str]:
-    """From the visitors inwards; a server that stands in several tiers is lost once."""
+def _one_per_tier(site: Site, able: list[str], rng: Random) -> list[str]:
+    """From the visitors inwards; a server that is in several tiers is lost once."""
     chosen: list[str] = []
     for role in (Role.LB, Role.WEB, Role.APP, Role.DB, Role.CACHE, Role.MONITOR):
         names = [server.name for server in site.with_role(role) if server.name in able]
         if names and not set(names) & set(chosen):
-            chosen.append(chance.choice(names))
+            chosen.append(rng.choice(names))
     return chosen

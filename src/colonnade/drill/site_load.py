@@ -12,7 +12,7 @@ from colonnade.model.site import Site
 from colonnade.observe.routes import routed_addresses
 
 # Of the reads: half over HTTP/2 as browsers do, most of the rest over connections that stay open, and some that connect
-# anew, which alone are sure to notice at once that nobody listens any more.
+# anew, which alone are sure to notice at once that nothing listens any more.
 H2, KEPT, NEW = 0.5, 0.4, 0.1
 WRITES = 0.2
 VISITORS = 6

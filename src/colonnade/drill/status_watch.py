@@ -30,18 +30,18 @@ async def _readings(target: DrillTarget) -> Readings:
     """Connects anew each time: a server that came back is seen, one that went is not waited for."""
     gate = asyncio.Semaphore(AT_ONCE_IN_LAB if target.lab else LOGINS_AT_ONCE)
 
-    async def one(server: Server) -> Readings:
+    async def probe_server(server: Server) -> Readings:
         async with gate, open_fleet((server,), target.site.access) as fleet:
             return await run_probes(target.layout, fleet, (server.name,))
 
-    results = await asyncio.gather(*(one(server) for server in target.site.servers))
+    results = await asyncio.gather(*(probe_server(server) for server in target.site.servers))
     return {name: readings for result in results for name, readings in result.items()}
 
 
 async def watch_status(target: DrillTarget, record: Recorder, until: asyncio.Event) -> None:
     """A look every few seconds, until the event is set."""
     while await pause(POLL_SECONDS, until):
-        record.looks.append(await timed(target, record))
+        record.status_samples.append(await timed(target, record))
 
 
 async def timed(target: DrillTarget, record: Recorder) -> StatusSample:
@@ -51,23 +51,23 @@ async def timed(target: DrillTarget, record: Recorder) -> StatusSample:
     return StatusSample(at, status.verdict, status.reasons)
 
 
-def is_whole(sample: StatusSample, known: Collection[str]) -> bool:
-    """Whether nothing is missing that was there before the drill. `known` are the reasons why it was degraded then."""
-    return sample.verdict == SERVING or (bool(sample.reasons) and set(sample.reasons) <= set(known))
+def has_recovered(sample: StatusSample, known_reasons: Collection[str]) -> bool:
+    """Whether nothing is missing that was there before the drill. `known_reasons` are the reasons why it was degraded then."""
+    return sample.verdict == SERVING or (bool(sample.reasons) and set(sample.reasons) <= set(known_reasons))
 
 
 async def fully_redundant(
-    target: DrillTarget, record: Recorder, since: float, within: float, known: Collection[str]
+    target: DrillTarget, record: Recorder, since: float, within: float, known_reasons: Collection[str]
 ) -> bool:
-    """Waits until the site is whole, by two looks begun after `since`; False when it is not.
+    """Waits until the site has recovered, by two status checks begun after `since`; False when it is not.
 
     A replica that tries in vain to follow does follow for some milliseconds, again and again.
     """
     good = 0
     while record.clock.now() < since + within:
         sample = await timed(target, record)
-        record.looks.append(sample)
-        good = good + 1 if is_whole(sample, known) else 0
+        record.status_samples.append(sample)
+        good = good + 1 if has_recovered(sample, known_reasons) else 0
         if good == 2:
             return True
         await asyncio.sleep(POLL_SECONDS)

@@ -1,4 +1,4 @@
-"""What every drill on one site stands on."""
+"""The target site, as all its drills share it."""
 
 from __future__ import annotations
 

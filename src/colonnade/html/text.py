@@ -1,4 +1,4 @@
-"""Texts as they may stand on a page or in a terminal."""
+"""Text that is safe to show on a page or in a terminal."""
 
 from __future__ import annotations
 

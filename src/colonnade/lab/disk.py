@@ -14,14 +14,14 @@ SIZE = 8 << 30
 """Bytes that a machine may write; the file is sparse and takes what was written."""
 SPACE = 200_000_000
 """Bytes a machine is given room for: its logs, its database, the application."""
-# Its empty tables are holes in the file: nobody has to write their zeros. 16 MB of journal are plenty for one machine.
+# Its empty tables are holes in the file: no zeros need to be written. 16 MB of journal are plenty for one machine.
 HOLES = "lazy_itable_init=1,lazy_journal_init=1,nodiscard"
 MAKE = ("mkfs.ext4", "-q", "-F", "-J", "size=16", "-E", HOLES)
-# discard: what the machine deletes is free on this computer too. resuid: nobody has the reserved blocks by being root.
+# discard: what the machine deletes is free on this computer too. resuid: root does not get the reserved blocks.
 OPTIONS = "loop,discard,noinit_itable,resuid=65534"
 DATA = ("postgresql", "etcd", "valkey")
 """Folders of /var/lib that a machine has from its disk directly. Overlayfs writes everything as the one who mounted it,
-so that nobody could be given the reserved blocks there."""
+so that no user could be given the reserved blocks there."""
 
 
 def create(machine: Machine, lower: Path) -> None:
@@ -31,7 +31,7 @@ def create(machine: Machine, lower: Path) -> None:
     """
     if machine.upper.is_symlink():
         mount(machine)
-    elif not machine.upper.is_dir() and _made(machine):
+    elif not machine.upper.is_dir() and _create_disk(machine):
         _create_data(machine, lower)
         for layer in (machine.work, machine.upper):
             _lead(machine, layer)
@@ -57,8 +57,8 @@ def unmount(machine: Machine) -> None:
             host.run("umount", "--lazy", str(_point(machine)))
 
 
-def _made(machine: Machine) -> bool:
-    """Anew, should an earlier attempt have been interrupted: nobody has written to it.
+def _create_disk(machine: Machine) -> bool:
+    """Starts over if an earlier attempt was interrupted: the disk has no data yet.
 
     In a new file: the kernel may still hold the earlier one's file system, for another machine's mount namespace, and
     would mount that one again, over what the file no longer has.

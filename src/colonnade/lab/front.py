@@ -1,4 +1,4 @@
-"""The machine that plays what stands in front of a site: a provider's load balancer, or a CDN."""
+"""The machine that simulates what is in front of a site: a provider's load balancer, or a CDN."""
 
 from __future__ import annotations
 

@@ -41,7 +41,7 @@ def environment(**extra: str) -> dict[str, str]:
 def require() -> None:
     """Raises UserError unless this computer can hold a lab: root, and the tools installed."""
     require_root()
-    missing = sorted({package for tool, package in PACKAGE_OF.items() if not _found(tool)})
+    missing = sorted({package for tool, package in PACKAGE_OF.items() if not _is_installed(tool)})
     if missing:
         raise UserError("lab", f"this computer lacks {', '.join(missing)}", install_hint(missing))
 
@@ -49,9 +49,9 @@ def require() -> None:
 def install_hint(packages: Sequence[str]) -> str:
     names = " ".join(packages)
     # Fedora has apt as well, since mmdebstrap needs it.
-    if _found("dnf"):
+    if _is_installed("dnf"):
         return f"dnf install {names.replace('iproute2', 'iproute')}"
-    return f"apt-get install {names}" if _found("apt-get") else f"install {names}, as Debian calls them"
+    return f"apt-get install {names}" if _is_installed("apt-get") else f"install {names}, as Debian calls them"
 
 
 def require_root() -> None:
@@ -82,7 +82,7 @@ def last_lines(lines: Sequence[str], count: int = 12) -> str:
     return "\n".join(lines[-count:])
 
 
-def _found(tool: str) -> bool:
+def _is_installed(tool: str) -> bool:
     return shutil.which(tool, path=environment()["PATH"]) is not None
 
 

@@ -1,4 +1,4 @@
-"""The image that machines of a lab stand on: one Debian with every package installed and no daemon enabled."""
+"""The base image of a lab's machines: one Debian with every package installed and no daemon enabled."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ RECIPE = 1
 SPACE = 2_000_000_000
 """Bytes: 1 GB of image, and as much again of archives while it is made."""
 PART = ".part"
-"""Ends the name of an image not whole yet, or no longer."""
+"""Suffix of an incomplete image."""
 KEPT = 2
-"""Images kept although no machine stands on them: the current one and the one before an upgrade."""
+"""Images kept although no machine uses them: the current one and the one before an upgrade."""
 
 
 def key(packages: Sequence[str], suite: str = SUITE) -> str:
@@ -52,7 +52,7 @@ def key(packages: Sequence[str], suite: str = SUITE) -> str:
 def ensure(packages: Sequence[str], log: host.Log, suite: str = SUITE, used: Iterable[str] = ()) -> Path:
     """The image's root folder, built first (a minute) when it is not in the cache.
 
-    Of the images in `used`, on which the lab's machines stand, one with these packages and others will do.
+    Of the images in `used`, which the lab's machines use, one with these packages and others will do.
     Raises UserError when the disk is full or the mirror fails.
     """
     image = CACHE / key(packages, suite)
@@ -74,7 +74,7 @@ def _holds(image: Path, packages: Sequence[str]) -> bool:
 
 
 def prune(used: set[str]) -> None:
-    """Deletes images that no machine stands on, but for the newest two; later, if one is being built just now."""
+    """Deletes images that no machine uses, except the newest two; later, if one is being built just now."""
     with suppress(BlockingIOError), _only_builder(fcntl.LOCK_NB):
         for image in _newest_first()[KEPT:]:
             if image.name not in used:

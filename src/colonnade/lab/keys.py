@@ -47,7 +47,7 @@ def write_known_hosts(spec: LabSpec) -> None:
 
 
 def replace(path: Path, text: str, mode: int) -> None:
-    """Writes a file beside and renames it: a reader sees the old or the new one, whole."""
+    """Replaces a file atomically, by renaming a temporary file."""
     descriptor, beside = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
     with os.fdopen(descriptor, "w") as file:
         os.fchmod(descriptor, mode)

@@ -39,7 +39,7 @@ def up(spec: LabSpec, log: host.Log) -> None:
 def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
     """Deletes the lab's machines with their disks, its links and its bridge; also what is left of a broken lab.
 
-    A site's name does as well as its spec. The image stays for the next time, and so does the operator's key.
+    A site's name can be given instead of its spec. The image stays for the next time, and so does the operator's key.
     """
     host.require_root()
     site = spec if isinstance(spec, str) else spec.site
@@ -86,7 +86,7 @@ def stop(spec: LabSpec, name: str) -> None:
 
 
 def pause(spec: LabSpec, name: str) -> None:
-    """The server stands still, as a virtual machine whose host stops it: no process runs, nothing answers.
+    """Pauses the server, like a virtual machine whose host stops it: no process runs, nothing answers.
 
     `start` lets it go on. Raises UserError when it does not run.
     """

@@ -86,7 +86,7 @@ def forget_neighbour(machine: Machine, bridge: str) -> None:
 
 def _refuse_taken(spec: LabSpec) -> None:
     for interface in json.loads(host.run("ip", "-json", "address", "show")):
-        for network in (own.network for own in _own_addresses(spec)):
+        for network in (address.network for address in _own_addresses(spec)):
             taken = [address for address in _addresses(interface) if address.network.overlaps(network)]
             if taken and interface["ifname"] != spec.bridge:
                 problem = f"the lab's network {network} is in use by {interface['ifname']} ({taken[0]})"

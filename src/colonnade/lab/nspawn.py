@@ -22,7 +22,7 @@ from colonnade.lab.spec import LabSpec, Machine
 
 NSPAWN = Path("/run/systemd/nspawn")
 PATIENCE = 90
-"""Seconds until a machine that answers nobody is given up; ten at once on two cores take five."""
+"""Seconds until an unresponsive machine is given up; ten at once on two cores take five."""
 
 
 def is_running(machine: Machine) -> bool:

@@ -28,7 +28,7 @@ class Process:
 
 @dataclass(frozen=True, slots=True)
 class Running:
-    """What runs of a machine. A whole one has both systemd-nspawn and an init; either may have died alone."""
+    """A machine's processes. A healthy one has both systemd-nspawn and an init; either may have died alone."""
 
     nspawn: int | None
     init: int | None

@@ -22,7 +22,7 @@ PUBLIC = "public"
 
 
 def create(machine: Machine, lower: Path) -> None:
-    """The machine's folder, standing on an image. Raises UserError when it stands on another one already."""
+    """The machine's folder, based on an image. Raises UserError if it is already based on another one."""
     if exists(machine) and _image(machine) != lower:
         raise UserError(
             machine.name,
@@ -80,7 +80,7 @@ def exists(machine: Machine) -> bool:
 
 
 def images_used(site: str = "*") -> set[str]:
-    """Keys of the images that machines of a lab stand on, or of any."""
+    """Keys of the images that machines of a lab use, or of any."""
     return {record.read_text() for record in LABS.glob(f"{site}/*/image")}
 
 

@@ -24,7 +24,7 @@ class Pages:
     session: str | None = None
     """Page that counts in the visitor's session and answers JSON."""
     counter: str = "visits"
-    """Where that count stands in the answer."""
+    """Where that count is in the response."""
     rate: int = 30
     """Reads per second; a fifth as many writes."""
     socket: str | None = None
@@ -119,7 +119,7 @@ class App:
     hosts: tuple[str, ...] = ()
     """Host names that it answers to; the site's domain when empty."""
     prefix: str = "/"
-    """Where its paths begin; the application sees them whole."""
+    """Its path prefix, which is not stripped from requests."""
     server: str = "granian"
     """granian, gunicorn or uvicorn; unused with `command`."""
     static: str | None = None

@@ -20,7 +20,7 @@ from colonnade.model.site import Role, Server, Site
 
 @dataclass(frozen=True, slots=True)
 class Tier:
-    """How a tier stands with some servers gone."""
+    """The state of a tier with some servers down."""
 
     name: str
     serving: bool
@@ -91,7 +91,7 @@ class Component:
     roles: frozenset[Role] = frozenset()
     """Servers with one of these roles have the component; every server when empty."""
     after: tuple[str, ...] = ()
-    """Components that stand first, wherever they are."""
+    """Components that start first, wherever they are."""
     needed_by: tuple[str, ...] = ()
     """Components of the same server that fail requests while this one is stopped: they are drained first."""
     section: str | None = None
@@ -117,7 +117,7 @@ class Component:
     data_paths: tuple[str, ...] = ()
     """Its data on a server: archived when the server is removed: if it returns, it begins empty."""
     survives: Callable[[Site, frozenset[str]], Tier | None] | None = None
-    """How its tier stands when only these servers are alive."""
+    """The state of its tier when only these servers are alive."""
     primary: Primary | None = None
     serves_while_drained: bool = False
     """A drained server still counts for its tier."""
@@ -161,14 +161,17 @@ def healthy_servers(
     def is_enough(name: str, statuses: list[Status]) -> bool:
         return Status.DOWN not in statuses if name == server.name else all(status in enough for status in statuses)
 
-    by_server = {name: [r.status for r in own if r.component == component] for name, own in readings.items()}
+    by_server = {
+        name: [r.status for r in server_readings if r.component == component]
+        for name, server_readings in readings.items()
+    }
     return frozenset(name for name, statuses in by_server.items() if statuses and is_enough(name, statuses))
 
 
 def stop_ends_tier(
     survives: Callable[[Site, frozenset[str]], Tier | None], site: Site, alive: frozenset[str], server: Server
 ) -> bool:
-    """Stopping the server ends a tier that serves now; not so where it would even with all others well."""
+    """Stopping the server ends a tier that serves now; not so where it would even with all others healthy."""
     rest = frozenset(other.name for other in site.servers) - {server.name}
     now, then, at_best = (survives(site, servers) for servers in (alive, alive - {server.name}, rest))
     return bool(now and now.serving and then and not then.serving and at_best and at_best.serving)

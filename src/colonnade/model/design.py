@@ -25,7 +25,7 @@ class Note:
 
 @dataclass(frozen=True)
 class ServerDesign:
-    """One server's resources by component, components in the order in which they stand up."""
+    """One server's resources by component, components in the order in which they start."""
 
     server: Server
     components: tuple[tuple[str, tuple[Resource, ...]], ...]
@@ -49,5 +49,5 @@ class Design:
     layout: Layout
     servers: Mapping[str, ServerDesign]
     order: tuple[tuple[str, ...], ...]
-    """Component names in phases: all of a phase may stand up together once the phases before it stand."""
+    """Component names in phases: those of a phase may start together once the earlier phases are up."""
     notes: tuple[Note, ...] = ()

@@ -36,8 +36,10 @@ def from_samples(samples: Sequence[tuple[Mapping[str, str], float]], now: float)
     if not runs:
         return None
     monitor = max(runs, key=lambda name: runs[name])
-    own = [(labels, at) for labels, at in samples if labels["server"] == monitor and labels["__name__"] == BREAKS]
-    findings = [_finding(labels, max(0, (at - now) / DAY) if at else None) for labels, at in own]
+    monitor_samples = [
+        (labels, at) for labels, at in samples if labels["server"] == monitor and labels["__name__"] == BREAKS
+    ]
+    findings = [_finding(labels, max(0, (at - now) / DAY) if at else None) for labels, at in monitor_samples]
     return Diagnosis(runs[monitor], tuple(soonest_first(sorted(findings, key=lambda finding: finding.server))))
 
 

@@ -26,7 +26,7 @@ class Fault:
     safe: bool = False
     """May be made on a site in production: it ends no more than one server's part, and nothing has to be repaired."""
     isolates: bool = False
-    """Nobody reaches the server, the operator neither: it is made a moment after the answer has left, and only the
+    """Not even the operator reaches the server: it is made a moment after the answer has left, and only the
     server's timer or its return undoes it."""
     app: str = ""
     """The application that it concerns: its worker, its cache. Empty when it concerns all."""

@@ -43,7 +43,7 @@ class Listener:
     protocol: str = "tcp"
     """tcp or udp."""
     health: str | None = None
-    """Path that answers 200 while this listener's own process is well."""
+    """Path that answers 200 while this listener's own process is healthy."""
     metrics: str | None = None
     """Path where Prometheus finds numbers, over HTTPS."""
     daemons: tuple[tuple[str, str], ...] = ()
@@ -66,7 +66,7 @@ class Listener:
 
 @dataclass(frozen=True, slots=True)
 class Certificate:
-    """A leaf certificate for one daemon on one server, and where its three files stand.
+    """A leaf certificate for one daemon on one server, and where its three files are.
 
     Names are DNS names or IP literals. `bundle` asks for key and chain in one file, HAProxy's form.
     The site's CA signs it for serving alone; the other CAs are for clients, and etcd's for both.
@@ -207,7 +207,7 @@ class Layout:
     def _live_runtimes(self) -> frozenset[tuple[str, str]]:
         """(application, runtime) of the releases that are current on app servers."""
         facts = (self.facts.get(server.name, self._unmeasured) for server in self.with_role(Role.APP))
-        return frozenset(pair for found in facts for pair in found.runtimes.items())
+        return frozenset(pair for server_facts in facts for pair in server_facts.runtimes.items())
 
     def tls_variants(self, app: App) -> tuple[bool, ...]:
         """Whether its workers speak TLS: as the spec says, and then otherwise while such a release is live."""

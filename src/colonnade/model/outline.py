@@ -60,7 +60,7 @@ class Outline:
         return tuple(server for server in self.servers if role in server.roles)
 
     def tiers_alive(self, healthy: Mapping[str, Iterable[str]]) -> tuple[Tier, ...]:
-        """The tiers, with these servers well by component."""
+        """The tiers, given the healthy servers of each component."""
         return tuple(_tier(size, frozenset(healthy.get(size.component, ()))) for size in self.tiers)
 
 

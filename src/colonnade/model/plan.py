@@ -29,7 +29,7 @@ class Change:
     stops: bool = False
     """The component stops serving on this server for a moment."""
     first: bool = False
-    """No unit of the component has run on this server: nobody can be disturbed."""
+    """No unit of the component has run on this server: a change interrupts nothing."""
     step: Mapping[str, Any] = field(default_factory=dict, repr=False)
 
 

@@ -52,14 +52,14 @@ class Reading:
     facts: Mapping[str, str] = field(default_factory=dict)
 
 
-# Of a server that somebody has just begun to look at.
+# For a server that has not been probed yet.
 NOT_CHECKED = "not reached yet"
 # By server.
 Readings = Mapping[str, tuple[Reading, ...]]
 
 
 def by_exit_code(output: Output) -> tuple[Status, str, Mapping[str, str]]:
-    """Well when the command succeeds."""
+    """Healthy when the command succeeds."""
     return (Status.OK if output.code == 0 else Status.DOWN), output.text.strip()[:200], {}
 
 

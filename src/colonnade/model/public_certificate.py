@@ -12,13 +12,13 @@ METRIC = "colonnade_public_certificate_"
 """Begins the names of its metrics: `start`, `end` and `renewal` with `_timestamp_seconds`, and `info`."""
 
 
-def describe(name: str, known: Mapping[str, Any]) -> tuple[Status, str, dict[str, str]]:
-    """`known` has `start`, `end` and `renewal` (Unix time), `issuer`, and the `error` with which a CA has refused it.
+def describe(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, dict[str, str]]:
+    """`certificate` has `start`, `end` and `renewal` (Unix time), `issuer`, and the `error` with which a CA has refused it.
 
     Without `renewal`, nothing renews it.
     """
-    error, issuer = known.get("error"), known.get("issuer", "")
-    end, renewal = (datetime.fromtimestamp(known.get(key, 0), UTC) for key in ("end", "renewal"))
+    error, issuer = certificate.get("error"), certificate.get("issuer", "")
+    end, renewal = (datetime.fromtimestamp(certificate.get(key, 0), UTC) for key in ("end", "renewal"))
     facts = {"certificate_of": name}
     if end < datetime.now(UTC):
         ended = f"it ended on {end:%Y-%m-%d}" if issuer else "no certificate was ordered yet"
@@ -27,4 +27,4 @@ def describe(name: str, known: Mapping[str, Any]) -> tuple[Status, str, dict[str
     text = f"until {end:%Y-%m-%d %H:%M} UTC, signed by {issuer}"
     if error:
         return Status.DEGRADED, f"{text}, not renewed: {error}", facts
-    return Status.OK, f"{text}, renewed from {renewal:%Y-%m-%d} on" if known.get("renewal") else text, facts
+    return Status.OK, f"{text}, renewed from {renewal:%Y-%m-%d} on" if certificate.get("renewal") else text, facts

@@ -76,7 +76,7 @@ class Unit:
 
     A change to a file in `restart_on` restarts it, one in `reload_on` reloads it. `ready` is a shell command that
     succeeds once the unit serves; `ready_within` bounds the wait in seconds. `conditional` units may rest until the
-    first release is there. A restart of one with `interrupts=False` is noticed by nobody: no primary moves for it.
+    first release is there. A restart of one with `interrupts=False` has no impact: no primary moves for it.
     """
 
     name: str

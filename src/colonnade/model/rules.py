@@ -12,7 +12,7 @@ class Severity(StrEnum):
     CRITICAL = "critical"
     """Visitors notice, or the next loss would end a tier: sent at once."""
     WARNING = "warning"
-    """Somebody should look within the day: sent."""
+    """Needs attention within a day; a notification is sent."""
     INFO = "info"
     """Happened and is over: shown, never sent."""
 

@@ -63,7 +63,7 @@ class Server:
 
 @dataclass(frozen=True, slots=True)
 class VirtualAddress:
-    """An address that some balancer always holds; `owner` holds it while all is well."""
+    """An address that some balancer always holds; `owner` holds it in normal operation."""
 
     address: str
     owner: str

@@ -30,17 +30,17 @@ async def challenge_problems(site: Site, vault: Vault, *, serving: bool, port: i
 
 
 async def _name_problem(site: Site, name: str, expected: str | None, port: int) -> str | None:
-    wanted = " and ".join(site.addresses)
+    site_addresses = " and ".join(site.addresses)
     try:
         addresses = sorted(await look_up(name))
     except ConnectionError as error:
         return str(error)
     if not addresses:
-        return f"{name} has no DNS record: it needs one with {wanted}"
+        return f"{name} has no DNS record: it needs one with {site_addresses}"
     if expected is None:
         # What is in front has addresses that the spec does not know.
         strangers = set() if site.option(HaproxyOptions).front else set(addresses) - set(site.addresses)
-        return f"{name} leads to {', '.join(sorted(strangers))}, not to {wanted}" if strangers else None
+        return f"{name} leads to {', '.join(sorted(strangers))}, not to {site_addresses}" if strangers else None
     return await _answer_problem(host_under(name), addresses, expected, port)
 
 
@@ -65,7 +65,7 @@ async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
 
 
 async def _answer_problem(name: str, addresses: Iterable[str], expected: str, port: int) -> str | None:
-    """Where something else stands before the site, its answer counts, not its address."""
+    """Where something else is in front of the site, its answer counts, not its address."""
     for address in addresses:
         where = f"http://{host_port(address, port).removesuffix(':80')}/.well-known/acme-challenge/ for {name}"
         try:

@@ -48,8 +48,8 @@ async def read_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
     if not answers and failures:
         raise failures[0]
     # All servers see the same bucket.
-    found = {backup for backups in answers.values() for backup in backups}
-    return tuple(sorted(found, key=lambda backup: (backup.end, backup.server)))
+    all_backups = {backup for backups in answers.values() for backup in backups}
+    return tuple(sorted(all_backups, key=lambda backup: (backup.end, backup.server)))
 
 
 async def read_continuous_since(fleet: Fleet) -> datetime:

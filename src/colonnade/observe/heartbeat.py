@@ -48,7 +48,7 @@ class Heartbeat:
 
 @dataclass
 class LiveServer:
-    """One server, for as long as somebody looks."""
+    """One server, for as long as it is watched."""
 
     server: Server
     probes: tuple[Probe, ...]
@@ -127,7 +127,7 @@ class LiveServer:
             self._heartbeats.append(heartbeat)
 
     def probe(self) -> None:
-        """Asks for the probes, unless they are on their way already."""
+        """Asks for the probes, unless they are in flight already."""
         if self._agent and not self._probing:
             self._probing = True
             self._agent.send_line(json.dumps({"look": True, "id": next(self._numbers)}).encode())

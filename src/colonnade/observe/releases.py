@@ -10,8 +10,8 @@ from colonnade.model.probe import Readings
 def releases_by_app(readings: Readings) -> dict[str, tuple[str, ...]]:
     """Release: servers on which it is current."""
     servers_by_release: dict[str, set[str]] = {}
-    for name, seen in readings.items():
-        for reading in seen:
+    for name, server_readings in readings.items():
+        for reading in server_readings:
             if release := reading.facts.get("release"):
                 servers_by_release.setdefault(release, set()).add(name)
     return {release: tuple(sorted(names)) for release, names in sorted(servers_by_release.items())}
@@ -19,7 +19,9 @@ def releases_by_app(readings: Readings) -> dict[str, tuple[str, ...]]:
 
 def mixed_releases(readings: Readings) -> Iterable[str]:
     """Apps whose servers have different releases: a deploy has failed, or is running."""
-    for app in sorted({r.facts["app"] for seen in readings.values() for r in seen if "app" in r.facts}):
+    for app in sorted(
+        {r.facts["app"] for server_readings in readings.values() for r in server_readings if "app" in r.facts}
+    ):
         app_readings = {
             name: tuple(r for r in readings_there if r.facts.get("app") == app)
             for name, readings_there in readings.items()

@@ -42,5 +42,5 @@ def alternate_balancers(site: Site) -> Iterator[str]:
     addresses: dict[str, list[str]] = {}
     for address in routed_addresses(site):
         addresses.setdefault(owners[address], []).append(address)
-    for turn in cycle([cycle(own) for own in addresses.values()]):
+    for turn in cycle([cycle(balancer_addresses) for balancer_addresses in addresses.values()]):
         yield next(turn)

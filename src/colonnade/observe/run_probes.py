@@ -30,10 +30,10 @@ async def run_probes(layout: Layout, fleet: Fleet, names: Collection[str] | None
     """One round trip to each server, or to each that is named, all at once."""
     servers = [server for server in layout.site.servers if names is None or server.name in names]
 
-    async def look(remote: Remote) -> tuple[Reading, ...]:
+    async def probe_server(remote: Remote) -> tuple[Reading, ...]:
         return await readings(remote, probes_of(layout, remote.server))
 
-    results, failed = await fleet.run_on(look, [s.name for s in servers if s.name in fleet.remotes])
+    results, failed = await fleet.run_on(probe_server, [s.name for s in servers if s.name in fleet.remotes])
     failures: Mapping[str, UserError] = {**fleet.failures, **failed}
     return {
         server.name: results[server.name]

@@ -44,7 +44,7 @@ def verdict(
     planned: PlannedOutage = NO_OUTAGE,
 ) -> SiteStatus:
     """The same from the outline of a site, which is all that a monitor knows."""
-    if all(reading.status is Status.UNKNOWN for own in readings.values() for reading in own):
+    if all(reading.status is Status.UNKNOWN for server_readings in readings.values() for reading in server_readings):
         return SiteStatus(UNKNOWN, ("no server answered",), tiers, readings, outside, planned)
     answers = tuple(reading for reading in outside if _says_something(reading, planned))
     clusters = cluster_primaries(outline, readings)
@@ -69,15 +69,17 @@ def _planned(planned: PlannedOutage) -> Iterable[str]:
 
 def is_healthy(readings: Iterable[Reading], component: str) -> bool:
     """Every reading of the component is ok or degraded."""
-    own = [r for r in readings if r.component == component]
-    return bool(own) and all(r.status in (Status.OK, Status.DEGRADED) for r in own)
+    component_readings = [r for r in readings if r.component == component]
+    return bool(component_readings) and all(r.status in (Status.OK, Status.DEGRADED) for r in component_readings)
 
 
 def _tiers(site: Site, readings: Readings, planned: PlannedOutage) -> tuple[Tier, ...]:
     tiers = []
     for component in discover().values():
         if component.survives is not None:
-            alive = frozenset(name for name, own in readings.items() if is_healthy(own, component.name))
+            alive = frozenset(
+                name for name, server_readings in readings.items() if is_healthy(server_readings, component.name)
+            )
             in_rotation = alive - planned.drained_servers(component.name)
             tier = component.survives(site, alive if component.serves_while_drained else in_rotation)
             tiers.append(tier and replace(tier, can_lose=min(tier.can_lose, max(0, len(in_rotation) - 1))))
@@ -89,15 +91,22 @@ def primaries(readings: Readings, component: str, app: str = "") -> tuple[str, .
 
     def leads(reading: Reading) -> bool:
         facts = reading.facts
-        mine = reading.component == component and (not app or facts.get("app") == app)
-        return mine and reading.status is Status.OK and facts.get("role") == "primary"
+        matches = reading.component == component and (not app or facts.get("app") == app)
+        return matches and reading.status is Status.OK and facts.get("role") == "primary"
 
-    return tuple(name for name, own in readings.items() if any(leads(reading) for reading in own))
+    return tuple(
+        name for name, server_readings in readings.items() if any(leads(reading) for reading in server_readings)
+    )
 
 
 def apps_of(readings: Readings, component: str) -> dict[str, str]:
     """Apps that have a cluster of their own, and what to add to its name: nothing where there is only one."""
-    facts = (reading.facts for own in readings.values() for reading in own if reading.component == component)
+    facts = (
+        reading.facts
+        for server_readings in readings.values()
+        for reading in server_readings
+        if reading.component == component
+    )
     apps = sorted({fact["app"] for fact in facts if "app" in fact})
     return {app: f" of {app}" for app in apps} if len(apps) > 1 else dict.fromkeys(apps or [""], "")
 
@@ -124,7 +133,9 @@ def cluster_primaries(outline: Outline, readings: Readings) -> tuple[ClusterPrim
 def address_holders(readings: Readings, address: str) -> tuple[str, ...]:
     """Balancers that hold an address of visitors."""
     return tuple(
-        name for name, seen in readings.items() if any(address in r.facts.get("addresses", "").split() for r in seen)
+        name
+        for name, server_readings in readings.items()
+        if any(address in r.facts.get("addresses", "").split() for r in server_readings)
     )
 
 
@@ -171,9 +182,9 @@ def _without_primary(clusters: Iterable[ClusterPrimaries], readings: Readings, *
 
 
 def _servers(readings: Readings) -> Iterable[str]:
-    for name, seen in readings.items():
-        bad = [r for r in seen if r.status is not Status.OK]
-        if bad and all(r.status is Status.UNKNOWN for r in seen):
+    for name, server_readings in readings.items():
+        bad = [r for r in server_readings if r.status is not Status.OK]
+        if bad and all(r.status is Status.UNKNOWN for r in server_readings):
             yield f"{name}: {bad[0].text}"
         else:
             yield from (f"{name}: {r.name}: {r.text or r.status}" for r in bad)
@@ -198,15 +209,15 @@ def summary(readings: Iterable[Reading]) -> str:
 
 
 def _has(readings: Readings, component: str) -> bool:
-    return any(r.component == component for seen in readings.values() for r in seen)
+    return any(r.component == component for server_readings in readings.values() for r in server_readings)
 
 
 def replication_lag(readings: Readings) -> dict[str, int]:
     """Bytes of WAL that each replica has yet to replay, as far as one look at different moments can tell."""
     positions = {
         name: (r.facts.get("role"), int(r.facts["wal"]))
-        for name, seen in readings.items()
-        for r in seen
+        for name, server_readings in readings.items()
+        for r in server_readings
         if r.component == "patroni" and r.facts.get("wal", "").isdigit()
     }
     ahead = max((at for role, at in positions.values() if role == "primary"), default=None)
@@ -217,41 +228,53 @@ def replication_lag(readings: Readings) -> dict[str, int]:
 
 def public_certificates(readings: Readings) -> dict[str, str]:
     """Of each name that visitors use, what is known of its certificate: of the load balancer that has the worst."""
-    found = [r for own in readings.values() for r in own if "certificate_of" in r.facts]
-    return {r.facts["certificate_of"]: r.text for r in sorted(found, key=lambda r: ORDER.index(r.status))}
+    certificates = [r for server_readings in readings.values() for r in server_readings if "certificate_of" in r.facts]
+    return {r.facts["certificate_of"]: r.text for r in sorted(certificates, key=lambda r: ORDER.index(r.status))}
 
 
 def uploaded_files(readings: Readings) -> dict[str, str]:
     """Of each app with uploads, how much room they take."""
-    return {r.facts["uploads_of"]: r.text for own in readings.values() for r in own if "uploads_of" in r.facts}
+    return {
+        r.facts["uploads_of"]: r.text
+        for server_readings in readings.values()
+        for r in server_readings
+        if "uploads_of" in r.facts
+    }
 
 
 def recoverable_since(readings: Readings) -> datetime | None:
     """To this moment and every later one the database can go back; None where no backup is known."""
-    found = [int(r.facts["oldest"]) for seen in readings.values() for r in seen if "oldest" in r.facts]
-    return datetime.fromtimestamp(min(found), UTC) if found else None
+    timestamps = [
+        int(r.facts["oldest"]) for server_readings in readings.values() for r in server_readings if "oldest" in r.facts
+    ]
+    return datetime.fromtimestamp(min(timestamps), UTC) if timestamps else None
 
 
 def lacks_recovery_sheet(readings: Readings) -> bool:
-    """Whether nobody has confirmed that what a restore needs is kept outside the site."""
-    found = [r for seen in readings.values() for r in seen if r.component == "pgbackrest"]
-    return bool(found) and all(r.facts.get("sheet") == "0" for r in found)
+    """Whether the operator has yet to confirm that the recovery sheet is stored outside the site."""
+    backup_readings = [
+        r for server_readings in readings.values() for r in server_readings if r.component == "pgbackrest"
+    ]
+    return bool(backup_readings) and all(r.facts.get("sheet") == "0" for r in backup_readings)
 
 
 def last_verification(readings: Readings) -> tuple[datetime, int] | None:
     """When a backup was last restored and checked, and the seconds that its recovery took."""
-    found = [
+    verifications = [
         (int(r.facts["verification"]), int(r.facts["recovery_seconds"]))
-        for seen in readings.values()
-        for r in seen
+        for server_readings in readings.values()
+        for r in server_readings
         if r.facts.get("verified") == "1"
     ]
-    return (datetime.fromtimestamp(max(found)[0], UTC), max(found)[1]) if found else None
+    return (datetime.fromtimestamp(max(verifications)[0], UTC), max(verifications)[1]) if verifications else None
 
 
 def certificate_days(readings: Readings) -> int | None:
     """Days until the first certificate of the site ends; None when none could be read."""
     days = [
-        int(r.facts["certificate_days"]) for seen in readings.values() for r in seen if "certificate_days" in r.facts
+        int(r.facts["certificate_days"])
+        for server_readings in readings.values()
+        for r in server_readings
+        if "certificate_days" in r.facts
     ]
     return min(days, default=None)

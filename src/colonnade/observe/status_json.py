@@ -38,9 +38,9 @@ def as_document(site: Site, status: SiteStatus, ca_path: str) -> dict[str, Any]:
             t.name: {"serving": t.serving, "can_lose": t.can_lose, "alive": t.alive, "total": t.total}
             for t in status.tiers
         },
-        "primary": {name: _one(primaries(status.servers, name)) for name in clusters},
+        "primary": {name: _single_name(primaries(status.servers, name)) for name in clusters},
         "caches": {
-            app: _one(primaries(status.servers, name, app))
+            app: _single_name(primaries(status.servers, name, app))
             for name in clusters
             for app in apps_of(status.servers, name)
             if app
@@ -69,7 +69,7 @@ def dashboard_url(address: str) -> str:
     return f"https://{host_port(address, 443).removesuffix(':443')}/"
 
 
-def _one(names: tuple[str, ...]) -> str | None:
+def _single_name(names: tuple[str, ...]) -> str | None:
     return names[0] if len(names) == 1 else None
 
 

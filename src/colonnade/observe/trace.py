@@ -53,9 +53,9 @@ async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str) -> Trace:
     started = perf_counter()
     address, status, request_id = await _get(addresses, host, path, ca_cert)
     total = (perf_counter() - started) * 1000
-    seen = await _wait_for_records(site, fleet, request_id)
+    request_records = await _wait_for_records(site, fleet, request_id)
     first = Hop("address", address, f"{status}, as the client saw it", round(total, 1))
-    return Trace(url, status, request_id, (first, *hops(seen)))
+    return Trace(url, status, request_id, (first, *hops(request_records)))
 
 
 def _target(site: Site, url: str) -> tuple[tuple[str, ...], str, str]:
@@ -86,12 +86,12 @@ def _status_and_id(answer: Answer) -> tuple[int, str]:
 
 
 async def _wait_for_records(site: Site, fleet: Fleet, request_id: str) -> list[dict[str, Any]]:
-    """What was written down of the request; looked for until all hops have logged it."""
+    """The log records of the request; polls until all hops have logged it."""
     since, deadline = time() - RECENTLY, perf_counter() + LOG_SECONDS
     while True:
-        seen = await records(site, fleet, request_id, since)
-        if is_complete(seen) or perf_counter() > deadline:
-            return seen
+        request_records = await records(site, fleet, request_id, since)
+        if is_complete(request_records) or perf_counter() > deadline:
+            return request_records
         await asyncio.sleep(0.2)
 
 

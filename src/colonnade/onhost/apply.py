@@ -1,6 +1,6 @@
 """Carries out the steps of a plan on one server, in order, and answers after each. Stops at the first failure.
 
-A rerun after any interruption converges: files appear whole or not at all, and the manifest learns of a step only
+A rerun after any interruption converges: files are written atomically, and the manifest learns of a step only
 when it is done.
 """
 

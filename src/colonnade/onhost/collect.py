@@ -35,33 +35,33 @@ def main(request: dict) -> None:
 
 def collect(root: str, request: dict) -> dict:
     unit = f"colonnade-collect-{request['app']}.service"
-    folder, made = f"{root}/collect", f"{root}/collect/files"
+    folder, output_folder = f"{root}/collect", f"{root}/collect/files"
     run(["systemctl", "stop", unit])
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
     os.chmod(folder, READABLE)
     opened = OpenedFiles(os.path.realpath(f"{root}/releases/{request['release']}/app"))
     begin(unit, root, request)
-    finished = wait(unit, made, request["most"], opened)
+    finished = wait(unit, output_folder, request["most"], opened)
     return {**finished, "opened": opened.paths(), "printed": text(f"{folder}/log")[-PRINTED:]}
 
 
 def begin(unit: str, root: str, request: dict) -> None:
-    folder, made = f"{root}/collect", f"{root}/collect/files"
+    folder, output_folder = f"{root}/collect", f"{root}/collect/files"
     place = f"{root}/releases/{request['release']}/app/{request['static']}"
     # What the release itself has there stays there.
     if os.path.isdir(place):
-        shutil.copytree(place, made)
+        shutil.copytree(place, output_folder)
     else:
         os.makedirs(place)
-        os.mkdir(made)
-    give(made, request["user"])
+        os.mkdir(output_folder)
+    give(output_folder, request["user"])
     write_atomically(f"{folder}/variables", request["variables"].encode(), 0o600)
     os.close(os.open(f"{folder}/log", os.O_WRONLY | os.O_CREAT, 0o600))
     properties = [
         *request["properties"],
         f"EnvironmentFile={folder}/variables",
-        f"BindPaths={made}:{place}",
+        f"BindPaths={output_folder}:{place}",
         # No database, no cache: it could change what the live release has there.
         "PrivateNetwork=true",
         f"TimeoutStartSec={request['limit']}",
@@ -84,7 +84,7 @@ def give(folder: str, user: str) -> None:
             shutil.chown(name, user, user)
 
 
-def wait(unit: str, made: str, most: int, opened: OpenedFiles) -> dict:
+def wait(unit: str, output_folder: str, most: int, opened: OpenedFiles) -> dict:
     """Whether it succeeded, and how many bytes it made. It is ended when these are more than a release may have."""
     measured = time.monotonic()
     while active(unit):
@@ -94,10 +94,10 @@ def wait(unit: str, made: str, most: int, opened: OpenedFiles) -> dict:
             raise Failed("the operator is gone")
         if time.monotonic() - measured > MEASURE:
             measured = time.monotonic()
-            if size(made) > most:
+            if size(output_folder) > most:
                 run(["systemctl", "kill", "--signal=SIGKILL", unit])
         time.sleep(PAUSE)
-    return {"done": os.path.exists(f"{os.path.dirname(made)}/done"), "bytes": size(made)}
+    return {"done": os.path.exists(f"{os.path.dirname(output_folder)}/done"), "bytes": size(output_folder)}
 
 
 def size(folder: str) -> int:

@@ -20,14 +20,14 @@ def main(request: dict) -> None:
 @contextlib.contextmanager
 def acting_as(name: str) -> Iterator[None]:
     """The app's user cannot write where nothing is mounted, as root can. The next request is root's again."""
-    account, own = pwd.getpwnam(name), (os.geteuid(), os.getegid())
+    account, original_ids = pwd.getpwnam(name), (os.geteuid(), os.getegid())
     os.setegid(account.pw_gid)
     os.seteuid(account.pw_uid)
     try:
         yield
     finally:
-        os.seteuid(own[0])
-        os.setegid(own[1])
+        os.seteuid(original_ids[0])
+        os.setegid(original_ids[1])
 
 
 def write(folder: str, request: dict) -> dict:
@@ -49,7 +49,7 @@ def write(folder: str, request: dict) -> dict:
 
 
 def intact(folder: str, request: dict) -> list:
-    """Names of the files that are whole."""
+    """Names of the complete files."""
     return [name for name in os.listdir(folder) if not name.endswith(".part") and read(folder, name) == content(name)]
 
 

@@ -155,8 +155,8 @@ def add_accounts(part: str, group: str | None) -> None:
         lines["group"] = f"{group}:x:{account.pw_gid}:\n"
     os.makedirs(f"{part}/etc", exist_ok=True)
     for name, line in lines.items():
-        with open(f"{part}/.colonnade/{name}", "rb") as known, open(f"{part}/etc/{name}", "xb") as file:
-            file.write(line.encode() + known.read())
+        with open(f"{part}/.colonnade/{name}", "rb") as original, open(f"{part}/etc/{name}", "xb") as file:
+            file.write(line.encode() + original.read())
             os.fchmod(file.fileno(), 0o644)
 
 
@@ -169,11 +169,11 @@ def joined(source: str, target: str) -> None:
 
 
 def with_bytecode(source: str, target: str) -> None:
-    """It is valid for the same time and size, wherever the file stands."""
-    here, there = bytecode(source), bytecode(target)
-    if os.path.exists(here):
+    """It is valid for the same time and size, wherever the file is."""
+    source_bytecode, there = bytecode(source), bytecode(target)
+    if os.path.exists(source_bytecode):
         os.makedirs(os.path.dirname(there), exist_ok=True)
-        joined(here, there)
+        joined(source_bytecode, there)
 
 
 def bytecode(path: str) -> str:
@@ -182,7 +182,7 @@ def bytecode(path: str) -> str:
 
 
 def compiled(part: str, final: str) -> None:
-    """The workers may not write there. What does not compile (templates of code, other Pythons') is nobody's error."""
+    """The workers may not write there. What does not compile (templates of code, other Pythons') is not an error."""
     lacking = [path for path in modules(part) if not os.path.exists(bytecode(path))]
     if len(lacking) <= MANY:
         for path in lacking:

@@ -1,4 +1,4 @@
-"""Runs a release's migration, once: a unit of systemd that ends by itself, whether or not somebody waits for it.
+"""Runs a release's migration, once: a unit of systemd that ends by itself, whether or not a deploy waits for it.
 
 In the release's folder: `migrate.log`, what it printed; `migrated`, when it has succeeded. A second runner finds the
 unit at work and waits for it instead of starting another.
@@ -40,7 +40,7 @@ def begin(unit: str, folder: str, request: dict) -> None:
         "Nice=10",
         f"StandardOutput=append:{log}",
         f"StandardError=append:{log}",
-        # By the unit itself: nobody else may be there any more when it ends.
+        # By the unit itself: the caller may have gone when it ends.
         f"ExecStartPost=+/usr/bin/touch {folder}/migrated",
     ]
     words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={unit}"]

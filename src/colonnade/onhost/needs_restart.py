@@ -54,8 +54,8 @@ def older_than_their_packages(packages: dict) -> Iterator[str]:
     """A program in Python has no file open that would show it."""
     installed = installation_times()
     for unit, started in start_times(sorted(packages)).items():
-        own = tuple(packages[unit])
-        if any(moment > started for name, moment in installed.items() if name.startswith(own)):
+        prefixes = tuple(packages[unit])
+        if any(moment > started for name, moment in installed.items() if name.startswith(prefixes)):
             yield unit
 
 

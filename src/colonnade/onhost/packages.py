@@ -23,7 +23,7 @@ SILENT = {
     "NEEDRESTART_SUSPEND": "1",
     "LC_ALL": "C.UTF-8",
 }
-# What dpkg had not written down yet when it was interrupted. As long as there is any, apt-get does nothing.
+# What dpkg had not recorded yet when it was interrupted. As long as there is any, apt-get does nothing.
 JOURNAL = "/var/lib/dpkg/updates"
 LOCKED, LOCK_SECONDS = "Could not get lock", 120
 FAILED = re.compile(r"^dpkg: error processing (?:package|archive) (\S+)", re.MULTILINE)

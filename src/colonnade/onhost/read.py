@@ -61,17 +61,17 @@ def worker_ports() -> dict:
     ports = {}
     for path in glob.glob(WORKER.format("*")):
         with open(path) as file:
-            found = re.search(r'^PORT="?(\d+)', file.read(), re.MULTILINE)
-        if found:
+            match = re.search(r'^PORT="?(\d+)', file.read(), re.MULTILINE)
+        if match:
             name = os.path.basename(path)[: -len("-1.env")]
-            ports[name] = int(found[1])
+            ports[name] = int(match[1])
     return ports
 
 
 def units(names: list[str]) -> dict[str, list[str]]:
     """As unit_states has it. To show one property of a unit systemd puts all together, 3 ms for each unit: those
     that are active and wanted at boot, in most runs all, are known without that."""
-    running = active(names) & wanted()
+    running = active(names) & wanted_at_boot()
     usual = {name: ["active", "enabled", "yes"] for name in names if name in running}
     return usual | unit_states([name for name in names if name not in running])
 
@@ -83,7 +83,7 @@ def active(names: list[str]) -> set[str]:
     return {name for name, _, loaded, state, *_ in rows if (loaded, state) == ("loaded", "active")}
 
 
-def wanted() -> set[str]:
+def wanted_at_boot() -> set[str]:
     """Units that something at boot wants, by our doing or systemd's own."""
     entries = (entry for folder in UNITS for entry in os.scandir(folder))
     links = (entry.path for entry in entries if entry.name.endswith((".wants", ".requires")))

@@ -27,7 +27,7 @@ def frame(kind: bytes, channel: int, data: bytes = b"") -> bytes:
 
 
 def frames(buffer: bytearray) -> list[tuple[bytes, int, bytes]]:
-    """Takes the whole frames out of the buffer; the rest of it stays there."""
+    """Takes the complete frames out of the buffer; the rest of it stays there."""
     result, at = [], 0
     while len(buffer) - at >= HEADER.size:
         kind, channel, length = HEADER.unpack_from(buffer, at)
@@ -133,5 +133,5 @@ def main(request: dict) -> None:
     try:
         Relay(request["target"]).run()
     except BrokenPipeError:
-        # The operator is gone; nobody is left to tell.
+        # The operator has disconnected, so this cannot be reported.
         os._exit(0)

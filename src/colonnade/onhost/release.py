@@ -1,4 +1,4 @@
-"""An application's releases on one server: the steps of a deploy, each done whole or not at all.
+"""An application's releases on one server: the steps of a deploy, each of them atomic.
 
 Under /srv/colonnade/APP: `layers/` (see there), `releases/ID/` (links to layers, release.env, release.json), `current`
 and, for web servers, `next` and `last`; `deploy.json` during a deploy; `history.jsonl`.
@@ -14,7 +14,7 @@ from contextlib import suppress
 
 from colonnade.onhost import file_lists, layers
 from colonnade.onhost.document_versions import stamp
-from colonnade.onhost.release_state import ROOT, history, look, pointed, survey, units, workers
+from colonnade.onhost.release_state import ROOT, history, pointed, survey, units, worker_states, workers
 from colonnade.onhost.shared import Failed, exclusive, reply, run, write_atomically
 from colonnade.onhost.worker_ports import unreachable_workers
 
@@ -141,9 +141,9 @@ def prepare(root: str, names: list, release: str, fresh: bool) -> None:
         discard(f"{root}/workers/{name}.retired")
 
 
-def start(own: list) -> None:
-    run(["systemctl", "reset-failed", *own])
-    done = run(["systemctl", "start", *own])
+def start(unit_names: list) -> None:
+    run(["systemctl", "reset-failed", *unit_names])
+    done = run(["systemctl", "start", *unit_names])
     if done.returncode:
         raise Failed("the workers could not be started", done.stdout)
 
@@ -172,9 +172,9 @@ def ending(app: str, names: list) -> str:
     return f"colonnade-end-{app}-{names[0]}.service"
 
 
-def kill(own: list) -> None:
+def kill(unit_names: list) -> None:
     """The stop comes first, so that nothing starts them again."""
-    running = [unit for unit, (state, *_) in workers(own).items() if state not in ("inactive", "failed", "")]
+    running = [unit for unit, (state, *_) in workers(unit_names).items() if state not in ("inactive", "failed", "")]
     if running:
         run(["systemctl", "stop", "--no-block", *running])
         run(["systemctl", "kill", "--signal=SIGKILL", *running])
@@ -238,7 +238,7 @@ def prune(root: str, request: dict) -> list:
 
 DO = {
     "survey": survey,
-    "look": look,
+    "look": worker_states,
     "unknown": unknown,
     "lacking": lacking,
     "fill": fill,

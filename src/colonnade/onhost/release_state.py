@@ -1,4 +1,4 @@
-"""What stands of an application on one server, and how its workers are. Changes nothing, but makes its folder."""
+"""The state of an application and its workers on one server. Changes nothing, except that it creates its folder."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def units(app: str, names: list) -> list:
     return [f"colonnade-{app}@{name}.service" for name in names]
 
 
-def look(root: str, request: dict) -> dict:
+def worker_states(root: str, request: dict) -> dict:
     return workers(request["units"])
 
 

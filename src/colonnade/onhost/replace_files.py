@@ -1,4 +1,4 @@
-"""Changes a group of files together: all written beside, checked, then renamed; after a failed check the old stand."""
+"""Replaces a group of files together: writes, validates, then renames them. A failed check keeps the old files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Runs a command that waits for a systemd unit, for as long as somebody at the other end reads what it prints.
+"""Runs a command that waits for a systemd unit, for as long as the client reads its output.
 
 Sent as an argument of `python3 -c`, not as the agent is: its standard input belongs to the command.
 """

@@ -31,7 +31,7 @@ class Failed(Exception):
 
 
 def write_atomically(path: str, data: bytes, mode: int) -> None:
-    """A reader sees the whole file or none."""
+    """Writes the file atomically."""
     beside = path + ".colonnade-new"
     descriptor = os.open(beside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
     with os.fdopen(descriptor, "wb") as file:

@@ -62,7 +62,7 @@ def fail(error: OSError) -> None:
 
 
 def receive(folder: str) -> dict:
-    """Each file is written whole or not at all: after an interruption the next run sends the others."""
+    """Each file is written atomically: after an interruption the next run sends the others."""
     with tarfile.open(fileobj=sys.stdin.buffer, mode="r|") as archive:
         for member in archive:
             path = os.path.join(folder, member.name)

@@ -14,7 +14,7 @@ STANDARD_OUTPUT = 1
 
 
 def operator_is_gone() -> bool:
-    """Nobody reads our answers any more: what waits for other servers would wait in vain, and hold the lock."""
+    """The operator has disconnected: waiting for other servers would only hold the lock."""
     answers = select.poll()
     answers.register(STANDARD_OUTPUT, 0)
     return bool(answers.poll(0))

@@ -54,7 +54,7 @@ class Watch:
 
     def beat(self, full: bool) -> None:
         answers = [ask(path, words) for path, words in self.sockets] if full else None
-        self.say({"beat": time.monotonic(), "cpu": cpu(), "cpus": os.cpu_count(), "sockets": answers})
+        self.reply({"beat": time.monotonic(), "cpu": cpu(), "cpus": os.cpu_count(), "sockets": answers})
 
     def listen(self) -> bool:
         """False when the operator is gone."""
@@ -67,12 +67,12 @@ class Watch:
 
     def answer(self, request: dict) -> None:
         if "run" in request:
-            self.say({"ran": request["id"], "output": shell(*request["run"])})
+            self.reply({"ran": request["id"], "output": shell(*request["run"])})
         else:
             outputs = self.pool.map(lambda command: shell(command, self.timeout), self.commands)
-            self.say({"look": request["id"], "outputs": list(outputs)})
+            self.reply({"look": request["id"], "outputs": list(outputs)})
 
-    def say(self, answer: object) -> None:
+    def reply(self, answer: object) -> None:
         with self.lock:
             sys.stdout.write(json.dumps(answer, separators=(",", ":")) + "\n")
             sys.stdout.flush()
@@ -97,12 +97,12 @@ def ask(path: str, words: str) -> str | None:
             opened.settimeout(PATIENCE)
             opened.connect(path)
             opened.sendall(words.encode() + b"\n")
-            return whole(opened).decode(errors="replace")
+            return read_all(opened).decode(errors="replace")
     except OSError:
         return None
 
 
-def whole(opened: socket.socket) -> bytes:
+def read_all(opened: socket.socket) -> bytes:
     parts, length = [], 0
     while (data := opened.recv(1 << 16)) and length < LONGEST:
         parts.append(data)
@@ -113,5 +113,5 @@ def whole(opened: socket.socket) -> bytes:
 def main(request: dict) -> None:
     with suppress(BrokenPipeError):
         Watch(request).run()
-    # Threads may still wait for probes; the operator is gone, nobody is left to tell.
+    # Threads may still wait for probes; the operator has disconnected and needs no results.
     os._exit(0)

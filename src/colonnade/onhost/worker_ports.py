@@ -1,4 +1,4 @@
-"""Where workers listen that nobody can reach: at another port than theirs, or on loopback alone."""
+"""Finds workers that are unreachable because they listen on the wrong port, or only on loopback."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ def expected_port(unit: str) -> str:
 
 def addresses_of(unit: str, sockets: str) -> list:
     """Of `ss -Hltnp`: (address, port) of the processes in the unit."""
-    found = []
+    addresses = []
     for line in sockets.splitlines():
         pids = re.findall(r"pid=(\d+)", line)
         if any(f"/{unit}" in text(f"/proc/{pid}/cgroup").replace("\\x2d", "-") for pid in pids):
             address, _, port = line.split()[3].rpartition(":")
-            found.append((address, port))
-    return found
+            addresses.append((address, port))
+    return addresses
 
 
 def describe(unit: str, port: str, addresses: list) -> str:
@@ -44,9 +44,9 @@ def describe(unit: str, port: str, addresses: list) -> str:
         return ""
     if not addresses:
         return NO_PORT.format(unit=unit, port=port)
-    here = [address for address, own in addresses if own == port]
-    if not here:
+    bound_addresses = [address for address, bound_port in addresses if bound_port == port]
+    if not bound_addresses:
         return OTHER_PORT.format(unit=unit, port=port, other=addresses[0][1])
-    if all(address.startswith(LOOPBACK) for address in here):
-        return ONLY_LOCAL.format(unit=unit, address=here[0])
+    if all(address.startswith(LOOPBACK) for address in bound_addresses):
+        return ONLY_LOCAL.format(unit=unit, address=bound_addresses[0])
     return ""

@@ -120,9 +120,9 @@ def require_success(app: App, server: Server, answer: dict[str, Any]) -> None:
     raise UserError(where, problem, hint.format(static=app.static), detail=detail)
 
 
-def completed(app: App, bundle: Bundle, made: tuple[Member, ...]) -> Bundle:
+def completed(app: App, bundle: Bundle, collected: tuple[Member, ...]) -> Bundle:
     """On app servers the static folder is a link to the layer that web servers have, too."""
-    assets = layer("static", static.served(made))
+    assets = layer("static", static.served(collected))
     folder = PurePosixPath(str(app.static))
     up = "../" * len(folder.parts)
     link = Member(folder.as_posix(), b"", target=f"{up}{assets.name}")

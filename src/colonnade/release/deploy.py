@@ -98,10 +98,10 @@ class Releases:
     async def _complete_webs(self, app_state: AppState, release: str) -> None:
         """A web server that is newer than the release has no static files of it."""
         webs = app_state.with_release(Role.WEB)
-        having = [state.server.name for state in webs if release in state.releases]
-        for state in webs if having else ():
+        holders = [state.server.name for state in webs if release in state.releases]
+        for state in webs if holders else ():
             if release not in state.releases:
-                step = {"app": self.servers.app.name, "release": release, "source": having[0], "parts": ("static",)}
+                step = {"app": self.servers.app.name, "release": release, "source": holders[0], "parts": ("static",)}
                 text = f"static files of release {release}"
                 await copy_files(self.servers.fleet, Change(state.server.name, RELEASE, "ship", text, step=step))
 
@@ -113,7 +113,7 @@ class Releases:
             await Migration(self.servers, self.log).run(await self.servers.survey(), intent)
 
     async def _read_state(self) -> AppState:
-        """What stands, once nothing is at work any more."""
+        """The app's state, once no operation is running."""
         state = await self.servers.survey()
         if state.intent:
             self.log(
@@ -126,8 +126,8 @@ class Releases:
 
     async def _note_interrupted(self, app_state: AppState, intent: Intent) -> None:
         """A migration from which there is no way back would otherwise be forgotten with its deploy."""
-        known = any(line["release"] == intent.target for line in app_state.history)
-        if app_state.irreversible(intent.target) and not known:
+        in_history = any(line["release"] == intent.target for line in app_state.history)
+        if app_state.irreversible(intent.target) and not in_history:
             line = {"release": intent.target, "at": now(), "who": intent.who, "verb": "deploy", "from": intent.base}
             ended = {"result": "interrupted", "irreversible": True}
             await self.servers.run_on(self.servers.all, "note", line={**line, **ended})
@@ -202,8 +202,8 @@ class Releases:
 
 
 def _missing_release(app_state: AppState, release: str) -> UserError:
-    having = [state.server.name for state in app_state.with_release(Role.APP) if release in state.releases]
-    problem = f"this release is only on {' and '.join(having)}" if having else "no app server has this release"
+    holders = [state.server.name for state in app_state.with_release(Role.APP) if release in state.releases]
+    problem = f"this release is only on {' and '.join(holders)}" if holders else "no app server has this release"
     kept = ", ".join(last_live(app_state.history, app_state.kept))
     hint = f"one that all of them keep: {kept}" if kept else "colonnade deploy"
     return UserError(release, f"{problem}; nothing was changed", hint)

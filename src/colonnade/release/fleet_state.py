@@ -1,4 +1,4 @@
-"""What stands of an app on its servers, as they were asked, and what follows for a deploy. Pure."""
+"""The state of an app as its servers report it, and what follows for a deploy. Pure."""
 
 from __future__ import annotations
 
@@ -109,8 +109,8 @@ def from_answer(server: Server, answer: Mapping[str, Any]) -> ServerAppState:
         answer["current"],
         {release: read("release.json", record) for release, record in answer["releases"].items()},
         tuple(
-            Generation(found["release"], found["retired"], _workers(found["workers"]))
-            for found in answer["generations"]
+            Generation(generation["release"], generation["retired"], _workers(generation["workers"]))
+            for generation in answer["generations"]
         ),
         _workers(answer["processes"]),
         from_fields(Intent, read("deploy.json", answer["intent"])) if answer["intent"] else None,

@@ -19,9 +19,9 @@ from colonnade.observe.routes import alternate_balancers
 
 # One answer's time: a page that takes longer is as good as none, and balancers think so after 1 s.
 ANSWER = 3.0
-# Seconds between rounds: until all are well, and from then on.
+# Seconds between rounds: until all are healthy, and from then on.
 SOON, BETWEEN = 0.2, 0.25
-# Seconds between looks at the server itself, until all are well. A round takes longer where there is much to do.
+# Seconds between checks on the server itself, until all are healthy. A round takes longer under load.
 CHECK_EVERY = 1.0
 # Each asks a new worker for a page so many times before others come. docs/decisions/0024-warm-workers.md
 VISITORS, VISITS = 2, 4
@@ -36,7 +36,7 @@ class Unhealthy(Exception):
 
 
 class NeverHealthy(Unhealthy):
-    """It has not answered well once."""
+    """It has never passed a health check."""
 
 
 @dataclass(frozen=True)
@@ -52,7 +52,7 @@ class HealthGate:
     async def wait_healthy(
         self, names: tuple[str, ...], within: float, broken: Broken, live: tuple[str, ...] | None = None
     ) -> None:
-        """Every worker answers well at last. Unhealthy otherwise.
+        """Waits until every worker is healthy, or raises Unhealthy.
 
         With `live`, workers of the live release or none, its pages must answer too, unless theirs do not.
         """
@@ -123,7 +123,7 @@ class HealthGate:
                 raise Unhealthy(problem + (", and the live release does not" if before else ""))
 
     async def _round(self, names: tuple[str, ...], address: str) -> str:
-        """What is wrong with the first worker that is not well; nothing when all are."""
+        """The problem of the first unhealthy worker; nothing if all are healthy."""
         answers = await asyncio.gather(*(self._ask(name, address) for name in names))
         return next((problem for problem in answers if problem), "")
 
@@ -138,7 +138,7 @@ class HealthGate:
         return verdict(name, path, answer.status, answered_by(answer))
 
     async def _get(self, name: str, address: str, path: str) -> Answer:
-        """The worker's answer; another one's where the endpoints do not take it to be well."""
+        """The worker's answer; another one's where the endpoints consider it unhealthy."""
         host, password = self.layout.site.host_of(self.app), gate_password(self.layout)
         for tls in self.layout.tls_variants(self.app):
             headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"}
@@ -154,7 +154,7 @@ def answered_by(answer: Answer) -> str:
 
 
 def verdict(name: str, path: str, status: int, by: str) -> str:
-    """Another worker answers for one that the endpoints do not take to be well."""
+    """Another worker answers for one that the endpoints consider unhealthy."""
     if by == name and 200 <= status < 400:
         return ""
     if by == name:

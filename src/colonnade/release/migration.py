@@ -25,7 +25,7 @@ class Migration:
     log: Callable[[str], None]
 
     async def settle(self, app_state: AppState) -> None:
-        """Waits for the one that an earlier runner has left at work. UserError where nobody can tell."""
+        """Waits for a migration that an earlier deploy left running. UserError if its state is unknown."""
         intent = app_state.intent
         if intent and intent.migrating_on:
             self._require_told(app_state, intent)

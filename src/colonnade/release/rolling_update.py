@@ -13,12 +13,12 @@ from colonnade.release.fleet_state import AppState
 from colonnade.release.server_steps import AppServers
 from colonnade.release.server_update import NeverHealthyOnServer, ServerUpdate, ServerUpdates
 
-# The way back may take so many times `start`: that release was well before, and there is nothing better to wait for.
+# A rollback may take this many times `start`: that release was healthy before, and there is no alternative.
 PATIENCE = 3
 
 
 class RollbackFailed(UserError):
-    """The way back failed as well: the fleet is on two releases."""
+    """The rollback failed as well: the fleet is on two releases."""
 
 
 @dataclass(frozen=True)
@@ -27,7 +27,7 @@ class RollingUpdate:
     updates: ServerUpdates
     target: str
     hold: float
-    """Seconds that the first server must stay well before the next has its turn."""
+    """Seconds that the first server must stay healthy before the next is updated."""
     judge_pages: bool
     """False for a rollback: nothing may stop it that is not worse than what it leaves."""
     log: Callable[[str], None]
@@ -62,7 +62,7 @@ class RollingUpdate:
         await asyncio.gather(*(self.updates.wait_healthy(s.server, s.serving, turn, time.time()) for s in settled))
 
     async def _back(self, failure: UserError) -> None:
-        """The one that failed first: it is out, and nobody waits for it."""
+        """The one that failed first: it is drained, and is not waited for."""
         errors, turn = [], ServerUpdate(self.base, PATIENCE * self.servers.app.start)
         for server in reversed(self.updates.begun):
             kill = isinstance(failure, NeverHealthyOnServer) and failure.where == server.name

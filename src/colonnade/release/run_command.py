@@ -33,7 +33,7 @@ def in_release(app: App, command: Iterable[str]) -> Invocation:
 
 
 def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
-    """A shell's words for the server. The program that runs the unit ends it once nobody waits for it any more."""
+    """The shell command for the server. The program that runs the unit stops it when the client disconnects."""
     # Variables come from files that systemd reads: nothing secret is in a command line.
     flags = [f"--property={unit_property}" for unit_property in invocation.properties(unit)]
     wait = ("--pty",) if terminal else ("--pipe",)
@@ -55,11 +55,11 @@ def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
 
 def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str:
     """The first server whose workers of the app all answer. UserError when there is none."""
-    for name, seen in readings.items():
-        workers = [r for r in seen if r.component == "app" and r.name.startswith(f"colonnade-{app.name}@")]
+    for name, server_readings in readings.items():
+        workers = [r for r in server_readings if r.component == "app" and r.name.startswith(f"colonnade-{app.name}@")]
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
-    seen_as = "; ".join(f"{name}: {_best_status(seen)}" for name, seen in readings.items())
+    seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
     hint = "see colonnade status; --on SERVER takes one all the same"
     raise UserError(app.name, "no app server is healthy", hint, detail=seen_as)
 

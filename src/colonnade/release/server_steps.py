@@ -79,7 +79,7 @@ class AppServers:
         return AppState(await self.survey_of(self.all))
 
     async def survey_of(self, servers: Iterable[Server]) -> tuple[ServerAppState, ...]:
-        async def one(remote: Remote) -> Any:
+        async def survey_server(remote: Remote) -> Any:
             runs = remote.server.has(Role.APP)
             units = {"generations": self.generations if runs else (), "processes": self.processes if runs else ()}
             answer = await self._ask(remote, "survey", QUICK, **units)
@@ -87,7 +87,7 @@ class AppServers:
                 raise UserError(remote.server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
             return from_answer(remote.server, answer)
 
-        return tuple((await self._run_on(one, servers)).values())
+        return tuple((await self._run_on(survey_server, servers)).values())
 
     async def run_on(self, servers: Iterable[Server], op: str, within: float = QUICK, **request: Any) -> dict[str, Any]:
         """The same step on some servers at once: answers by server. UserError of the first that fails."""
@@ -106,7 +106,7 @@ class AppServers:
         await self.on(server, "begin", names=self.generations[generation], release=release)
 
     async def retire(self, server: Server, generation: int, *, kill: bool) -> None:
-        """Nobody waits until they have ended."""
+        """Does not wait for them to exit."""
         end = end_command(self.app, generation)
         await self.on(server, "retire", names=self.generations[generation], end=end, kill=kill)
 

@@ -22,7 +22,7 @@ GRACE = 60.0
 
 
 class NeverHealthyOnServer(UserError):
-    """A release on a server has not answered well once."""
+    """A release on a server has not passed any health check."""
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ class ServerUpdate:
 
     release: str
     start: float
-    """Seconds until its workers must have answered well."""
+    """Seconds until its workers must be healthy."""
     hold: float = 0
     """Seconds that they must go on doing so."""
     next: Server | None = None
@@ -52,7 +52,7 @@ class ServerUpdates:
     """Servers on which workers were started, the first one first."""
 
     async def run(self, server: Server, turn: ServerUpdate) -> None:
-        """Nobody waits until the old workers have ended."""
+        """Does not wait for the old workers to exit."""
         self._begin(server)
         (state,) = await self.servers.survey_of((server,))
         new = state.generation_for(turn.release, self.base)
@@ -66,7 +66,7 @@ class ServerUpdates:
         await undrain_servers(self.servers.fleet, drains)
         if beside:
             old = await self._rotation(server).in_rotation(1 - new, 1 - new)
-            # The lease ends when there is nobody left to get a request.
+            # The lease ends when no worker is left to get a request.
             await drain_servers(self.servers.fleet, old, self.servers.app.drain + GRACE)
             await self.servers.retire(server, 1 - new, kill=turn.kill)
 

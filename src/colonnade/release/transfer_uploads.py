@@ -22,7 +22,7 @@ from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite
 
 AT_ONCE = 4
-"""Archives on their way: a small file takes 0.1 s to write, in which others can be written too."""
+"""Archives in flight: a small file takes 0.1 s to write, in which others can be written too."""
 BYTES, FILES = 32 << 20, 200
 """Of one archive, unless it is one file. After an interruption no more is sent twice."""
 
@@ -62,9 +62,9 @@ class Transfer:
         source, _ = await self._present()
         names = missing(source, local_files(self.folder))
 
-        async def fetch(batch: tuple[str, ...], archive: Path, got: Callable[[int], None]) -> None:
+        async def fetch(batch: tuple[str, ...], archive: Path, on_progress: Callable[[int], None]) -> None:
             request = payload("uploads", {"op": "send", "names": batch, **self._request})
-            status, error = await self.remote.save(COMMAND, archive, got, stdin=request)
+            status, error = await self.remote.save(COMMAND, archive, on_progress, stdin=request)
             if status != 0:
                 raise agent_error(self.remote, "uploads", error)
             await asyncio.to_thread(unpack, archive, frozenset(batch), self.folder)
@@ -132,8 +132,8 @@ def missing(source: Files, target: Files) -> tuple[str, ...]:
     return tuple(name for name, entry in source.items() if name not in target or _is_older(target[name], entry))
 
 
-def _is_older(known: tuple[int, int], entry: tuple[int, int]) -> bool:
-    return known != entry and known[1] <= entry[1]
+def _is_older(existing: tuple[int, int], entry: tuple[int, int]) -> bool:
+    return existing != entry and existing[1] <= entry[1]
 
 
 def batches(names: Iterable[str], files: Files) -> Iterator[tuple[str, ...]]:

@@ -58,8 +58,8 @@ class Upload:
     async def _lacking(self, server: Server, layers: Iterable[Layer]) -> dict[str, list[str]]:
         """Keys of files by layer. Of the list of files, which may have megabytes, only what is new is sent."""
         groups = {layer.name: layer.groups for layer in layers}
-        known = {name: [*groups[name]] for name in groups}
-        unknown = await self.servers.on(server, "unknown", STALLED, layers=known)
+        group_names = {name: [*groups[name]] for name in groups}
+        unknown = await self.servers.on(server, "unknown", STALLED, layers=group_names)
         if not unknown:
             return {}
         new = {group: groups[name][group] for name in unknown for group in unknown[name]}

@@ -18,7 +18,7 @@ class WorkerRotation:
     servers: AppServers
     server: Server
     enabled: bool
-    """False where nothing serves yet: nobody else could take the requests."""
+    """False where nothing serves yet: no other worker could take the requests."""
 
     async def in_rotation(self, generation: int, present: int) -> tuple[Drain, ...]:
         """Its drains, where no operator has taken the server out: there it stays out, whichever workers it has.

@@ -45,7 +45,7 @@ class Source:
 
     @property
     def is_plain(self) -> bool:
-        """A file with SQL. Half of one looks complete to whoever reads it."""
+        """A file with SQL. A truncated one looks complete to its reader."""
         return self.path is not None and not next(unpacked(self.path), b"").startswith(CUSTOM_FORMAT)
 
     @property
@@ -62,7 +62,7 @@ def source_of(text: str) -> Source:
     if url.scheme in PORTS and url.hostname:
         _require_port(url)
         options = {f"PG{key.upper()}": value for key, value in parse_qsl(url.query) if key.startswith("ssl")}
-        found = {
+        parameters = {
             "PGHOST": url.hostname,
             "PGPORT": str(url.port or PORTS[url.scheme]),
             "PGUSER": unquote(url.username or ""),
@@ -70,7 +70,7 @@ def source_of(text: str) -> Source:
             "PGDATABASE": unquote(url.path.lstrip("/")),
             **options,
         }
-        variables = tuple((key, value) for key, value in found.items() if value)
+        variables = tuple((key, value) for key, value in parameters.items() if value)
         port, user = f":{url.port}" if url.port else "", f"{url.username}@" if url.username else ""
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         plain = url._replace(netloc=f"{user}{host}{port}").geturl()
@@ -112,9 +112,9 @@ DROP SCHEMA public CASCADE;
 CREATE SCHEMA public AUTHORIZATION "{app}";
 SET ROLE "{app}";"""
     # When the source fails midway the commit is missing. For a plain file the operator's computer sends it, at the end.
-    say = "printf '%s\\n'"
-    end = "" if source.is_plain else f" && {say} {shlex.quote(COMMIT)}"
-    sql = f"{{ {say} {shlex.quote(begin)} && {source.command}{end}; }}"
+    print_line = "printf '%s\\n'"
+    end = "" if source.is_plain else f" && {print_line} {shlex.quote(COMMIT)}"
+    sql = f"{{ {print_line} {shlex.quote(begin)} && {source.command}{end}; }}"
     load = f"env -u PGHOST -u PGPORT -u PGUSER -u PGPASSWORD -u PGDATABASE psql -h {SOCKETS} -d {app}"
     return with_variables(f"{sql} | {load} -qX -v ON_ERROR_STOP=1 -o /dev/null")
 

@@ -18,7 +18,7 @@ SEQUENCES = (
     "SELECT format('SELECT setval(%L, %s);', format('%I.%I', schemaname, sequencename), last_value)"
     " FROM pg_sequences WHERE last_value IS NOT NULL"
 )
-# The statement contains a password, and one that fails would be in the log as a whole.
+# The statement contains a password, and one that fails would be logged in full.
 NOT_LOGGED = "SET log_min_error_statement = panic; SET log_statement = none; SET log_min_duration_statement = -1; "
 # Those that FOR ALL TABLES would publish, but for what extensions bring here themselves.
 TABLES = (
@@ -43,12 +43,12 @@ async def follow(primary: Remote, app: str, source: Source) -> None:
     await _old(primary, source, f"DROP PUBLICATION IF EXISTS {PUBLICATION}")
     await _old(primary, source, f"CREATE PUBLICATION {PUBLICATION} {tables}")
     # Of a copy that was begun before. Its tables are gone by now.
-    await _here(primary, app, f"DROP SUBSCRIPTION IF EXISTS {subscription(app)}")
+    await _run_on_primary(primary, app, f"DROP SUBSCRIPTION IF EXISTS {subscription(app)}")
     names = {"PGDATABASE": "dbname"}
     options = {names.get(key, key.removeprefix("PG").lower()): value for key, value in source.variables}
     connection = " ".join(f"{key}={_quoted(value)}" for key, value in options.items()).replace("'", "''")
     create = f"CREATE SUBSCRIPTION {subscription(app)} CONNECTION '{connection}' PUBLICATION {PUBLICATION}"
-    await _here(primary, app, f"{NOT_LOGGED}{create}")
+    await _run_on_primary(primary, app, f"{NOT_LOGGED}{create}")
 
 
 async def _require_replication(primary: Remote, source: Source) -> None:
@@ -86,7 +86,7 @@ async def published_tables(primary: Remote, source: Source) -> str:
 
 async def copied(primary: Remote, app: str) -> str:
     """How many tables are complete, like `3 of 12`."""
-    return await _here(primary, app, COPIED)
+    return await _run_on_primary(primary, app, COPIED)
 
 
 async def finish(primary: Remote, app: str, source: Source) -> None:
@@ -97,13 +97,13 @@ async def finish(primary: Remote, app: str, source: Source) -> None:
         f" WHERE relid IS NULL AND pid IS NOT NULL AND subname = '{subscription(app)[1:-1]}'"
     )
     deadline = monotonic() + CATCH_UP
-    while await _here(primary, app, reached) != "t" or not _is_complete(await copied(primary, app)):
+    while await _run_on_primary(primary, app, reached) != "t" or not _is_complete(await copied(primary, app)):
         if monotonic() > deadline:
             problem = f"{await copied(primary, app)} tables are copied, and the rest has not arrived"
             raise UserError(source.name, problem, "stop the writes to the old database, then run it again")
         await asyncio.sleep(0.5)
-    await _here(primary, app, await _old(primary, source, SEQUENCES))
-    await _here(primary, app, f"DROP SUBSCRIPTION {subscription(app)}")
+    await _run_on_primary(primary, app, await _old(primary, source, SEQUENCES))
+    await _run_on_primary(primary, app, f"DROP SUBSCRIPTION {subscription(app)}")
     await _old(primary, source, f"DROP PUBLICATION {PUBLICATION}")
 
 
@@ -129,7 +129,7 @@ async def _old(primary: Remote, source: Source, statement: str, options: str = "
     return await _answer(primary, words, source.head + statement.encode(), source.name)
 
 
-async def _here(primary: Remote, app: str, statement: str) -> str:
+async def _run_on_primary(primary: Remote, app: str, statement: str) -> str:
     words = f"{AS_POSTGRES} psql -AtqX -v ON_ERROR_STOP=1 -h {SOCKETS} -d {app}"
     return await _answer(primary, words, statement.encode(), primary.server.name)
 

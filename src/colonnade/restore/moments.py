@@ -10,9 +10,9 @@ from colonnade.observe.backups import Backup
 
 def describe_moment(moment: datetime) -> str:
     """In the operator's zone, and in UTC where that is another."""
-    own = moment.astimezone()
-    utc = f" ({moment:%H:%M:%S} UTC)" if own.utcoffset() else ""
-    return f"{own:%Y-%m-%d %H:%M:%S %Z}{utc}"
+    local = moment.astimezone()
+    utc = f" ({moment:%H:%M:%S} UTC)" if local.utcoffset() else ""
+    return f"{local:%Y-%m-%d %H:%M:%S %Z}{utc}"
 
 
 def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime) -> None:

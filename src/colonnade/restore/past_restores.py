@@ -24,9 +24,9 @@ async def read_past_restores(fleet: Fleet) -> tuple[PastRestore, ...]:
         return {_from_line(remote.server.name, line) for line in output.splitlines()}
 
     answers, _ = await fleet.run_on(read)
-    found = set().union(*answers.values())
-    finished = {restore.at for restore in found if restore.is_finished}
-    by_time = {restore.at: replace(restore, is_finished=restore.at in finished) for restore in found}
+    all_restores = set().union(*answers.values())
+    finished = {restore.at for restore in all_restores if restore.is_finished}
+    by_time = {restore.at: replace(restore, is_finished=restore.at in finished) for restore in all_restores}
     return tuple(by_time[at] for at in sorted(by_time))
 
 
@@ -49,8 +49,8 @@ async def record_restore(fleet: Fleet, restore: PastRestore) -> None:
 
 
 def _from_line(server: str, line: bytes) -> PastRestore:
-    found = read_document(server, NAME, json.loads(line))
-    at, to = (datetime.fromisoformat(found[key]) for key in ("at", "to"))
+    document = read_document(server, NAME, json.loads(line))
+    at, to = (datetime.fromisoformat(document[key]) for key in ("at", "to"))
     # Once, a restore left one line, whether it failed or not.
-    is_undo, is_finished = found.get("undo", False), found.get("finished", True)
-    return PastRestore(at, to, found["timeline"], found["position"], is_undo, is_finished)
+    is_undo, is_finished = document.get("undo", False), document.get("finished", True)
+    return PastRestore(at, to, document["timeline"], document["position"], is_undo, is_finished)

@@ -113,7 +113,7 @@ class DatabaseReplacement:
             await self.start(astray)
 
     async def _start(self, names: tuple[str, ...], within: float) -> tuple[str, ...]:
-        """Those that neither lead nor stream after so many seconds. Nobody limits the time for copying the data."""
+        """Those that neither lead nor stream after so many seconds. Copying the data has no time limit."""
         await self._run(f"systemctl start patroni {' '.join(guard_units(self.layout))}", names)
         waiting, deadline = names, monotonic() + within
         while monotonic() < deadline:
@@ -155,8 +155,8 @@ async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> N
     """Raises UserError when the moment cannot be reached: the storage was away, and WAL was dropped."""
 
     async def has_all(remote: Remote) -> bool:
-        look = f"{AS_POSTGRES} {ROOT}/watch gap {target.backup.last_wal} {target.next_wal}"
-        return (await remote.run(look))[0] == 0
+        gap_command = f"{AS_POSTGRES} {ROOT}/watch gap {target.backup.last_wal} {target.next_wal}"
+        return (await remote.run(gap_command))[0] == 0
 
     # A restore takes each segment from whichever server has it.
     keepers = [server.name for server in backup_servers(site) if server.name in fleet.remotes]
@@ -170,4 +170,4 @@ async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> N
 async def find_primary(layout: Layout, fleet: Fleet) -> str | None:
     """Of database servers alone; None when none of them leads."""
     readings = await run_probes(layout, fleet, list(fleet.remotes))
-    return next((name for name, seen in readings.items() if role_of(seen) == "primary"), None)
+    return next((name for name, server_readings in readings.items() if role_of(server_readings) == "primary"), None)

@@ -35,20 +35,20 @@ class AppRelease:
     def describe(self, choice: Choice) -> str:
         if self.fitting(choice) is Choice.THEN:
             return f"{self.app.name}: goes back to release {self.then}, which was live then"
-        gone = "" if self.kept else ", which the servers no longer have"
-        then = f"release {self.then or 'unknown'} was live then{gone}"
+        missing_note = "" if self.kept else ", which the servers no longer have"
+        then = f"release {self.then or 'unknown'} was live then{missing_note}"
         return f"{self.app.name}: stays at release {self.live}, and its migration runs; {then}"
 
 
 async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> list[tuple[Releases, AppRelease]]:
     """Apps that have been deployed since this moment."""
-    found = []
+    changed = []
     for releases in all_releases:
         state = await releases.servers.survey()
         then = live_at(state.history, moment)
         if state.live and then != state.live:
-            found.append((releases, AppRelease(releases.servers.app, state.live, then, then in state.kept)))
-    return found
+            changed.append((releases, AppRelease(releases.servers.app, state.live, then, then in state.kept)))
+    return changed
 
 
 async def match_release(releases: Releases, change: AppRelease, choice: Choice) -> None:

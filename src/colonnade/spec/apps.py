@@ -132,9 +132,9 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int) -> tuple[App
 
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
-    made = {"path", "host", "health", "warm", "timeout", "env", "maintenance"}
+    converted = {"path", "host", "health", "warm", "timeout", "env", "maintenance"}
     tables = {"processes", "jobs", "cache", "uploads", "drill"}
-    plain = app.model_dump(exclude=made | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
+    plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     return App(
         name=name,
         path=resolve(app.path, folder),
@@ -156,8 +156,8 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
 
 
 def _image(table: AppTable) -> ContainerImage:
-    own = {key: getattr(table, key) for key in ("dockerfile", "target", "build_secrets", *images.OF_IMAGE)}
-    return ContainerImage(name=table.image, build_args=tuple(table.build_args.items()), **own)
+    settings = {key: getattr(table, key) for key in ("dockerfile", "target", "build_secrets", *images.OF_IMAGE)}
+    return ContainerImage(name=table.image, build_args=tuple(table.build_args.items()), **settings)
 
 
 def _uploads(table: UploadsTable, folder: Path) -> Uploads:

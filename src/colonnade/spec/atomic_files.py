@@ -1,4 +1,4 @@
-"""Files on the operator's computer, written whole or not at all; most of them private."""
+"""Files on the operator's computer, written atomically; most of them private."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def create(path: Path, content: bytes) -> bool:
     """Writes a file that only its owner may read; False when there is one already, which stays as it is."""
     beside = _written(path, content)
     try:
-        path.hardlink_to(beside)  # unlike a rename, refuses to replace what somebody else has just made
+        path.hardlink_to(beside)  # unlike a rename, refuses to replace what another process has just made
     except FileExistsError:
         return False
     except OSError:  # a file system without hard links
@@ -32,7 +32,7 @@ def replace(path: Path, content: bytes) -> None:
 
 
 def rewrite(path: Path, content: bytes) -> None:
-    """Puts new content in the place of what is there, whole or not at all; who may read it stays as it is."""
+    """Replaces the file's content atomically and keeps its permissions."""
     mode = path.stat().st_mode & 0o777
     beside = _written(path, content)
     beside.chmod(mode)

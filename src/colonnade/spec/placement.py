@@ -1,4 +1,4 @@
-"""Where roles stand that the spec leaves out."""
+"""Places the roles that the spec omits."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def place_roles(servers: Sequence[Server], listed: frozenset[Role]) -> tuple[tup
     `listed` are the roles that the spec places itself.
     """
     chosen = {role: _hosts(role, servers) for role in (Role.ETCD, Role.CACHE, Role.MONITOR) if role not in listed}
-    before = {role: _having(role, servers) for role in chosen}
+    before = {role: _with_role(role, servers) for role in chosen}
     notes = (_note(role, hosts, before[role]) for role, hosts in chosen.items() if hosts != before[role])
     names = {role: frozenset(host.name for host in hosts) for role, hosts in chosen.items()}
     placed = tuple(_with(server, names) for server in servers)
@@ -34,8 +34,8 @@ def place_roles(servers: Sequence[Server], listed: frozenset[Role]) -> tuple[tup
 
 def _hosts(role: Role, servers: Sequence[Server]) -> tuple[Server, ...]:
     if role is Role.MONITOR:
-        return _spread(_having(role, servers), QUORUM) or _spread(_having(Role.WEB, servers), MONITORS)
-    databases = _having(Role.DB, servers)
+        return _spread(_with_role(role, servers), QUORUM) or _spread(_with_role(Role.WEB, servers), MONITORS)
+    databases = _with_role(Role.DB, servers)
     if len(databases) >= QUORUM:
         return _spread(databases, QUORUM)
     return tuple(_by_tier(servers))[:QUORUM]
@@ -53,10 +53,10 @@ def _spread(servers: Sequence[Server], count: int) -> tuple[Server, ...]:
 
 
 def _by_tier(servers: Sequence[Server]) -> Iterable[Server]:
-    return {server.name: server for role in FILL for server in _having(role, servers)}.values()
+    return {server.name: server for role in FILL for server in _with_role(role, servers)}.values()
 
 
-def _having(role: Role, servers: Sequence[Server]) -> tuple[Server, ...]:
+def _with_role(role: Role, servers: Sequence[Server]) -> tuple[Server, ...]:
     return tuple(server for server in servers if server.has(role))
 
 
@@ -73,7 +73,7 @@ def _note(role: Role, hosts: Iterable[Server], before: Iterable[Server]) -> Note
 
 
 def _watch(placed: Sequence[Server]) -> tuple[Note, ...]:
-    monitors = _having(Role.MONITOR, placed)
+    monitors = _with_role(Role.MONITOR, placed)
     if len(monitors) != 1:
         return ()
     text = f"one monitor, {monitors[0].name}: while it is down the site serves, but nobody gets alerts"
@@ -81,7 +81,7 @@ def _watch(placed: Sequence[Server]) -> tuple[Note, ...]:
 
 
 def _advice(servers: Sequence[Server]) -> tuple[Note, ...]:
-    count = len(_having(Role.DB, servers))
+    count = len(_with_role(Role.DB, servers))
     if count >= QUORUM:
         return ()
     what = "one db server: its loss is the loss of the database" if count == 1 else "two db servers: one may be lost"

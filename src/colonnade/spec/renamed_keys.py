@@ -12,7 +12,7 @@ from colonnade.spec.toml.document import Document
 from colonnade.spec.toml.positions import Keys, Place, Positions
 
 RENAMED: dict[str, str] = {}
-"""Old key: new key, as in `"balance.limit": "balance.rate"`. A * stands for a name, as in `"apps.*.probe"`."""
+"""Old key: new key, as in `"balance.limit": "balance.rate"`. A * matches a name, as in `"apps.*.probe"`."""
 
 
 def new_name(keys: Keys) -> Keys | None:

@@ -16,7 +16,7 @@ from colonnade.spec.toml import edit as editing
 ALL = "all"
 WORKERS = "workers"
 MOST_WORKERS = 49
-# Where each commit must stand on two servers, one of three may be lost.
+# Where each commit must be on two servers, one of three may be lost.
 DURABLE = 3
 Listed = Mapping[str, Sequence[str]]
 """Names of servers by the role that the spec lists them under."""

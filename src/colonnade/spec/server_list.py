@@ -73,9 +73,9 @@ def _in_tree(node: Any, path: tuple[str, ...], name: str = "") -> Iterator[Liste
         *above, last = _names(path) or [""]
         yield ListedServer(_label(name) or last, (node,), " ".join(above) or last)
     elif isinstance(node, dict):
-        own = name or next((node[key] for key in NAME_KEYS if isinstance(node.get(key), str)), "")
+        node_name = name or next((node[key] for key in NAME_KEYS if isinstance(node.get(key), str)), "")
         for key, value in node.items():
-            yield from _in_tree(value, (*path, str(key)), own)
+            yield from _in_tree(value, (*path, str(key)), node_name)
     elif isinstance(node, list):
         for number, value in enumerate(node, 1):
             yield from _in_tree(value, _numbered(path, number), name)
@@ -94,8 +94,8 @@ def _names(path: Iterable[str]) -> list[str]:
 def _name(key: str) -> str:
     """Without the words that name no server: `web_ips` → `web`, `server-1` → `server-1`, `hosts` → nothing."""
     words = re.split(r"[_\W]+", _label(key))
-    own = [word for word in words if not GENERAL.fullmatch(word)]
-    return "-".join(own if own and own[0][:1].isalpha() else words if own else ())
+    specific = [word for word in words if not GENERAL.fullmatch(word)]
+    return "-".join(specific if specific and specific[0][:1].isalpha() else words if specific else ())
 
 
 def _label(name: str) -> str:

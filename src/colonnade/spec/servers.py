@@ -1,4 +1,4 @@
-"""`[servers]` → servers: one name may stand under several roles."""
+"""`[servers]` → servers: one name may be listed under several roles."""
 
 from __future__ import annotations
 

@@ -71,7 +71,11 @@ def _word(group: str) -> str:
 def _roles(named: Mapping[str, ListedServer]) -> tuple[dict[str, list[str]], list[str]]:
     """Names by role as the spec lists them, and what was guessed."""
     by_name = {name: role for name, server in named.items() if (role := _role(name, server))}
-    roles = {role: [name for name, own in by_name.items() if own is role] for role in Role if role in by_name.values()}
+    roles = {
+        role: [name for name, server_role in by_name.items() if server_role is role]
+        for role in Role
+        if role in by_name.values()
+    }
     if Role.DB not in roles or not roles.keys() & STAND_INS.keys():
         return _by_number(list(named))
     notes = [f"left out, as its name says no role: {name}" for name in named if name not in by_name]

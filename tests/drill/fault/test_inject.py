@@ -127,4 +127,4 @@ def test_an_id_is_the_same_for_the_same_fault_alone() -> None:
 def test_a_servers_clock_is_read_by_its_fastest_answer() -> None:
     """It is 1000 s ahead of ours; its answers took 80, 2 and 30 ms."""
     answers = FaultAnswers([(10.08, {"now": 1010.0}), (11.002, {"now": 1011.0}), (12.03, {"now": 1012.0})])
-    assert answers.here(1011.5) == pytest.approx(11.502)
+    assert answers.local_time(1011.5) == pytest.approx(11.502)

@@ -158,7 +158,7 @@ def nasty() -> Outcome:
         good.history,
         injections=broken,
         events=(Event(11, "patroni", NASTY, NASTY), Event(12, NASTY, NASTY, NASTY)),
-        looks=(StatusSample(0, "serving"), StatusSample(11, NASTY, (NASTY,))),
+        status_samples=(StatusSample(0, "serving"), StatusSample(11, NASTY, (NASTY,))),
     )
     findings = (Finding(NASTY, Verdict.FAIL, NASTY, {NASTY: 1}, (NASTY,)),)
     return replace(

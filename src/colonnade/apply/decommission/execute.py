@@ -94,8 +94,8 @@ class Decommission:
 def split_members_change(plan: Plan) -> tuple[Plan, Plan]:
     """A plan in two: who belongs to the site is remembered anew only when all the rest is done."""
 
-    def some(changes: Iterable[Change]) -> Plan:
+    def plan_with(changes: Iterable[Change]) -> Plan:
         return replace(plan, changes=tuple(changes))
 
     memory = [change for change in plan.changes if change.action == MEMBERS_STEP]
-    return some(change for change in plan.changes if change.action != MEMBERS_STEP), some(memory)
+    return plan_with(change for change in plan.changes if change.action != MEMBERS_STEP), plan_with(memory)

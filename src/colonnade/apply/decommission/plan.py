@@ -29,7 +29,7 @@ class Removal:
     components: tuple[str, ...]
     """What leaves, in the order in which it is stopped."""
     stops: tuple[Change, ...] = ()
-    """Empty where nothing runs any more, or nobody answers."""
+    """Empty where nothing runs any more, or the server is unreachable."""
     drains: tuple[Drain, ...] = ()
     cleanups: tuple[Cleanup, ...] = ()
     last: tuple[Change, ...] = ()
@@ -86,7 +86,7 @@ def _components(site: Site, server: Server) -> list[str]:
 def plan_additions(wide: Design, final: Design, actual: Mapping[str, Actual]) -> Plan:
     """New servers join before old ones are removed. The old ones let them in: one of them may lead etcd,
     or be the primary. Nothing else is done there: on a rerun some of it has been stopped for good."""
-    plan = make_plan(wide, {name: each for name, each in actual.items() if name in wide.servers})
+    plan = make_plan(wide, {name: state for name, state in actual.items() if name in wide.servers})
     admitting = {component.name for component in discover().values() if component.admits_members}
     changes = (c for c in plan.changes if c.server in final.servers or (c.component in admitting and not c.stops))
     return replace(plan, changes=tuple(changes))
@@ -104,26 +104,26 @@ def _removal(wide: Design, final: Design, server: Server, actual: Actual | None)
     site = final.layout.site
     ranked = [name for phase in reversed(wide.order) for name in phase]
     components = tuple(name for name in ranked if name in _components(site, server))
-    gone = server.name not in site.by_name
+    whole_server = server.name not in site.by_name
     drains = drains_of_components(drains_of(wide.layout, server), components) if server.name in wide.servers else ()
     farewells = [f for name in components for f in discover()[name].cleanups(final.layout, server)]
     stops = tuple(_stops(server, components, actual)) if actual else ()
-    last = tuple(_last(server, gone, components, actual)) if actual else ()
-    return Removal(server, gone, components, stops, drains if stops else (), tuple(farewells), last)
+    last = tuple(_last(server, whole_server, components, actual)) if actual else ()
+    return Removal(server, whole_server, components, stops, drains if stops else (), tuple(farewells), last)
 
 
 def _stops(server: Server, components: tuple[str, ...], actual: Actual) -> Iterator[Change]:
     for component in components:
-        for name, known in sorted(actual.manifest["units"].items()):
-            if known["component"] == component:
+        for name, entry in sorted(actual.manifest["units"].items()):
+            if entry["component"] == component:
                 step = {"op": "unit", "component": component, "name": name, "action": "stop", "forget": True}
                 yield Change(server.name, component, "stop", name, "none, drained before", stops=True, step=step)
 
 
-def _last(server: Server, gone: bool, components: tuple[str, ...], actual: Actual) -> Iterator[Change]:
+def _last(server: Server, whole_server: bool, components: tuple[str, ...], actual: Actual) -> Iterator[Change]:
     data = [path for name in components for path in discover()[name].data_paths]
     step = {"component": "base", "data": data, "name": server.name, "address": server.address}
-    if gone:
+    if whole_server:
         count = len(actual.manifest["files"])
         yield Change(server.name, RETIRE, "remove", f"all {count} files of the site", step={"op": "retire", **step})
     elif data:

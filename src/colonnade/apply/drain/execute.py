@@ -45,16 +45,22 @@ async def without_operator_drains(fleet: Fleet, drains: Iterable[Drain]) -> tupl
     chosen = tuple(drains)
     drains_on = by_run_on(chosen)
 
-    async def one(remote: Remote) -> list[Drain]:
-        asked = drains_on[remote.server.name]
+    async def read_operator_drains(remote: Remote) -> list[Drain]:
+        server_drains = drains_on[remote.server.name]
         # One question: sshd takes ten at a time from one operator, and there may be more apps.
-        script = "\n".join(f"if {{ {drained_by_operator(d)}; }}; then echo {i}; fi" for i, d in enumerate(asked))
+        script = "\n".join(
+            f"if {{ {drained_by_operator(d)}; }}; then echo {i}; fi" for i, d in enumerate(server_drains)
+        )
         _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(script)}")
-        return [asked[int(number)] for number in output.split()]
+        return [server_drains[int(number)] for number in output.split()]
 
-    answers, failures = await fleet.run_on(one, [name for name in drains_on if name in fleet.remotes])
-    # A server that is lost by now sends nobody anything.
-    out = [drain for found in (*answers.values(), *(drains_on[name] for name in failures)) for drain in found]
+    answers, failures = await fleet.run_on(read_operator_drains, [name for name in drains_on if name in fleet.remotes])
+    # A server that is down by now sends no traffic.
+    out = [
+        drain
+        for server_drains in (*answers.values(), *(drains_on[name] for name in failures))
+        for drain in server_drains
+    ]
     return tuple(drain for drain in chosen if drain not in out)
 
 
@@ -73,23 +79,23 @@ async def drained_during(fleet: Fleet, drains: Iterable[Drain], lease: float, wi
 async def _run_on_all(fleet: Fleet, drains: Iterable[Drain], script: Callable[[Drain], str], problem: str) -> None:
     drains_on = by_run_on(drains)
 
-    async def one(remote: Remote) -> None:
+    async def run_scripts(remote: Remote) -> None:
         for drain in drains_on[remote.server.name]:
             status, output, error = await remote.run(f"/bin/sh -c {shlex.quote(script(drain))}")
             if status:
                 text = (output + error).decode(errors="replace")
                 raise UserError(remote.server.name, f"{drain.server} {problem}", "see colonnade status", detail=text)
 
-    await fleet.run_or_raise(one, [name for name in drains_on if name in fleet.remotes])
+    await fleet.run_or_raise(run_scripts, [name for name in drains_on if name in fleet.remotes])
 
 
 async def _all_succeed(fleet: Fleet, drains: tuple[Drain, ...], script: Callable[[Drain], str]) -> bool:
     """The script succeeds wherever it can be asked."""
     drains_on = by_run_on(drains)
 
-    async def one(remote: Remote) -> bool:
+    async def scripts_succeed(remote: Remote) -> bool:
         words = " && ".join(f"{{ {script(drain)}\n}}" for drain in drains_on[remote.server.name])
         return (await remote.run(f"/bin/sh -c {shlex.quote(words)}"))[0] == 0
 
-    answers, _ = await fleet.run_on(one, [name for name in drains_on if name in fleet.remotes])
+    answers, _ = await fleet.run_on(scripts_succeed, [name for name in drains_on if name in fleet.remotes])
     return all(answers.values())

@@ -30,7 +30,7 @@ def undrain_script(drain: Drain) -> str:
 
 
 def drained_by_operator(drain: Drain) -> str:
-    """Succeeds when somebody has taken it out for good: to bring it back is not for a passing deploy or apply."""
+    """Succeeds if the operator has drained it. A deploy or an apply must not undrain it."""
     return f"{{ {drain.is_drained}; }} && ! test -e {_lease_file(drain)}"
 
 

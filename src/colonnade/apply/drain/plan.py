@@ -22,7 +22,7 @@ def drains_of_components(drains: Iterable[Drain], components: Collection[str]) -
 
 def drains_before_stop(layout: Layout, server: Server, components: Collection[str]) -> tuple[Drain, ...]:
     """For these components to be stopped there, and those that need them. A component that no other server has is not
-    drained: nobody could take over."""
+    drained: no other server could take over."""
     all_components = discover()
     failing = {*components, *(name for stopped in components for name in all_components[stopped].needed_by)}
     shared = {name for name in failing if sum(map(all_components[name].on, layout.site.servers)) > 1}

@@ -32,10 +32,12 @@ async def read_planned_outage(layout: Layout, fleet: Fleet) -> PlannedOutage:
 async def apps_in_maintenance(layout: Layout, fleet: Fleet) -> tuple[str, ...]:
     """Apps for which at least one balancer answers itself."""
 
-    async def one(remote: Remote) -> list[str]:
+    async def read_maintenance(remote: Remote) -> list[str]:
         return (await remote.run(READ_MAINTENANCE))[1].decode().split()
 
-    answers, _ = await fleet.run_on(one, [s.name for s in layout.with_role(Role.LB) if s.name in fleet.remotes])
+    answers, _ = await fleet.run_on(
+        read_maintenance, [s.name for s in layout.with_role(Role.LB) if s.name in fleet.remotes]
+    )
     names = {name for answer in answers.values() for name in answer}
     return tuple(app.name for app in layout.site.apps if app.name in names)
 
@@ -47,13 +49,13 @@ async def read_drained(layout: Layout, fleet: Fleet) -> Out:
         for drain in drains_of(layout, server):
             drains_on.setdefault(drain.run_on, {}).setdefault((drain.component, drain.server), []).append(drain)
 
-    async def one(remote: Remote) -> list[tuple[str, str]]:
+    async def read_server(remote: Remote) -> list[tuple[str, str]]:
         drains = drains_on[remote.server.name]
         _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(status_script(drains.items()))}")
         words = (line.split() for line in output.decode().splitlines())
         return [(component, server) for component, server in words]
 
-    answers, _ = await fleet.run_on(one, [name for name in drains_on if name in fleet.remotes])
+    answers, _ = await fleet.run_on(read_server, [name for name in drains_on if name in fleet.remotes])
     return frozenset(pair for answer in answers.values() for pair in answer)
 
 

@@ -45,11 +45,11 @@ def _has_component(actual: Actual, component: str) -> bool:
 
 
 def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> Iterator[Change]:
-    having = {s.name: actual[s.name].releases.get(app.name, "") for s in site.with_role(role) if s.name in actual}
-    live = Counter(release for release in having.values() if release).most_common(1)
-    for name, release in having.items():
+    release_on = {s.name: actual[s.name].releases.get(app.name, "") for s in site.with_role(role) if s.name in actual}
+    live = Counter(release for release in release_on.values() if release).most_common(1)
+    for name, release in release_on.items():
         if live and not release:
-            others = (other for other, theirs in having.items() if theirs == live[0][0])
+            others = (other for other, theirs in release_on.items() if theirs == live[0][0])
             fitting = (o for o in others if role != Role.APP or _can_copy(app, actual[o].facts, actual[name].facts))
             if source := next(fitting, None):
                 parts, what = PARTS[role]

@@ -30,5 +30,5 @@ async def critical_alerts(layout: Layout, fleet: Fleet, within: float = math.inf
     return tuple(sorted({text for answer in answers.values() for text in answer}))
 
 
-def recent_critical(found: Iterable[Alert], since: float) -> list[str]:
-    return [f"{a.name}: {a.summary}" for a in found if a.severity == Severity.CRITICAL and a.since > since]
+def recent_critical(alerts: Iterable[Alert], since: float) -> list[str]:
+    return [f"{a.name}: {a.summary}" for a in alerts if a.severity == Severity.CRITICAL and a.since > since]

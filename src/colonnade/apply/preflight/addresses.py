@@ -14,9 +14,9 @@ from colonnade.spec.checks.networks import is_private
 Interface = IPv4Interface | IPv6Interface
 
 
-def address_findings(site: Site, server: Server, own: ServerFacts) -> Iterator[Finding]:
+def address_findings(site: Site, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     """Daemons listen on the address; a virtual one can only move within the network of its balancers."""
-    present = [ip_interface(address) for addresses in own.networks.values() for address in addresses]
+    present = [ip_interface(address) for addresses in server_facts.networks.values() for address in addresses]
     if ip_address(server.address) not in [interface.ip for interface in present]:
         usable = [str(interface.ip) for interface in present if not interface.is_link_local]
         hint = f'address = "{usable[0]}", and ssh = "{server.address}" for this computer' if usable else "add it"
@@ -31,12 +31,12 @@ def address_findings(site: Site, server: Server, own: ServerFacts) -> Iterator[F
 
 def _public_addresses(site: Site, server: Server, present: Sequence[Interface]) -> Iterator[Finding]:
     """Some providers translate them: then no interface has a public address, and nothing is wrong."""
-    known = {server.address, *server.public, *(vip.address for vip in site.vips)}
-    having = {str(interface.ip) for interface in present if not interface.is_link_local}
-    others = sorted(address for address in having - known if not is_private(address))
+    in_spec = {server.address, *server.public, *(vip.address for vip in site.vips)}
+    configured = {str(interface.ip) for interface in present if not interface.is_link_local}
+    others = sorted(address for address in configured - in_spec if not is_private(address))
     for address in server.public:
         same_family = [other for other in others if (":" in other) == (":" in address)]
-        if address not in having and same_family:
+        if address not in configured and same_family:
             text = f"none of its network interfaces has its public address {address}"
             hint = f'public = "{same_family[0]}", unless the provider translates the address'
             yield Finding("warning", server.name, text, hint)

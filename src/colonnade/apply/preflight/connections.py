@@ -76,7 +76,7 @@ def _can_be_tried(layout: Layout, facts: Mapping[str, ServerFacts], connection: 
     if target.is_new or source.is_new:
         return target.is_new and source.is_new and not is_taken
     servers = (layout.site.by_name[connection.source], layout.site.by_name[connection.target])
-    return is_taken and all(_knows(one, server) for one in (source, target) for server in servers)
+    return is_taken and all(_knows(peer, server) for peer in (source, target) for server in servers)
 
 
 def _knows(facts: ServerFacts, server: Server) -> bool:
@@ -118,9 +118,11 @@ def _ports(protocol: str, ports: list[int]) -> str:
 
 def _other_addresses(layout: Layout, results: Mapping[Connection, Result]) -> Iterator[Finding]:
     """Firewalls let a server in by its address in the spec."""
-    seen = {(c.source, result.seen_from): c.target for c, result in results.items() if c.source and result.seen_from}
-    for (source, address), target in seen.items():
-        own = layout.site.by_name[source].address
-        if address != own:
-            problem = f"{target} sees it come from {address}, and would refuse it: the spec has {own}"
+    target_by_origin = {
+        (c.source, result.seen_from): c.target for c, result in results.items() if c.source and result.seen_from
+    }
+    for (source, address), target in target_by_origin.items():
+        spec_address = layout.site.by_name[source].address
+        if address != spec_address:
+            problem = f"{target} sees it come from {address}, and would refuse it: the spec has {spec_address}"
             yield Finding("error", source, problem, f'the address that the others see: address = "{address}"')

@@ -26,13 +26,13 @@ def _missing(design: Design, actual: Actual, name: str) -> set[str]:
     return {package.name for _, package in design.servers[name].all(Package)} - actual.packages
 
 
-def package_findings(site: Site, server: Server, own: ServerFacts) -> Iterator[Finding]:
-    if not own.packages:
+def package_findings(site: Site, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+    if not server_facts.packages:
         return
     nat = nat_of(site, server)
-    if nat and not nat.is_gateway and UNIT not in own.actual.manifest["units"]:
+    if nat and not nat.is_gateway and UNIT not in server_facts.actual.manifest["units"]:
         text = "cannot get packages yet: `apply` opens its way out through the load balancers first"
         yield Finding("info", server.name, text, "")
         return
-    last = own.packages.splitlines()[-1]
+    last = server_facts.packages.splitlines()[-1]
     yield Finding("error", server.name, f"packages cannot be installed: {last}", "make `apt-get update` work there")

@@ -28,10 +28,10 @@ async def read_facts(design: Design, fleet: Fleet, actual: Mapping[str, Actual])
     async def read(remote: Remote) -> ServerFacts:
         name = remote.server.name
         client = await remote.connection.run("echo $SSH_CLIENT")
-        asked = time()
+        asked_at = time()
         answer = await ask(remote, "preflight", packages=missing_packages(design, actual, name))
         return _facts(
-            remote, actual[name], answer, answer["time"] - asked, str(client.stdout).partition(" ")[0].strip()
+            remote, actual[name], answer, answer["time"] - asked_at, str(client.stdout).partition(" ")[0].strip()
         )
 
     return await fleet.run_or_raise(read, [name for name in design.servers if name in actual])
@@ -65,7 +65,9 @@ async def try_connections(design: Design, fleet: Fleet, facts: Mapping[str, Serv
             await process.line()
             return process
 
-        listeners = await fleet.run_or_raise(listen, [name for name, own in facts.items() if own.is_new])
+        listeners = await fleet.run_or_raise(
+            listen, [name for name, server_facts in facts.items() if server_facts.is_new]
+        )
         tried = await asyncio.gather(
             *(_try(design, fleet, facts, [c for c in chosen if c.source == source]) for source in sources)
         )
@@ -85,7 +87,7 @@ async def _vrrp_senders(listener: AgentProcess) -> list[str]:
 def _with_vrrp(
     design: Design, connection: Connection, result: Result, senders: Mapping[str, Collection[str]]
 ) -> Result:
-    """Nobody answers VRRP: only the server that hears it knows."""
+    """VRRP has no replies: only the receiver knows that a packet arrived."""
     if connection.protocol != "vrrp" or result.problem:
         return result
     source = design.layout.site.by_name[connection.source].address

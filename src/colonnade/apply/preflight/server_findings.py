@@ -30,83 +30,85 @@ FIREWALLS = {"ufw.service": "ufw disable", "firewalld.service": "systemctl disab
 def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
     """Of all servers that answered, in the order of the spec."""
     for server in (server for server in design.layout.site.servers if server.name in facts):
-        own = facts[server.name]
-        yield from _system(server, own)
-        yield from package_findings(design.layout.site, server, own)
-        yield from _clock(server, own, facts)
-        yield from address_findings(design.layout.site, server, own)
-        yield from _login(design, server, own)
-        yield from _taken_ports(design, server, own)
-        if own.is_new:
-            yield from _size(server, own)
-            yield from _others(design, server, own)
+        server_facts = facts[server.name]
+        yield from _system(server, server_facts)
+        yield from package_findings(design.layout.site, server, server_facts)
+        yield from _clock(server, server_facts, facts)
+        yield from address_findings(design.layout.site, server, server_facts)
+        yield from _login(design, server, server_facts)
+        yield from _taken_ports(design, server, server_facts)
+        if server_facts.is_new:
+            yield from _size(server, server_facts)
+            yield from _others(design, server, server_facts)
     yield from _twice(facts)
 
 
-def _system(server: Server, own: ServerFacts) -> Iterator[Finding]:
-    if problem := version_problem(server, own.actual.facts.debian):
-        yield Finding("error", server.name, f"runs {own.system}: {problem}", f"install Debian {DEBIAN}")
-    if own.actual.facts.machine not in MACHINES:
-        text = f"has a processor of the kind {own.actual.facts.machine}"
+def _system(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+    if problem := version_problem(server, server_facts.actual.facts.debian):
+        yield Finding("error", server.name, f"runs {server_facts.system}: {problem}", f"install Debian {DEBIAN}")
+    if server_facts.actual.facts.machine not in MACHINES:
+        text = f"has a processor of the kind {server_facts.actual.facts.machine}"
         yield Finding("error", server.name, text, f"use one of {', '.join(MACHINES)}")
 
 
-def _clock(server: Server, own: ServerFacts, facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
+def _clock(server: Server, server_facts: ServerFacts, facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
     """Where all servers agree, this computer is wrong."""
     clocks = [other.clock for other in facts.values()]
-    if abs(own.clock) < SECONDS:
+    if abs(server_facts.clock) < SECONDS:
         return
-    direction = "ahead of" if own.clock > 0 else "behind"
+    direction = "ahead of" if server_facts.clock > 0 else "behind"
     hint = "set it: certificates are not valid before this computer's time"
     if len(clocks) > 1 and max(clocks) - min(clocks) < SECONDS:
         hint = "set this computer's clock: the servers agree with each other"
-    yield Finding("error", server.name, f"its clock is {abs(own.clock):.0f} s {direction} this computer's", hint)
+    yield Finding(
+        "error", server.name, f"its clock is {abs(server_facts.clock):.0f} s {direction} this computer's", hint
+    )
 
 
-def _login(design: Design, server: Server, own: ServerFacts) -> Iterator[Finding]:
+def _login(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     """After the first apply the firewall lets in the operators alone, and on port 22."""
     site = design.layout.site
     networks = [ip_network(network) for network in site.operators]
     # To the others one logs in from a load balancer, and the firewall allows that.
-    client = own.client if site.access.is_direct(server) else None
+    client = server_facts.client if site.access.is_direct(server) else None
     if client and not any(ip_address(client) in network for network in networks):
         hint = f'add "{client}" to allow, or you are locked out after the next apply'
         yield Finding("error", server.name, f"you log in from {client}, which [ssh] allow does not have", hint)
-    ssh = sorted(port for port, holder in own.ports.items() if holder in ("ssh.service", "sshd"))
+    ssh = sorted(port for port, holder in server_facts.ports.items() if holder in ("ssh.service", "sshd"))
     if ssh and SSH not in ssh:
         text = f"SSH listens on port {ssh[0]}, and the firewall will open port {SSH} alone"
         yield Finding("error", server.name, text, f"add `Port {SSH}` to /etc/ssh/sshd_config")
 
 
-def _size(server: Server, own: ServerFacts) -> Iterator[Finding]:
-    memory, needed = own.actual.facts.memory / 1e6, SYSTEM + sum(MEMORY[role] for role in server.roles)
+def _size(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+    memory, needed = server_facts.actual.facts.memory / 1e6, SYSTEM + sum(MEMORY[role] for role in server.roles)
     if memory < needed:
         text = f"has {memory:.0f} MB of memory, and its roles need about {needed} MB"
         yield Finding("warning", server.name, text, "use a larger server, or give it fewer roles")
-    if own.free < SPACE:
-        text = f"{own.free / 1e9:.1f} GB of disk are free under /var/lib"
+    if server_facts.free < SPACE:
+        text = f"{server_facts.free / 1e9:.1f} GB of disk are free under /var/lib"
         yield Finding("error", server.name, text, f"free {SPACE / 1e9:.0f} GB for packages, and room for data")
 
 
-def _taken_ports(design: Design, server: Server, own: ServerFacts) -> Iterator[Finding]:
-    for _, problem, hint in used_ports(design, server.name, own.actual):
+def _taken_ports(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+    for _, problem, hint in used_ports(design, server.name, server_facts.actual):
         yield Finding("error", server.name, problem, hint)
 
 
-def _others(design: Design, server: Server, own: ServerFacts) -> Iterator[Finding]:
+def _others(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     """Who else uses the machine."""
     ours = {listener.port for listener in design.layout.listeners_on[server.name]}
-    for port, holder in own.ports.items():
+    for port, holder in server_facts.ports.items():
         if port not in ours and not holder.startswith(("systemd-", "ssh")):
             text = f"{holder} serves others on port {port}, which the firewall will close"
             yield Finding("warning", server.name, text, "give it a machine of its own, unless nobody needs it")
-    for unit in sorted(own.services & FIREWALLS.keys()):
+    for unit in sorted(server_facts.services & FIREWALLS.keys()):
         text = f"{unit} has rules of its own, which count beside colonnade's"
         yield Finding("warning", server.name, text, f"remove them: {FIREWALLS[unit]}")
 
 
 def _twice(facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
     owners: dict[str, str] = {}
-    for name, own in facts.items():
-        if (owner := owners.setdefault(own.boot, name)) != name:
+    for name, server_facts in facts.items():
+        if (owner := owners.setdefault(server_facts.boot, name)) != name:
             yield Finding("error", name, f"it is the same machine as {owner}", "give each server one address")

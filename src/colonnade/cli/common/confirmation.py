@@ -11,7 +11,7 @@ from colonnade.errors import Exit, UserError
 
 
 def confirm(question: str) -> None:
-    """UserError where nobody can answer, and for a no."""
+    """UserError if the operator declines or cannot be asked."""
     if not sys.stdin.isatty():
         raise UserError("", "confirmation required", "run it again with --yes", exit_code=Exit.NEEDS_CONFIRMATION)
     # asyncio would only end the task, which waits for the answer.

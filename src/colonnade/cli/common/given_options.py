@@ -40,11 +40,11 @@ def _length(word: str) -> int:
 def remember(words: Sequence[str]) -> None:
     """For the hints of this run. What comes after `--` belongs to another command."""
     given.clear()
-    own = list(words[: words.index("--")] if "--" in words else words)
-    for i, word in enumerate(own):
+    arguments = list(words[: words.index("--")] if "--" in words else words)
+    for i, word in enumerate(arguments):
         name, _, value = word.partition("=") if word.startswith("--") else (word[:2], "", word[2:])
         if name in SITE:
-            given[SITE[name]] = value or next(iter(own[i + 1 :]), "")
+            given[SITE[name]] = value or next(iter(arguments[i + 1 :]), "")
 
 
 def with_given_options(text: str) -> str:

@@ -53,10 +53,10 @@ def recovery_sheet(session: Session) -> str:
 
 def _folders(session: Session) -> Iterator[tuple[Path, str]]:
     """A spec is read together with the files that it names."""
-    own = session.loaded.path.resolve().parent
-    yield own, f"with {session.loaded.path.name}, and the files that it names"
+    spec_folder = session.loaded.path.resolve().parent
+    yield spec_folder, f"with {session.loaded.path.name}, and the files that it names"
     for app in session.site.apps:
-        if not app.path.resolve().is_relative_to(own):
+        if not app.path.resolve().is_relative_to(spec_folder):
             yield app.path.resolve(), f"the app {app.name}"
 
 

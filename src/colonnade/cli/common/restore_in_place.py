@@ -1,4 +1,4 @@
-"""The whole site back to an earlier moment: maintenance page, database, releases."""
+"""Restores the site to a point in time: maintenance page, database, releases."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
                     raise
             else:
                 log("the database has no primary: what it has now is lost, unless an earlier run has archived it")
-            # After a failure from here on the page stays: half a database serves nobody.
+            # After a failure from here on the page stays: a partly restored database must not serve.
             await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target.options))
         if begun and not begun.is_undo:
             # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.

@@ -1,4 +1,4 @@
-"""What `exec` and `run-once` do: one command in an app's environment, on an app server that is well."""
+"""What `exec` and `run-once` do: one command in an app's environment, on a healthy app server."""
 
 from __future__ import annotations
 

@@ -75,7 +75,7 @@ def _unfinished(session: Session) -> Contents | None:
 
 
 async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -> None:
-    """Brings one step to every server, then writes down that the next one begins."""
+    """Applies one step on every server, then records the start of the next."""
     rotation = contents.rotation
     assert rotation  # noqa: S101 - the caller has looked
     log(step(rotation, now))

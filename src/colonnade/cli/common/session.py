@@ -79,7 +79,7 @@ def open_session(file: Path, environment: str | None) -> Session:
 
 
 def lower_priority(session: Session) -> None:
-    """In the lab this computer is the site's as well: its visitors come before what is done for its operator."""
+    """In the lab the site runs on this computer: its requests take priority over the operator's commands."""
     if session.loaded.environment == LAB:
         os.nice(max(0, NICENESS - os.nice(0)))
 

@@ -22,7 +22,7 @@ def as_text(site: Site, findings: Sequence[Finding]) -> str:
 
 def _lines(findings: Sequence[Finding]) -> Iterator[str]:
     for finding in merge_servers(findings):
-        # An app names its tables, and they stand here.
+        # The text may contain table names, which the app controls.
         yield visible(f"{finding.when:>9}  {finding.server}: {finding.problem}")
         if finding.hint:
             yield visible(f"{'':>9}  try: {finding.hint}")

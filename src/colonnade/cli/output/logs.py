@@ -54,7 +54,7 @@ def _marked(text: str, priority: int, colour: int | None) -> str:
 
 
 def _printable(message: str) -> list[str]:
-    """What a visitor sent may stand in a log: it must not drive the reader's terminal."""
+    """Logs may contain input from visitors, which must not control the reader's terminal."""
     return [visible(text) for text in message.splitlines() or [""]]
 
 

@@ -102,9 +102,9 @@ def _app(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     for app in layout.site.apps:
         for worker in range(1, app.workers + 1):
-            here, name = f"{root(app)}/{WORKERS}/{worker}", unit(app, worker)
+            worker_path, name = f"{root(app)}/{WORKERS}/{worker}", unit(app, worker)
             # The instance that serves, as the server's shell finds it.
-            second = f"$({serves(here)} || echo {SUFFIXES[1]})"
+            second = f"$({serves(worker_path)} || echo {SUFFIXES[1]})"
             serving = f"colonnade-{app.name}@{worker}{second}.service"
             for fault in daemon_faults(Daemon("app", serving, server.name)):
                 yield replace(fault, app=app.name, text=fault.text.replace(serving, name))

@@ -80,8 +80,8 @@ def _job(app: App, job: Job, server: Server) -> Iterable[Resource]:
 def _job_service(app: App, job: Job, variables: str) -> str:
     start = run_scheduled(app, job)
     if app.image:
-        own = {"root": root(app), "shared": environment_path(app), "uploads_unit": uploads_unit(app)}
-        return render("app", JOB_IN_IMAGE, app=app, job=job, start=start, variables=variables, **own)
+        context = {"root": root(app), "shared": environment_path(app), "uploads_unit": uploads_unit(app)}
+        return render("app", JOB_IN_IMAGE, app=app, job=job, start=start, variables=variables, **context)
     description, is_shell = f"{app.name}, job {job.name}", is_list(job.command)
     return unit_file(app, Program(description, start, job_unit(app, job), variables, is_list=is_shell, limit=job.limit))
 

@@ -58,8 +58,8 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
         ca = layout.certificate(f"app-{app.name}", server).ca_path
         for worker in range(1, app.workers + 1):
             first, second = (port(app, worker, generation) for generation in (0, 1))
-            here = f"{root(app)}/{WORKERS}/{worker}"
-            at = f"port={first}; {serves(here)} || port={second}"
+            worker_path = f"{root(app)}/{WORKERS}/{worker}"
+            at = f"port={first}; {serves(worker_path)} || port={second}"
             ask = f"curl -s -m 2 -o /dev/null -w 'HTTP=%{{http_code}}\\n' --cacert {ca}"
             # Frameworks refuse names that they do not know.
             host = f"-H 'Host: {layout.site.host_of(app)}'"

@@ -46,7 +46,7 @@ MAY_SET_CLOCK = (
     "[ $((0x$(sed -n 's/^CapEff:\\s*//p' /proc/self/status) >> 25 & 1)) = 1 ] || "
     "{ echo 'its clock is that of the computer it runs on'; false; }"
 )
-# How far the clock is from the one that nobody sets tells where it was, at any later time.
+# The offset from the boot clock, which cannot be set, gives the correct time later.
 JUMP = f"""
 import time
 with open("{CLOCK}", "x") as file:

@@ -1,5 +1,5 @@
 """Stable local addresses: a HAProxy beside the clients knows who is primary, which replicas are fresh, which app
-workers live. On app servers it stands for the database and the cache, on web servers for the applications."""
+workers live. On app servers it proxies the database and the cache, on web servers the applications."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ METRICS = "/metrics?scope=frontend&scope=backend&scope=server"
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    """What stands here is for the server itself; only its numbers are for others."""
+    """These listeners are local to the server; only the metrics are open to others."""
     yield Listener(
         "endpoints", "metrics", server.name, METRICS_PORT, allow=(Role.MONITOR,), metrics=METRICS, clients=MONITORS
     )
@@ -73,7 +73,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def is_ready_checked(site: Site) -> bool:
-    """Whether an app server may be unable to serve while its workers are well, and another one can."""
+    """Whether an app server may be unable to serve while its workers are healthy, and another one can."""
     return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
 
 

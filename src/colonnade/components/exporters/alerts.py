@@ -121,7 +121,7 @@ def _clock() -> Iterable[Rule]:
 def _updates() -> Iterable[Rule]:
     yield AlertRule(
         "PatchOverdue",
-        # The one that waits longest stands for all: one command is the cure.
+        # One alert, for the server that has waited longest: one command patches all of them.
         f"bottomk(1, {METRIC}) < time() - {OVERDUE_DAYS * 86400}",
         WARNING,
         "server",

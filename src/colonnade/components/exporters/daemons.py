@@ -13,7 +13,7 @@ VALKEY_PASSWORDS = f"{ROOT}/valkey.json"
 
 @dataclass(frozen=True, slots=True)
 class Exporter:
-    """One of Debian's exporters; it stands on servers with the role, on every server without one."""
+    """One of Debian's exporters; it runs on servers with the role, on every server without one."""
 
     name: str
     package: str

@@ -41,7 +41,7 @@ from colonnade.model.site import Role, Server, Site
 
 CONFIG = "/etc/haproxy/haproxy.cfg"
 CRT_LIST = "/etc/haproxy/certificates.list"
-# HAProxy does not start without one of the files. The site's own certificate stands in until another one is ordered.
+# HAProxy does not start without one of the files. The site's own certificate is used until another one is ordered.
 STAND_IN = (
     f"mkdir -p {CERTIFICATES} && while read -r file name; do"
     ' [ -e "$file" ] || install -g haproxy -m 640 {own} "$file" || exit; done <{{path}}'
@@ -51,9 +51,9 @@ DRAINED = f"{FOLDER}/edge"
 RING = "requests"
 # Prints the lines of the latest requests; a reload of HAProxy begins anew.
 RECENT = f"echo show events {RING} | timeout 2 socat stdio {BALANCER}"
-# Loopback only: whether this HAProxy itself is well, for keepalived, the probe and `ready`.
+# Loopback only: whether this HAProxy itself is healthy, for keepalived, the probe and `ready`.
 ALIVE_PORT = 8405
-# 1 while it has ended; the same name stands in keepalived, which watches it.
+# 1 while it has ended; the same name is used in keepalived, which watches it.
 ENDED = "/run/colonnade-haproxy-ended"
 METRICS_PORT = 9101
 LATENCY_PORT = 9103
@@ -163,8 +163,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     bought = list(bought_files(layout))
     yield from bought
     if has_public(layout.site):
-        own = certificates[0].bundle_path
-        yield File(CRT_LIST, crt_list(layout.site, own), prepare=STAND_IN.format(own=own))
+        internal_bundle = certificates[0].bundle_path
+        yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
     files = (FILE, balancer_health.FILE) if balancer_health.has_health_path(layout.site) else (FILE,)
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
     yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED))

@@ -1,6 +1,6 @@
 """Whether a balancer wants visitors: what it answers a provider's load balancer, a CDN or a DNS service that asks.
 
-Where an address moves by VRRP nobody needs to ask.
+Where an address moves by VRRP no such check is needed.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ def has_health_path(site: Site) -> bool:
 
 
 def balancer_drain(server: Server) -> Drain:
-    """It goes on serving whoever comes: only those who ask, or change DNS, can send visitors elsewhere."""
+    """It keeps serving: only an external health check or a DNS change sends visitors elsewhere."""
     return Drain(
         "haproxy",
         server.name,

@@ -13,7 +13,7 @@ WORDS = 40
 
 def acl(name: str, test: str, values: Sequence[str]) -> str:
     """Lines of a list that each of the values fulfils."""
-    return "".join(f"    acl {name} {test} {' '.join(some)}\n" for some in _lines(values))
+    return "".join(f"    acl {name} {test} {' '.join(chunk)}\n" for chunk in _lines(values))
 
 
 def _lines(values: Sequence[str]) -> Iterator[Sequence[str]]:
@@ -33,7 +33,7 @@ def is_host(site: Site, host: str) -> str:
         return _is(host)
     matches = f"{{ {HOST} -m reg -i {_pattern(host)} }}"
     others = [name for name in site.names if name != host and covers(host, name)]
-    return " ".join((matches, *(f"!{_is(*some)}" for some in _lines(others))))
+    return " ".join((matches, *(f"!{_is(*chunk)}" for chunk in _lines(others))))
 
 
 def _is(*names: str) -> str:

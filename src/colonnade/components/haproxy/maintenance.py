@@ -1,6 +1,6 @@
 """Maintenance: the balancers answer for an app, with a page of its own or ours.
 
-Which apps stands in a file that HAProxy reads at each start; the admin socket makes it so at once, without a reload and
+The apps are in a file that HAProxy reads at each start; the admin socket makes it so at once, without a reload and
 without closing a connection.
 """
 

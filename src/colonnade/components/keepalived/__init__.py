@@ -72,7 +72,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     ids = router_ids(site)
     instances = [(vip, priority(site, vip, server), ids[vip.address]) for vip in site.vips]
     peers = [b for b in layout.with_role(Role.LB) if b.name != server.name]
-    # A provider lets nobody answer from an address that it has sent elsewhere.
+    # A provider drops replies from an address that it has routed elsewhere.
     released = "close-connections" if is_moved_by_provider(site) else "keep-connections"
     text = render(
         "keepalived",

@@ -38,7 +38,7 @@ class MoverOptions(BaseModel):
 
     @property
     def secret(self) -> str | None:
-        """AWS knows its servers by their role. Nobody gets a token without TLS."""
+        """AWS identifies servers by their role. A token is sent only over TLS."""
         return (
             None
             if self.provider in (None, "aws") or self.url.startswith("http://")

@@ -75,8 +75,8 @@ def resources(site: Site, server: Server) -> Iterable[Resource]:
 
 
 def _gateway(server: Server) -> Iterable[Resource]:
-    own = {"ADDRESS": server.address, "INSIDE": inside(server)}
-    (addresses,) = shell_programs("nftables", FOLDER, LINK=LINK, PORT=PORT, NETWORK=INSIDE, **own)
+    server_values = {"ADDRESS": server.address, "INSIDE": inside(server)}
+    (addresses,) = shell_programs("nftables", FOLDER, LINK=LINK, PORT=PORT, NETWORK=INSIDE, **server_values)
     yield File(f"{FOLDER}/addresses", addresses.content, early=True)
     yield File(f"{FOLDER}/gateway", program("nftables", "nat-gateway.sh"), mode=0o755, early=True, prepare="sh {path}")
 

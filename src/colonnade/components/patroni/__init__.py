@@ -138,7 +138,7 @@ def survives(site: Site, alive: frozenset[str]) -> Tier:
 
 def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], server: Server) -> Objection | None:
     """A primary hands over first; a replica may stop while another one streams."""
-    roles = {name: role_of(seen) for name, seen in readings.items()}
+    roles = {name: role_of(server_readings) for name, server_readings in readings.items()}
     others = [name for name, role in roles.items() if role == "streaming" and name != server.name]
     if roles.get(server.name) == "primary" and any(promotable(readings[name]) for name in others):
         return Objection(

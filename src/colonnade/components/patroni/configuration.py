@@ -120,7 +120,7 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "before_stop": BEFORE_STOP,
         "callbacks": {"on_role_change": ON_ROLE_CHANGE},
         # A former primary returns to where the new one began, and needs its WAL since the checkpoint before that. If it
-        # has less, it copies the new primary's data. Otherwise it would stay out until somebody does that by hand.
+        # has less, it copies the new primary's data. Otherwise it would stay out until that is done by hand.
         "remove_data_directory_on_rewind_failure": True,
         "remove_data_directory_on_diverged_timelines": True,
         "pgpass": "/var/lib/postgresql/.pgpass_patroni",

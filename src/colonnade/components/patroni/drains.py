@@ -23,7 +23,7 @@ WATCH = "/etc/colonnade/patroni/heed"
 
 def files() -> Iterable[Resource]:
     yield Directory(FOLDER)
-    # A link appears whole or not at all: half a file would keep Patroni from starting.
+    # A link is created atomically: half a file would keep Patroni from starting.
     yield File(DRAINED, as_yaml({"tags": {"nofailover": True}}))
 
 

@@ -42,7 +42,7 @@ def postgresql(daemon: Daemon, durable: bool) -> Iterable[Fault]:
     every = "SIGKILL to every process of PostgreSQL at once"
     at_once = f"{POSTMASTER}; kill -STOP $p; kill -KILL {CHILDREN} $p"
     yield Fault("patroni", "kill-all", server, every, at_once, daemon.start, RUNS, safe=durable)
-    # Patroni goes on renewing its lease: with the primary the whole site stands still, not one server's part.
+    # Patroni goes on renewing its lease: with the primary the whole site stalls, not one server's part.
     frozen_text = "SIGSTOP to every process of PostgreSQL, while Patroni runs on"
     freeze = f"{POSTMASTER}; kill -STOP $p; kill -STOP {CHILDREN}"
     yield Fault("patroni", "freeze", server, frozen_text, freeze, daemon.resume, RUNS)
@@ -52,7 +52,7 @@ def postgresql(daemon: Daemon, durable: bool) -> Iterable[Fault]:
 
 
 def patroni(daemon: Daemon) -> Iterable[Fault]:
-    """PostgreSQL runs on. A primary whose Patroni stands still keeps its role after its lease has ended."""
+    """PostgreSQL runs on. A primary whose Patroni hangs keeps its role after its lease has ended."""
     main = "the main process of Patroni, while PostgreSQL runs on"
     yield replace(killed(daemon), text=f"SIGKILL to {main}")
     stop = f"systemctl kill -s STOP --kill-whom=main {UNIT}"

@@ -21,14 +21,14 @@ def read_backups(output: Output) -> tuple[Status, str, dict[str, str]]:
     if output.code or not output.text.endswith(f"{END}\n"):
         return Status.UNKNOWN, "its metrics cannot be read", {}
     lines = (line.split() for line in output.text.splitlines() if line.startswith(PREFIX))
-    found = {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
-    if found.get("storage_up") == "0":
-        return Status.DEGRADED, "the storage of the backups does not answer", found
-    if found.get("verified") == "0":
-        return Status.DEGRADED, "the newest backup could not be restored", found
-    if "storage_up" in found and "oldest" not in found:
-        return Status.DEGRADED, "no backup yet", found
-    return Status.OK, "", found
+    metrics = {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
+    if metrics.get("storage_up") == "0":
+        return Status.DEGRADED, "the storage of the backups does not answer", metrics
+    if metrics.get("verified") == "0":
+        return Status.DEGRADED, "the newest backup could not be restored", metrics
+    if "storage_up" in metrics and "oldest" not in metrics:
+        return Status.DEGRADED, "no backup yet", metrics
+    return Status.OK, "", metrics
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

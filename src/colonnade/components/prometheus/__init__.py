@@ -1,4 +1,4 @@
-"""Prometheus on every monitor: each fetches the whole site's numbers and watches by the same rules."""
+"""Prometheus on every monitor: each scrapes the entire site and evaluates the same rules."""
 
 from __future__ import annotations
 

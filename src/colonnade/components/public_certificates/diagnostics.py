@@ -17,8 +17,8 @@ BOUGHT_DAYS = 30
 
 def read_end(name: str, answer: Answer) -> Iterable[Problem]:
     """One that renews itself is a problem once a quarter of the time for that has passed."""
-    known = json.loads(answer.text or "{}").get(name, {})
-    end, renewal, error = known.get("end", 0), known.get("renewal"), known.get("error")
+    certificate = json.loads(answer.text or "{}").get(name, {})
+    end, renewal, error = certificate.get("end", 0), certificate.get("renewal"), certificate.get("error")
     days = max(0, (end - answer.now) / DAY)
     if not renewal and end and not error:
         if days < BOUGHT_DAYS:

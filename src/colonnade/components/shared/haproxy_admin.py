@@ -1,7 +1,7 @@
 """Servers of a HAProxy taken out of a backend and brought back, so that a reload, a restart and a boot keep to it.
 
-What is out stands in HAProxy's own server state file, which it reads at each start before it takes a connection; the
-admin socket makes it so at once. A HAProxy that is not running sends nobody anything: there the file is enough.
+Drains are stored in HAProxy's own server state file, which it reads at each start before it takes a connection; the
+admin socket makes it so at once. A HAProxy that is not running sends no traffic: there the file is enough.
 """
 
 from __future__ import annotations

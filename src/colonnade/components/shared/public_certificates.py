@@ -51,12 +51,12 @@ def has_public(site: Site) -> bool:
     return bool(ordered_names(site) or bought_names(site))
 
 
-def crt_list(site: Site, own: str) -> str:
+def crt_list(site: Site, internal_bundle: str) -> str:
     """HAProxy's list of certificates, each with the names that it is shown for. The first one is the default.
 
-    `own` is the path of the one that the site's own CA has signed for all names: here it must not stand in for them.
+    `internal_bundle` is the certificate that the site's CA has signed for all names. It must not be served for them.
     """
-    first = f"{own} {site.role_name(Role.LB)}\n"
+    first = f"{internal_bundle} {site.role_name(Role.LB)}\n"
     bought = [f"{bought_path(pattern)} {' '.join(names)}\n" for pattern, names in bought_names(site).items() if names]
     ordered = [f"{FOLDER}/{file_name(name)} {name}\n" for name in ordered_names(site)]
     return first + "".join((*bought, *ordered))

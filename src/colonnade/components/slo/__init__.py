@@ -1,4 +1,4 @@
-"""What the site promises its visitors, and alerts when it uses up its errors too fast. Nothing stands on a server."""
+"""Service level objectives, and alerts when the error budget burns too fast. Installs nothing on servers."""
 
 from __future__ import annotations
 

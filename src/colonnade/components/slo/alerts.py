@@ -20,7 +20,7 @@ WINDOWS = (
     ("1d", "2h", 3.0, Severity.WARNING),
     ("3d", "6h", 1.0, Severity.WARNING),
 )
-# On a quiet site a single failure is a large share; fewer than these in the long window wake nobody.
+# On a quiet site a single failure is a large share; fewer than these in the long window raise no alert.
 FEWEST = 10
 RESPONSES = 'haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"%s}'
 

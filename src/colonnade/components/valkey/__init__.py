@@ -123,7 +123,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:
-    """Sentinels forget nobody by themselves: they would wait for the vote of one that is gone."""
+    """Sentinels never drop a peer by themselves: they would wait for the vote of a removed one."""
     members = layout.with_role(Role.CACHE)
     for member in members:
         text = f"Sentinel {member.name} counts anew"

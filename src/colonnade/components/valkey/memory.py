@@ -25,5 +25,5 @@ def shares(total: int, apps: Iterable[App]) -> dict[str, int]:
 
 
 def text(memory: int) -> str:
-    """For Valkey's configuration: `256mb` where it is whole."""
+    """For Valkey's configuration: `256mb` if it is a whole number of megabytes."""
     return f"{memory >> 10}kb" if memory % UNITS["mb"] else f"{memory >> 20}mb"

@@ -29,7 +29,7 @@ def _verbs(samples: Iterable[Sample], failed: set[str]) -> Iterable[Event]:
     for series in samples:
         ends = sorted({value for _, value in series.values})
         for end in ends:
-            # Whether it went well is kept of the latest run alone.
+            # Only the result of the latest run is stored.
             word = " failed" if end == ends[-1] and _what(series) in failed else ""
             kind = series.labels.get("verb", "")
             yield Event(end, kind if kind in KINDS else "apply", f"{_what(series)}{word}")
@@ -44,6 +44,6 @@ def _primaries(samples: Iterable[Sample]) -> Iterable[Event]:
     """When a server became primary that had not been."""
     for series in samples:
         server = series.labels.get("server", "")
-        for (_, was), (at, now) in zip(series.values, series.values[1:], strict=False):
-            if was == 0 and now == 1:
+        for (_, previous), (at, now) in zip(series.values, series.values[1:], strict=False):
+            if previous == 0 and now == 1:
                 yield Event(at, "failover", f"{server} is primary of the database", server)

@@ -47,7 +47,7 @@ class SshSource:
     _counted_at: float = 0.0
 
     def observation(self) -> Observation:
-        """Put together from what was heard last; asks nobody."""
+        """Built from the latest data received; sends no query."""
         now = time.time()
         told_before = self.history.fresh(now)
         readings = {server.server.name: server.readings() for server in self.servers}
@@ -113,7 +113,7 @@ async def ssh_source(layout: Layout) -> AsyncIterator[SshSource]:
 
 
 def prometheus_client(layout: Layout, monitor: LiveServer) -> Ask:
-    """Asks a monitor's own Prometheus, there: sshd forwards no ports, and nobody else may reach it."""
+    """Queries Prometheus on the monitor itself: sshd forwards no ports, and other hosts have no access."""
 
     async def ask(paths: Sequence[str]) -> Sequence[str | None]:
         output = await monitor.run(curl(layout, monitor.server, paths), CURL_SECONDS)

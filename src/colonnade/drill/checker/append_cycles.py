@@ -18,7 +18,7 @@ from colonnade.drill.checker.finding_text import who
 COST_OF_RW = 1_000_000
 """More than any way without one: the cycle with the fewest rw names the anomaly."""
 STARTS = 10
-"""Nodes of a component from which the cheapest cycle is sought. Small components are searched whole."""
+"""Nodes of a component from which the cheapest cycle is sought. Small components are searched completely."""
 
 
 def cycle_anomalies(edges: Sequence[Edge], txns: Txns) -> Iterator[Anomaly]:

@@ -48,7 +48,7 @@ class Log:
         """A list that only grows: each read is a beginning of the longest."""
         return list(read.elements) == self.order[: len(read.elements)]
 
-    def seen(self) -> set[Element]:
+    def elements_read(self) -> set[Element]:
         """Every element that was read."""
         return set(self.order).union(*(read.elements for read in self.reads if not self.fits(read)))
 
@@ -67,7 +67,7 @@ def logs(txns: Txns) -> list[Log]:
 
 def committed(txns: Txns, key_logs: Iterable[Log]) -> set[int]:
     """The acknowledged transactions, and those of unknown result of which something was read."""
-    writers = {log.writers[element] for log in key_logs for element in log.seen() if element in log.writers}
+    writers = {log.writers[element] for log in key_logs for element in log.elements_read() if element in log.writers}
     return {
         number
         for number, operation in enumerate(txns)
@@ -84,7 +84,7 @@ def repeated(txns: Txns) -> list[tuple[Key, Element]]:
 
 
 def _appends(txns: Txns) -> Iterator[tuple[int, Key, Element]]:
-    """Failed ones first: the same append may have been tried again, and the later entry stands."""
+    """Failed ones first: the same append may have been tried again, and the later entry wins."""
     for number, txn in sorted(enumerate(txns), key=lambda item: item[1].result is not Result.FAIL):
         yield from ((number, key, value) for name, key, value in txn.value if name == "append")
 

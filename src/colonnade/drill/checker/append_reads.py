@@ -56,7 +56,7 @@ def _incompatible(log: Log, txns: Txns) -> Iterator[Anomaly]:
 
 
 def _unwritten(log: Log) -> Iterator[Anomaly]:
-    for element in log.seen() - log.writers.keys():
+    for element in log.elements_read() - log.writers.keys():
         yield Anomaly("unwritten", f"{element} was read in key {log.key}, and nobody appended it")
 
 
@@ -84,7 +84,7 @@ def _intermediate(log: Log, txns: Txns) -> Iterator[Anomaly]:
 
 def _partial(log: Log, txns: Txns) -> Iterator[Anomaly]:
     """An append of a transaction was read, and its last one to the same key never, though others came after."""
-    by_writer, read_elements = defaultdict[int, list[Element]](list), log.seen()
+    by_writer, read_elements = defaultdict[int, list[Element]](list), log.elements_read()
     for element, writer in log.writers.items():
         by_writer[writer].append(element)
     for writer, elements in by_writer.items():

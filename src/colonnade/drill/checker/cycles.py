@@ -28,7 +28,7 @@ def components(arcs: Arcs[Label]) -> list[list[int]]:
     for node in arcs:
         if node not in search.index:
             search.visit(node)
-    return [component for component in search.found if len(component) > 1]
+    return [component for component in search.components if len(component) > 1]
 
 
 def cheapest_cycle(arcs: Arcs[Label], start: int, inside: Set[int]) -> list[Label]:
@@ -66,7 +66,7 @@ class _Tarjan:
     low: dict[int, int] = field(default_factory=dict)
     open: dict[int, None] = field(default_factory=dict)
     """Visited, and not in a component yet; in the order of the visits."""
-    found: list[list[int]] = field(default_factory=list)
+    components: list[list[int]] = field(default_factory=list)
 
     def visit(self, root: int) -> None:
         path = [self._enter(root)]
@@ -77,7 +77,7 @@ class _Tarjan:
                 path.append(self._enter(target))
                 continue
             path.pop()
-            self._leave(node)
+            self._finish_node(node)
             for above, _ in path[-1:]:
                 self.low[above] = min(self.low[above], self.low[node])
 
@@ -92,9 +92,9 @@ class _Tarjan:
             self.low[node] = min(self.low[node], self.index[target])
         return target not in self.index
 
-    def _leave(self, node: int) -> None:
+    def _finish_node(self, node: int) -> None:
         if self.low[node] == self.index[node]:
             group = [self.open.popitem()[0]]
             while group[-1] != node:
                 group.append(self.open.popitem()[0])
-            self.found.append(group)
+            self.components.append(group)

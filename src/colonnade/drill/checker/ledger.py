@@ -1,6 +1,6 @@
 """Ledger: was every acknowledged entry kept, and did no failed one come in? The same is asked of files.
 
-Each `ledger.add` and each `files.write` has a key of its own. After the site has healed all is read whole, in each
+Each `ledger.add` and each `files.write` has a key of its own. After the site has healed everything is read, in each
 place where it is kept. Jepsen's `set` checker.
 """
 

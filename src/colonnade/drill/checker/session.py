@@ -84,7 +84,7 @@ def _judge(operations: Sequence[Operation], allowed: Sequence[Allowance]) -> Ite
     reads = [
         operation for operation in operations if operation.kind == "session.read" and operation.result is Result.OK
     ]
-    known_values = sorted(_known(operations, allowed), key=lambda known_value: known_value.at)
+    known_values = sorted(_known_values(operations, allowed), key=lambda known_value: known_value.at)
     firm, frail = (
         [known_value for known_value in known_values if known_value.until == inf],
         [known_value for known_value in known_values if known_value.until < inf],
@@ -104,7 +104,7 @@ def _judge(operations: Sequence[Operation], allowed: Sequence[Allowance]) -> Ite
             yield Judged(read, least)
 
 
-def _known(operations: Sequence[Operation], allowed: Sequence[Allowance]) -> Iterator[Known]:
+def _known_values(operations: Sequence[Operation], allowed: Sequence[Allowance]) -> Iterator[Known]:
     """After a loss the same value may be written again; what stood at a time comes from the latest write by then."""
     written = defaultdict[int, list[Operation]](list)
     for operation in sorted(operations, key=lambda operation: operation.started):

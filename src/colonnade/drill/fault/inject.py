@@ -30,7 +30,7 @@ class Injector:
     operator: Operator | None = None
 
     async def inject(self, fault: Fault, hold: float) -> Injected | NotInjected:
-        """For `hold` seconds: then `undo` is expected, and something else stands by in case it never comes."""
+        """For `hold` seconds: then `undo` is expected, and a fallback reverts the fault if it never comes."""
         if self.power and fault.component == "server":
             return await self.power.cut(fault, hold + GRACE)
         if self.operator and fault.component == OPERATOR:
@@ -82,7 +82,7 @@ async def _end(fault_run: FaultRun, injector: Injector, hold: float) -> None:
 
 
 async def _finish(work: Coroutine[Any, Any, None]) -> None:
-    """A cancellation waits until the work is done: half a request would leave a fault nobody knows of."""
+    """A cancellation waits until the work is done: half a request would leave an untracked fault."""
     task = asyncio.ensure_future(work)
     try:
         await asyncio.shield(task)

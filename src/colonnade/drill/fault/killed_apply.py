@@ -24,7 +24,7 @@ from colonnade.remote.fleet import Fleet
 
 COMPONENT = "operator"
 DEPLOY, VERIFY = "deploy", "verify-backup"
-# What somebody might have written by hand; apply restores each file and has its daemon read it.
+# Simulates manual edits; apply restores each file and has its daemon read it.
 SPOIL = "for file in /etc/haproxy/haproxy.cfg /etc/nginx/nginx.conf /etc/pgbouncer/pgbouncer.ini; do " + (
     '[ ! -e $file ] || echo "# written by hand" >>$file; done'
 )
@@ -45,7 +45,7 @@ def apply_killed(site: Site) -> tuple[Fault, ...]:
 def deployed(site: Site, app: App) -> tuple[Fault, ...]:
     """Offered where the app says which of its connections stay open.
 
-    Not in production: the operator's folder may have changes that nobody wants to release yet, migrations among them.
+    Not in production: the operator's folder may have changes that are not ready for release, migrations among them.
     """
     if not (app.drill.socket or app.drill.events):
         return ()

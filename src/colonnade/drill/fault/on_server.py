@@ -1,4 +1,4 @@
-"""A fault made on a server over SSH, and undone; the server's own timer stands behind it."""
+"""Injects and reverts a fault over SSH. A timer on the server reverts it as a fallback."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class FaultAnswers:
     def last(self) -> dict[str, Any]:
         return self.heard[-1][1]
 
-    def here(self, there: float) -> float:
+    def local_time(self, there: float) -> float:
         """A time of the server's clock by ours; late by the latency of its fastest answer."""
         return there + min(arrived - float(answer["now"]) for arrived, answer in self.heard)
 
@@ -62,7 +62,7 @@ async def inject(fleet: Fleet, fault: Fault, within: float) -> Injected | NotInj
     answers = await _ask(remote, INJECT_SECONDS, do="inject", id=identity(fault), **times, **request)
     if not answers.last["made"]:
         return NotInjected(fault, answers.last["reason"])
-    at = answers.here(answers.last["at"])
+    at = answers.local_time(answers.last["at"])
     return Injected(fault, at, at + within)
 
 
@@ -76,7 +76,9 @@ async def undo(fleet: Fleet, access: Access, injected: Injected) -> Reverted:
     if not last["undone"]:
         hint = f"the server goes on trying; by hand there: {fault.undo}"
         raise UserError(fault.server, f"{fault.component} {fault.name} is still in force", hint, detail=last["reason"])
-    return Reverted(answers.here(last["at"]), last["itself"], answers.here(record["at"]) if record else None)
+    return Reverted(
+        answers.local_time(last["at"]), last["itself"], answers.local_time(record["at"]) if record else None
+    )
 
 
 async def _ask(remote: Remote, seconds: float, **request: Any) -> FaultAnswers:

@@ -24,7 +24,7 @@ def main() -> None:
     ready, _, _ = select.select([sys.stdin], [], [], request["seconds"])
     if ready and os.read(sys.stdin.fileno(), len(DISMISSED)) == DISMISSED:
         return
-    # Without its record the power was never cut, or somebody else has restored it.
+    # Without its record the power was never cut, or another process has restored it.
     lost = record(Path(request["spec"]["state"]), request["name"])
     if lost.exists():
         start(request["spec"], request["name"])

@@ -13,7 +13,7 @@ from colonnade.errors import UserError
 
 
 class MayFail(IntEnum):
-    """Which requests, those on their way when the fault came. Each forgives what the one before it does."""
+    """Which requests, those in flight at the fault. Each forgives what the one before it does."""
 
     NOTHING = 0
     POSTS = 1
@@ -37,7 +37,7 @@ class Budget:
     """Percent of late answers after that: what works badly has to be noticed too."""
 
 
-# What lost its power or stands still refuses nothing: what is sent to it is in flight until two checks, half a second
+# A crashed or hung server refuses nothing: what is sent to it is in flight until two checks, half a second
 # apart and with a second's patience, have failed.
 DETECTION_SECONDS = 1.5
 
@@ -64,14 +64,14 @@ BUDGETS = (
     # 5 s until another balancer has asked the provider. What the provider takes then is its own: 5 to 6 s at AWS.
     Budget("address-moved", 15, 15, MayFail.ANY, 15),
     Budget("cache-lost", 5, 5, MayFail.NOTHING),
-    # A primary that stands still has to be found out first, and is then a lost one.
+    # A hung primary must be detected first; from then on it counts as lost.
     Budget("primary-frozen", 26, 26, MayFail.ANY, DETECTION_SECONDS),
     Budget("squeezed", 26, 26, MayFail.ANY),
     Budget("pooler", 1, 1, MayFail.ANY),
     # Nothing that serves is broken: other app servers answer, the primary goes on without voters.
     Budget("paused", 1, 1, MayFail.NOTHING),
     Budget("disk-full", 1, 1, MayFail.NOTHING),
-    # Reads need no write; a commit waits for the disk as long as it stands still.
+    # Reads need no write; a commit waits for the disk as long as it is stalled.
     Budget("stalls", 2, 6, MayFail.NOTHING),
     Budget("voters", 1, 1, MayFail.NOTHING),
     Budget("apply", 1, 1, MayFail.NOTHING),

@@ -20,7 +20,7 @@ def budget_for_run(drill: Drill, site: Site, planned: Iterable[Planned], reading
 
     `readings` are from just before the fault: they tell what a server was.
     """
-    taken = [each.fault for each in planned if each.fault.component in WHOLE_SERVER]
+    taken = [step.fault for step in planned if step.fault.component in WHOLE_SERVER]
     parts = [part for fault in taken for part in _parts(fault, readings[fault.server])]
     return loosest([_on(site, name) for name in (drill.budget, *parts)])
 
@@ -38,5 +38,5 @@ def _on(site: Site, name: str) -> Budget:
     if name.startswith("balancer-") and site.option(MoverOptions).provider:
         return named("address-moved")
     fast = f"{name}-fast"
-    known = {budget.name for budget in BUDGETS}
-    return named(fast if fast in known and site.option(PatroniOptions).fast_failover else name)
+    budget_names = {budget.name for budget in BUDGETS}
+    return named(fast if fast in budget_names and site.option(PatroniOptions).fast_failover else name)

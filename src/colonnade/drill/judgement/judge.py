@@ -1,4 +1,4 @@
-"""From a record to findings and measures: every checker has its say, every number stands beside its budget."""
+"""Turns a record into findings and measures: runs every checker and compares each number with its budget."""
 
 from __future__ import annotations
 

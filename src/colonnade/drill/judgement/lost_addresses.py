@@ -1,4 +1,4 @@
-"""Without a virtual address nobody takes over that of a lost balancer: what is sent there is counted, not judged."""
+"""Without a virtual address, a lost balancer's address does not fail over: its requests are counted, not judged."""
 
 from __future__ import annotations
 

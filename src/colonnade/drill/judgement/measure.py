@@ -41,7 +41,7 @@ class Failures:
 
     all: int
     not_in_flight: int
-    """Those that were not on their way when a fault was injected, nor sent in the window after it."""
+    """Those that were not in flight when a fault was injected, nor sent in the window after it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ class Numbers:
     gap: Gap | None
     """Without any successful request of the http workload."""
     address_gap: Gap | None
-    """The same for one virtual address alone, the worst: a second one that answers helps nobody at the first."""
+    """The same for one virtual address alone, the worst: its clients gain nothing if another one answers."""
     write_gap: Gap | None
     """Without any successful http.post or ledger.add."""
     before: Latency
@@ -82,7 +82,7 @@ def numbers(
 ) -> Numbers:
     """Every number of a run. `sources` are the daemons whose first event counts as detection; any when empty.
 
-    A request that was sent up to `window` seconds after a fault counts as in flight: nobody can know of it yet.
+    A request that was sent up to `window` seconds after a fault counts as in flight: the fault is undetected.
     """
     http = history.of("http")
     gets, posts = ([operation for operation in http if operation.kind == kind] for kind in (GET, POST))
@@ -119,7 +119,11 @@ def _address_gap(http: Iterable[Operation]) -> Gap | None:
 
 
 def _late(http: Iterable[Operation], history: History, window: float) -> float | None:
-    spans = [(each.injected + window, each.healed) for each in history.injections if each.injected and each.healed]
+    spans = [
+        (injection.injected + window, injection.healed)
+        for injection in history.injections
+        if injection.injected and injection.healed
+    ]
     sent = [operation for operation in http if any(start < operation.started < end for start, end in spans)]
     return 100 * sum(operation.latency > LATE for operation in sent) / len(sent) if sent else None
 

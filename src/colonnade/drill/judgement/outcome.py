@@ -82,7 +82,7 @@ class Spread:
 
     @property
     def judged(self) -> float | None:
-        """What stands against the limit: of writes and reads the worst run, since one that is lost is one too many."""
+        """The value compared with the limit. For writes and reads it is the worst run, since no loss is acceptable."""
         return max(self.measured, default=None) if self._each_counts else self.median
 
     @property

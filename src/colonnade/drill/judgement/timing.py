@@ -92,6 +92,6 @@ def redundant(history: History) -> float | None:
     faults = injection_times(history)
     if not faults:
         return None
-    after = [sample for sample in history.looks if sample.at >= faults[-1]]
+    after = [sample for sample in history.status_samples if sample.at >= faults[-1]]
     stays = list(takewhile(lambda sample: sample.verdict == SERVING, reversed(after)))
     return stays[-1].at - faults[-1] if stays else None

@@ -67,7 +67,7 @@ async def _make(load: Load) -> None:
     await generator.warm()
     # What lives now lives to the end: the collector need not look at it again.
     gc.freeze()
-    task = asyncio.create_task(_tell(generator, writer))
+    task = asyncio.create_task(_write_summaries(generator, writer))
     try:
         await generator.run()
     finally:
@@ -89,7 +89,7 @@ def _soon(loop: asyncio.AbstractEventLoop, what: Callable[[], None]) -> None:
         loop.call_soon_threadsafe(what)
 
 
-async def _tell(generator: Generator, writer: Writer) -> None:
+async def _write_summaries(generator: Generator, writer: Writer) -> None:
     """A summary at once, which says that the load begins, and then each second."""
     for turn in count():
         if turn % SUMMARY_EACH == 0:

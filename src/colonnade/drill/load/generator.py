@@ -1,4 +1,4 @@
-"""Puts a whole load on a site, from the process that calls it."""
+"""Generates the load on a site, in the calling process."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from colonnade.drill.load.pacer import Pacer
 from colonnade.drill.load.route import Sink
 from colonnade.drill.load.timetable import Due, timetable
 
-# Connections that stand before the first request is due: as many as answers of this many seconds keep busy.
+# Connections opened before the first request is due: as many as answers of this many seconds keep busy.
 USUAL_ANSWER = 0.02
 # A site that does not answer gets its load all the same.
 WARM_TIME = 2.0
-# What is in flight at an abort gets this long: the whole is over within a second.
+# What is in flight at an abort gets this long: the abort completes within a second.
 GRACE = 0.3
 # The stream's number of what is due last: the end.
 END = -1
@@ -104,7 +104,7 @@ class Generator:
         routes[due.number % len(routes)].send(self._begin + due.offset)
 
     def _visits(self) -> list[asyncio.Task[None]]:
-        """Everybody on their way, the first requests spread over the time that visitors think."""
+        """Starts all visitors, with their first requests spread over the think time."""
         loop = asyncio.get_running_loop()
         return [
             loop.create_task(visitor.visit(group.think * number / group.count, group.think, self._stopping))

@@ -1,4 +1,4 @@
-"""How late the load generator itself was: without this nobody knows whose milliseconds were measured."""
+"""The load generator's own delay, which must be distinguished from the site's latency."""
 
 from __future__ import annotations
 

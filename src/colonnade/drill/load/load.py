@@ -27,7 +27,7 @@ class Request:
     """What becomes the operation's value: `status`; `key`; `found`, whether the key is in the body; `json`, the body
     read as JSON; `json.a.b`, a member of it."""
     expect: tuple[int, ...] = ()
-    """Statuses that are well. When empty: where the request is safe all below 500 but 429, else 200 to 399."""
+    """Successful statuses. When empty: where the request is safe all below 500 but 429, else 200 to 399."""
     timeout: float = 10.0
     """Seconds for the whole request, connecting included."""
     changes: bool = False

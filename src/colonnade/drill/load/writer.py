@@ -12,7 +12,7 @@ class Writer:
     """Lines are collected by `add`, handed over by `flush`, and written by a thread of its own."""
 
     def __init__(self, descriptor: int, broken: Callable[[], None]) -> None:
-        """`broken` is called, in that thread, when nobody reads any more."""
+        """`broken` is called, in that thread, when the reader has gone."""
         self._descriptor = descriptor
         self._broken = broken
         self._lines: list[bytes] = []

@@ -77,7 +77,7 @@ def _run_document(outcome: Outcome) -> dict[str, Any]:
         "findings": [_finding(finding) for finding in outcome.findings],
         "measures": [_measure(measure) for measure in outcome.measures],
         "events": [asdict(event) for event in history.events],
-        "looks": [{"at": e.at, "verdict": e.verdict, "reasons": list(e.reasons)} for e in history.looks],
+        "looks": [{"at": e.at, "verdict": e.verdict, "reasons": list(e.reasons)} for e in history.status_samples],
         "operations": len(history.operations),
     }
 

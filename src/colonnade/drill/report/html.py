@@ -43,7 +43,7 @@ class RunView:
     tiers: tuple[Tier, ...]
     reads: tuple[Bin, ...]
     writes: tuple[Bin, ...]
-    looks: tuple[StatusSample, ...]
+    status_samples: tuple[StatusSample, ...]
     silent: tuple[str, ...]
 
 
@@ -87,13 +87,13 @@ def _view(id_: str, series: Series) -> RunView:
         tiers(outcome.site, history),
         _bins(outcome, (GET,)),
         _bins(outcome, WRITES),
-        tuple(_changes(history.looks)),
+        tuple(_changes(history.status_samples)),
         tuple(silent(history)),
     )
 
 
 def worst_run(series: Series) -> Outcome:
-    """The run that is drawn: nobody shall say that only the best was shown."""
+    """The run that is drawn: the report must not show only the best one."""
     return max(series.outcomes, key=lambda outcome: (ORDER.index(outcome.verdict), _wait(numbers(outcome.history))))
 
 
@@ -108,7 +108,7 @@ def _bins(outcome: Outcome, kinds: Iterable[str]) -> tuple[Bin, ...]:
     return bins(operations, time, rows(time)) if operations else ()
 
 
-def _changes(looks: Iterable[StatusSample]) -> Iterable[StatusSample]:
+def _changes(samples: Iterable[StatusSample]) -> Iterable[StatusSample]:
     """The first of each stretch of looks that say the same."""
-    for _, same in groupby(looks, key=lambda sample: (sample.verdict, sample.reasons)):
+    for _, same in groupby(samples, key=lambda sample: (sample.verdict, sample.reasons)):
         yield next(same)

@@ -23,7 +23,7 @@ STATUS_HEIGHTS = {"serving": 2, "degraded": 5, "down": 9}
 
 def lanes(history: History, time: Time) -> list[Panel]:
     """One for the status, then one for each source that said anything."""
-    panels = [_status(history.looks, time)] if history.looks else []
+    panels = [_status(history.status_samples, time)] if history.status_samples else []
     titles = {journal.name: journal.title for journal in journals()}
     for source in dict.fromkeys([*titles, *(event.source for event in history.events)]):
         events = [event for event in history.events if event.source == source and time.start <= event.at <= time.end]
@@ -39,14 +39,14 @@ def silent(history: History) -> list[str]:
 
 def together(events: Iterable[Event]) -> list[Label]:
     """The same words of several servers at about the same time are one label that names them all."""
-    found: list[list[Event]] = []
+    groups: list[list[Event]] = []
     for event in events:
-        same = (group for group in found if group[0].text == event.text and event.at - group[0].at <= TOGETHER)
+        same = (group for group in groups if group[0].text == event.text and event.at - group[0].at <= TOGETHER)
         if group := next(same, None):
             group.append(event)
         else:
-            found.append([event])
-    return [Label(group[0].at, f"{', '.join(_names(group))}: {group[0].text}") for group in found]
+            groups.append([event])
+    return [Label(group[0].at, f"{', '.join(_names(group))}: {group[0].text}") for group in groups]
 
 
 def _names(events: Iterable[Event]) -> list[str]:
@@ -56,7 +56,7 @@ def _names(events: Iterable[Event]) -> list[str]:
 def _lane(name: str, events: Sequence[Event], time: Time) -> Panel:
     placed = place(together(events), time, MOST_ROWS)
     height = LINE * rows_used(placed) + 4
-    return Panel(height + 6, (_bed(height), _name(name), *(draw(each, time, height) for each in placed)))
+    return Panel(height + 6, (_bed(height), _name(name), *(draw(label, time, height) for label in placed)))
 
 
 def _bed(height: float) -> Element:
@@ -67,10 +67,10 @@ def _name(name: str) -> Element:
     return text(name, -8, 14, "name", "end")
 
 
-def _status(looks: Sequence[StatusSample], time: Time) -> Panel:
-    ends = [*(sample.at for sample in looks[1:]), max(time.end, looks[-1].at)]
+def _status(samples: Sequence[StatusSample], time: Time) -> Panel:
+    ends = [*(sample.at for sample in samples[1:]), max(time.end, samples[-1].at)]
     verdicts = [
-        (sample.verdict, sample.at, end) for sample, end in zip(looks, ends, strict=True) if sample.at <= time.end
+        (sample.verdict, sample.at, end) for sample, end in zip(samples, ends, strict=True) if sample.at <= time.end
     ]
     nodes = [_bed(STATUS), _name("status")]
     for verdict, group in groupby(verdicts, key=lambda item: item[0]):

@@ -26,5 +26,5 @@ def _lines(outcome: Outcome) -> Iterator[dict[str, Any]]:
     yield {"what": "drill", "name": outcome.drill, "seed": outcome.seed, "started": outcome.started}
     yield from ({"what": "injection", **asdict(injection)} for injection in history.injections)
     yield from ({"what": "event", **asdict(event)} for event in history.events)
-    yield from ({"what": "look", **asdict(sample)} for sample in history.looks)
+    yield from ({"what": "look", **asdict(sample)} for sample in history.status_samples)
     yield from ({"what": "operation", **asdict(operation)} for operation in history.operations)

@@ -16,7 +16,7 @@ BEYOND = 1.1
 
 
 def strip(spread: Spread) -> Markup:
-    """Hidden from those who listen to the page: the numbers stand beside it. Empty where there is no budget."""
+    """Hidden from screen readers: the numbers are beside it. Empty where there is no budget."""
     if not spread.measured or spread.limit is None:
         return Markup()
     drawn = _drawn(spread, spread.limit, max(spread.limit, spread.measured[-1]) * BEYOND or 1.0)

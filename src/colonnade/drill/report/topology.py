@@ -17,7 +17,7 @@ WIDTH, HIGH, SPACE = 480.0, 26.0, 6.0
 # The narrowest and the widest box; an address needs the widest.
 BOX, WIDEST = 70.0, 130.0
 HEAD, ARROW = 22.0, 18.0
-# More would make a picture nobody reads; the table beside it names all.
+# More would make the picture unreadable; the table beside it lists all.
 MOST_ROWS = 2
 # The mean width of a letter at 12 px, bold.
 LETTER = 7.0
@@ -79,8 +79,8 @@ def tiers(site: Site, history: History) -> tuple[Tier, ...]:
 
 def _affects(component: str, role: Role) -> bool:
     """A fault of a daemon breaks its roles of a server; any other breaks the whole server."""
-    known = discover().get(component)
-    return known is None or not known.roles or role in known.roles
+    definition = discover().get(component)
+    return definition is None or not definition.roles or role in definition.roles
 
 
 def topology(id_: str, site: Site, history: History) -> Markup:
@@ -95,19 +95,19 @@ def topology(id_: str, site: Site, history: History) -> Markup:
 
 
 def describe(site: Site, history: History) -> str:
-    found = tiers(site, history)
-    tiers_text = ". ".join(f"{tier.title}: {', '.join(tier.names)}" for tier in found)
-    broken = sorted({name for tier in found for name in tier.broken})
+    site_tiers = tiers(site, history)
+    tiers_text = ". ".join(f"{tier.title}: {', '.join(tier.names)}" for tier in site_tiers)
+    broken = sorted({name for tier in site_tiers for name in tier.broken})
     return f"{tiers_text}. Broken: {', '.join(broken) or 'nothing'}."
 
 
-def _rows(found: Sequence[Tier]) -> list[list[Band]]:
+def _rows(site_tiers: Sequence[Tier]) -> list[list[Band]]:
     """One tier below the other; database and cache, which the app asks, side by side."""
-    by_title = {tier.title: tier for tier in found}
+    by_title = {tier.title: tier for tier in site_tiers}
     beside = [by_title[TIERS[role]] for role in (Role.DB, Role.CACHE) if TIERS[role] in by_title]
     half = (WIDTH - SPACE) / 2
     row = [Band(tier, n * (half + SPACE), half if len(beside) > 1 else WIDTH) for n, tier in enumerate(beside)]
-    rows = [[Band(tier, 0, WIDTH)] for tier in found if tier not in beside]
+    rows = [[Band(tier, 0, WIDTH)] for tier in site_tiers if tier not in beside]
     votes = TIERS[Role.ETCD] in by_title
     return [bands for bands in (*rows[: len(rows) - votes], row, *rows[len(rows) - votes :]) if bands]
 

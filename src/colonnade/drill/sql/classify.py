@@ -1,4 +1,4 @@
-"""What a client knows after its statement: done, not done, or nobody can say. Pure.
+"""What a client knows after its statement: done, not done, or unknown. Pure.
 
 A commit that is called failed must not turn up later, so whatever is not certain is unknown.
 """

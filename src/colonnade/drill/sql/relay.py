@@ -39,19 +39,19 @@ class SqlRelay:
     user: str = "root"
     """Who makes the connection on the server."""
     up: asyncio.Event = field(default_factory=asyncio.Event)
-    _wanted: asyncio.Event = field(default_factory=asyncio.Event)
+    _requested: asyncio.Event = field(default_factory=asyncio.Event)
     _link: Link | None = None
     _remote: Remote | None = None
 
     def disconnect(self) -> None:
-        """The server is about to be lost: nobody waits for what cannot come. Clients rest until `regain`."""
-        self._wanted.clear()
+        """The server is about to be lost: stop waiting for it. Clients pause until `reconnect`."""
+        self._requested.clear()
         if self._remote:
             self._remote.connection.abort()
 
     def reconnect(self) -> None:
         """The server is back, or will be soon."""
-        self._wanted.set()
+        self._requested.set()
 
     @property
     def command(self) -> str:
@@ -60,7 +60,7 @@ class SqlRelay:
     async def keep_connected(self) -> None:
         """Reaches the server, again and again."""
         while True:
-            await self._wanted.wait()
+            await self._requested.wait()
             with suppress(UserError, OSError, asyncssh.Error, TimeoutError):
                 await self._serve()
             await asyncio.sleep(PAUSE)
@@ -71,7 +71,7 @@ class SqlRelay:
                 self._remote = remote
                 self._link = link = await start(remote, self.command, payload("relay", {"target": self.target}))
                 await asyncio.wait_for(link.ready.wait(), READY_SECONDS)
-                if self._wanted.is_set():
+                if self._requested.is_set():
                     self.up.set()
                     await link.ended.wait()
             finally:

@@ -30,9 +30,9 @@ async def main(held: Held) -> None:
     while len(clients.open) + len(clients.begun) < len(tasks):  # noqa: ASYNC110  many events, and no hurry
         await asyncio.sleep(0.2)
     print("open", flush=True)
-    talk = asyncio.create_task(clients.talk())
+    sender = asyncio.create_task(clients.send_messages())
     await loop.run_in_executor(None, sys.stdin.read)
-    talk.cancel()
+    sender.cancel()
     await asyncio.sleep(ARRIVAL)
     print(json.dumps(asdict(await clients.tally())), flush=True)
     for task in tasks:

@@ -100,7 +100,7 @@ class Clients:
         finally:
             writer.close()
 
-    async def talk(self) -> None:
+    async def send_messages(self) -> None:
         """Messages through sockets chosen by chance. One that is about to close may lose it, and acknowledges none."""
         self.talking = monotonic()
         while True:

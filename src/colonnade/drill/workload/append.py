@@ -23,7 +23,7 @@ READ = "SELECT list FROM colonnade_drill.append WHERE key = $1"
 # Snapshot isolation, the strongest that the app gets without retries of its own: G0, G1 and G-single cannot be.
 ISOLATION = "REPEATABLE READ"
 MOST_STEPS = 4
-# Lists are read whole each time: a key is used this often, then another takes its place.
+# Lists are read in full each time: a key is used this often, then another takes its place.
 USES = 40
 
 Step = list[Any]

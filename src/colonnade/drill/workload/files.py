@@ -30,7 +30,7 @@ AGAIN = 1.0
 
 Record = Callable[[Operation], None]
 Copies = dict[str, frozenset[str]]
-"""Names of the files that are whole, by app server."""
+"""Names of the complete files, by app server."""
 
 
 @asynccontextmanager

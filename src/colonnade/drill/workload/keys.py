@@ -1,4 +1,4 @@
-"""Few keys at a time, so that clients meet; each for a while, so that a checker can look at one key's whole story."""
+"""Few keys at a time, so that clients meet; each for a while, so that a checker can read one key's full history."""
 
 from __future__ import annotations
 

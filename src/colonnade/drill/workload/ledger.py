@@ -1,4 +1,4 @@
-"""Ledger: entries with an id each, at a fixed rate; afterwards every copy of the database is read whole."""
+"""Ledger: entries with an id each, at a fixed rate; afterwards every copy of the database is read in full."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ async def _work(context: Context, client: Client, due: asyncio.PriorityQueue[Ent
         if entry == END:
             return
         if not client.connected:
-            # Its server was lost while it waited for work: somebody else may be free.
+            # Its server was lost while it waited for work: another client may be free.
             due.put_nowait(entry)
             continue
         if context.clock.now() - entry[1] > LIMIT:

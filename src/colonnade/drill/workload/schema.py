@@ -10,7 +10,7 @@ from colonnade.drill.sql.routes import Routes
 from colonnade.errors import UserError
 
 SCHEMA = "colonnade_drill"
-# A statement of unknown result may still hold its table, until its server notices that nobody waits for it.
+# A statement of unknown result may still hold its table, until its server notices that the client has gone.
 DROP = f"SET LOCAL lock_timeout = '20s'; DROP SCHEMA IF EXISTS {SCHEMA} CASCADE;"
 CREATE = f"CREATE SCHEMA {SCHEMA}; COMMENT ON SCHEMA {SCHEMA} IS 'made by colonnade drill, removed when it ends';"
 

@@ -52,7 +52,7 @@ class Bundle:
 
 def build(
     app: App,
-    say: Callable[[str], None],
+    log: Callable[[str], None],
     targets: tuple[Target, ...] = (DEBIAN_13,),
     *,
     cache: Path | None = None,
@@ -66,20 +66,20 @@ def build(
     if app.image:
         secrets = {name: secret(name) or "" for name in app.image.build_secrets}
         machines = dict.fromkeys(target.machine for target in targets)
-        images = {machine: build_image(app, app.image, machine, cache, secrets, say) for machine in machines}
+        images = {machine: build_image(app, app.image, machine, cache, secrets, log) for machine in machines}
         return _in_image(app, images, cache)
     app_source = tree.read_source(app.path, app.uploads_path)
-    folder, source = front_end.built(app, app_source, cache, say)
+    folder, source = front_end.built(app, app_source, cache, log)
     if app_source.private:
-        say(f"{app.name}: {private_files_note(app_source.private)}")
-    uploads.report_local_files(app, cache, say)
+        log(f"{app.name}: {private_files_note(app_source.private)}")
+    uploads.report_local_files(app, cache, log)
     assets = static.collect(app, folder, source) if app.collect is None else ()
     required = requirements.find(app.path, cache, targets[0].python)
     if required.file is None:
         tree.check_entry(app, source, None)
-    packages = [_packages(app, target, source, cache, say) for target in targets]
+    packages = [_packages(app, target, source, cache, log) for target in targets]
     if required.loose:
-        say(f"{required.origin} leaves versions open ({', '.join(required.loose[:5])}): a later build may differ")
+        log(f"{required.origin} leaves versions open ({', '.join(required.loose[:5])}): a later build may differ")
     shipped = uploads.linked(app, source)
     versions = tuple(version for built in packages for version in built.versions)
     release = identity(app, shipped, versions, " ".join(target.python for target in targets))
@@ -101,15 +101,17 @@ class _Packages:
 
 
 def _packages(
-    app: App, target: Target, source: tuple[Member, ...], cache: Path, say: Callable[[str], None]
+    app: App, target: Target, source: tuple[Member, ...], cache: Path, log: Callable[[str], None]
 ) -> _Packages:
     required = requirements.find(app.path, cache, target.python)
-    path, installed = dependencies.Site(app, required, target, cache).install(say)
-    own = own_package.install(app, required, target.python, source, cache, say)
-    tree.check_entry(app, (*source, *own.members), path)
-    members = own_package.with_packages(dependencies.members(path), own)
+    path, installed = dependencies.Site(app, required, target, cache).install(log)
+    project_package = own_package.install(app, required, target.python, source, cache, log)
+    tree.check_entry(app, (*source, *project_package.members), path)
+    members = own_package.with_packages(dependencies.members(path), project_package)
     members += site_directory(members, target.python)
-    return _Packages(layer("site", members, target.python, target.machine), installed, (*installed, *own.versions))
+    return _Packages(
+        layer("site", members, target.python, target.machine), installed, (*installed, *project_package.versions)
+    )
 
 
 def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bundle:

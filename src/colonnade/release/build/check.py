@@ -17,7 +17,7 @@ from colonnade.release.build.packages import Site
 from colonnade.release.build.wheels import Target
 
 
-def check(app: App, target: Target, say: Callable[[str], None], cache: Path | None = None) -> None:
+def check(app: App, target: Target, log: Callable[[str], None], cache: Path | None = None) -> None:
     """UserError for what would fail a build. Imports nothing of the app. Asks the index again after a change only."""
     if app.image:
         check_image(app, app.image, target.machine)
@@ -26,20 +26,20 @@ def check(app: App, target: Target, say: Callable[[str], None], cache: Path | No
     required = requirements.find(app.path, cache, target.python)
     site = Site(app, required, target, cache)
     if required.file is not None:
-        site.choose(say)
+        site.choose(log)
     files = tuple(Member(name, app.path / name) for name in tree.entry_files(app) if (app.path / name).is_file())
     if files or app.command is not None:
         tree.check_entry(app, files, None)
         if required.file is None and (missing := _imported(app.path, files)):
-            say(f"warning: {app.name}: {files[0].name} imports {', '.join(missing)}, and there are no requirements")
+            log(f"warning: {app.name}: {files[0].name} imports {', '.join(missing)}, and there are no requirements")
         return
     # Only the packages tell whether one of them has the module.
-    path, _ = site.install(say) if required.file else (None, ())
+    path, _ = site.install(log) if required.file else (None, ())
     from colonnade.release.build import own_package
 
     source = tree.read_source(app.path).members
     tree.check_entry(
-        app, (*source, *own_package.install(app, required, target.python, source, cache, say).members), path
+        app, (*source, *own_package.install(app, required, target.python, source, cache, log).members), path
     )
 
 

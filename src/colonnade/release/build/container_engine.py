@@ -112,15 +112,18 @@ def require_platform(where: str, machine: str, builds_across: bool) -> tuple[str
 
     `builds_across`: the Dockerfile compiles for other processors itself.
     """
-    wanted, own = PLATFORMS.get(machine, machine), PLATFORMS.get(platform.machine(), platform.machine())
-    if wanted == own:
+    target_platform, local_platform = (
+        PLATFORMS.get(machine, machine),
+        PLATFORMS.get(platform.machine(), platform.machine()),
+    )
+    if target_platform == local_platform:
         return ()
     # Docker Desktop brings its own emulator.
     emulated = platform.system() != "Linux" or Path(EMULATORS, f"qemu-{machine}").exists()
     if not emulated and not builds_across:
-        text = f"the servers have {wanted} processors, and this computer, an {own} one, cannot run their programs"
+        text = f"the servers have {target_platform} processors, which this {local_platform} computer cannot emulate"
         raise UserError(where, text, emulator_hint())
-    return (f"--platform=linux/{wanted}",)
+    return (f"--platform=linux/{target_platform}",)
 
 
 def emulator_hint() -> str:

@@ -24,7 +24,7 @@ LIMIT = 1800
 NODE = "node_modules"
 
 
-def built(app: App, source: Source, cache: Path, say: Callable[[str], None]) -> tuple[Path, tuple[Member, ...]]:
+def built(app: App, source: Source, cache: Path, log: Callable[[str], None]) -> tuple[Path, tuple[Member, ...]]:
     """The folder and files of the app with what `build` has made. Kept until the files or the command change."""
     if app.build is None:
         return app.path, source.members
@@ -34,7 +34,7 @@ def built(app: App, source: Source, cache: Path, say: Callable[[str], None]) -> 
     )
     path = cache / f"built-{_key(app, (*source.members, *variables))}"
     if not path.is_dir():
-        say(f"{app.name}: {app.build}")
+        log(f"{app.name}: {app.build}")
         _fill(app, source.members, variables, path)
     os.utime(path)
     return path, read_source(path, app.uploads_path).members
@@ -64,10 +64,12 @@ def _fill(app: App, source: tuple[Member, ...], variables: tuple[Member, ...], p
 def _package_folders(root: Path, copy: Path, source: tuple[Member, ...]) -> Iterator[Path]:
     """Each node_modules below `root`, relative to it, whose place the copy has too, but for those that are shipped."""
     for folder, folders, _ in os.walk(root):
-        here = Path(folder).relative_to(root)
-        if NODE in folders and not any(member.name.startswith(f"{(here / NODE).as_posix()}/") for member in source):
-            yield here / NODE
-        folders[:] = [name for name in folders if name != NODE and (copy / here / name).is_dir()]
+        directory = Path(folder).relative_to(root)
+        if NODE in folders and not any(
+            member.name.startswith(f"{(directory / NODE).as_posix()}/") for member in source
+        ):
+            yield directory / NODE
+        folders[:] = [name for name in folders if name != NODE and (copy / directory / name).is_dir()]
 
 
 def _link(source: str, target: str) -> None:

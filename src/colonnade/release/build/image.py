@@ -90,8 +90,8 @@ def _make_writable(app: App, path: str, config: ImageConfig, tree: ImageTree) ->
 def _add_own(config: ImageConfig, tree: ImageTree) -> None:
     """What starts its program, and places for what the server puts into it."""
     for name in ACCOUNTS:
-        known = tree.members.get(f"etc/{name}")
-        tree.put(Member(f".colonnade/{name}", known.content if known else b""))
+        original = tree.members.get(f"etc/{name}")
+        tree.put(Member(f".colonnade/{name}", original.content if original else b""))
         tree.members.pop(f"etc/{name}", None)
     for folder in image_files.MOUNTED:
         tree.put(Member(folder, b"", folder=True))

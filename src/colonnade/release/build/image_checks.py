@@ -93,7 +93,7 @@ def private_files(config: ImageConfig, tree: ImageTree) -> list[str]:
     private = list[str]()
     for name in sorted(names):
         path, member = PurePosixPath(name.removeprefix(folder).strip("/")), tree.members[name]
-        if PACKAGES & set(path.parts) or any(path.is_relative_to(known) for known in private):
+        if PACKAGES & set(path.parts) or any(path.is_relative_to(private_path) for private_path in private):
             continue
         is_private = is_private_folder(path.name) if member.folder else _is_private(path, member.content)
         if is_private:

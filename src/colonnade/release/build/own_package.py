@@ -50,7 +50,7 @@ def install(
     python: str,
     source: tuple[Member, ...],
     cache: Path,
-    say: Callable[[str], None],
+    log: Callable[[str], None],
 ) -> Own:
     """Nothing for a folder of modules that is no package. Kept until the files change that declare it."""
     if not is_package(requirements.project):
@@ -65,17 +65,17 @@ def install(
             raise
         except UserError as error:
             path.mkdir(parents=True)
-            said = next(
+            reason = next(
                 (line.strip() for line in reversed(error.detail.splitlines()) if "rror:" in line), error.problem
             )
-            say(f"{app.name}: the project is not installed as a package, since that fails here: {said}")
+            log(f"{app.name}: the project is not installed as a package, since that fails here: {reason}")
     roots = [root for root in _roots(path) if (requirements.project / root).resolve() != app.path.resolve()]
     return Own((*_information(path), *_modules(roots, files)), versions(path))
 
 
-def with_packages(packages: Iterable[Member], own: Own) -> tuple[Member, ...]:
+def with_packages(packages: Iterable[Member], project_package: Own) -> tuple[Member, ...]:
     """A project that is required as a package too is there once, as its folder has it."""
-    return tuple({member.name: member for member in (*packages, *own.members)}.values())
+    return tuple({member.name: member for member in (*packages, *project_package.members)}.values())
 
 
 def _key(files: Iterable[Member]) -> str:

@@ -50,7 +50,7 @@ class Site:
         names = self.requirements.names
         return (*missing_server(self.app, names), *missing_driver(self.app, names))
 
-    def choose(self, say: Callable[[str], None]) -> Choice:
+    def choose(self, log: Callable[[str], None]) -> Choice:
         """What is installed, and how. UserError when a requirement does not exist or needs a compiler."""
         path = self.cache / f"choice-{self._key()}.json"
         if path.is_file():
@@ -58,19 +58,19 @@ class Site:
         with self._resolver() as resolver:
             choice = resolver.choose(Choice(added=self.added))
         for remark in choice.remarks:
-            say(f"{self.app.name}: {remark}")
+            log(f"{self.app.name}: {remark}")
         atomic_files.replace(path, json.dumps(asdict(choice)).encode())
         return choice
 
-    def install(self, say: Callable[[str], None]) -> tuple[Path | None, tuple[str, ...]]:
+    def install(self, log: Callable[[str], None]) -> tuple[Path | None, tuple[str, ...]]:
         """The folder with every package, and their exact versions; nothing to install gives no folder."""
         if self.requirements.file is None and not self.added:
             return None, ()
         path = self.cache / f"site-{self._key()}"
         if not path.is_dir():
             what = self.requirements.origin if self.requirements.file else ", ".join(self.added)
-            say(f"installing {what} for Python {self.target.python} on {self.target.machine}")
-            self._fill(path, self.choose(say))
+            log(f"installing {what} for Python {self.target.python} on {self.target.machine}")
+            self._fill(path, self.choose(log))
         os.utime(path)
         return path, versions(path)
 

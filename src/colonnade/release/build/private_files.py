@@ -66,7 +66,7 @@ def is_private(path: Path, is_folder: bool) -> bool:
     try:
         return is_private_folder(path.name) or any((path / marker).exists() for marker in DATABASE_FOLDERS)
     except PermissionError:
-        # Somebody else's, such as the data of a database in a container.
+        # Owned by another user, such as the data of a database in a container.
         return True
 
 

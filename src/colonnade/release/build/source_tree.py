@@ -83,10 +83,10 @@ def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
 
 def _walk(root: Path, skip: Skip) -> Iterator[Member]:
     for folder, folders, files in os.walk(root):
-        here = Path(folder)
-        links = [name for name in folders if (here / name).is_symlink()]
-        folders[:] = [name for name in folders if name not in links and not _is_skipped(here / name, skip)]
-        for path in (here / name for name in (*files, *links)):
+        directory = Path(folder)
+        links = [name for name in folders if (directory / name).is_symlink()]
+        folders[:] = [name for name in folders if name not in links and not _is_skipped(directory / name, skip)]
+        for path in (directory / name for name in (*files, *links)):
             # An editor's backup may be gone since the folder was listed.
             with suppress(FileNotFoundError):
                 if not _is_skipped(path, skip) and (path.is_file() or path.is_symlink()):

@@ -46,7 +46,7 @@ def _followed(root: Path, folder: str) -> str:
 
 
 def _within(root: Path, folder: str, tree: tuple[Member, ...]) -> Iterator[Member]:
-    """Files by their content, links too: a link's target may stand outside the static folder. A link to a folder has
+    """Files by their content, links too: a link's target may be outside the static folder. A link to a folder has
     that one's files, but not what is linked there again, which may lead in a circle."""
     for member in _below(folder, tree):
         name = member.name.removeprefix(f"{folder}/")

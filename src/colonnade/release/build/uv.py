@@ -140,7 +140,7 @@ def _unsatisfiable(where: str, stderr: str, detail: str) -> UserError:
 
 
 def _binary() -> str:
-    """uv stands beside the interpreter of a virtual environment; its module knows where in other installations."""
+    """uv is beside the interpreter of a virtual environment; its module knows where in other installations."""
     beside = Path(sys.executable).with_name("uv")
     if beside.exists():
         return str(beside)

@@ -39,21 +39,25 @@ def recognise(root: Path) -> FoundApp | None:
     if path is None:
         return None
     services = read_services(path)
-    own = {name: service for name, service in services.items() if not replacement(service) and not _stores(service)}
-    built = {service["image"] for service in own.values() if "build" in service and "image" in service}
-    web = next(iter(sorted(own, key=lambda name: _rank(name, own[name], built))), None)
+    app_services = {
+        name: service for name, service in services.items() if not replacement(service) and not _stores(service)
+    }
+    built = {service["image"] for service in app_services.values() if "build" in service and "image" in service}
+    web = next(iter(sorted(app_services, key=lambda name: _rank(name, app_services[name], built))), None)
     if web is None:
         return None
     app = FoundApp(path.name, ".")
-    _build(app, own[web], web)
-    _start(app, own[web])
-    add_environment(app, own[web], root)
-    app.remarks += [f"{key} of {web} has no place here: {why}" for key, why in NO_PLACE.items() if own[web].get(key)]
+    _build(app, app_services[web], web)
+    _start(app, app_services[web])
+    add_environment(app, app_services[web], root)
+    app.remarks += [
+        f"{key} of {web} has no place here: {why}" for key, why in NO_PLACE.items() if app_services[web].get(key)
+    ]
     for name, service in services.items():
         if name != web:
-            _add(app, name, service, own[web])
-    _volumes(app, own[web])
-    _finish(app, own[web], root)
+            _add(app, name, service, app_services[web])
+    _volumes(app, app_services[web])
+    _finish(app, app_services[web], root)
     return app
 
 
@@ -98,8 +102,8 @@ def _start(app: FoundApp, service: Service) -> None:
 def container_port(stated: int | str | Mapping[str, Any]) -> int | None:
     """None where a variable without a default says it: then the image's EXPOSE counts."""
     text = str(stated["target"] if isinstance(stated, Mapping) else stated)
-    found = re.search(r"(?:^|:)(\d+)(?:-\d+)?(?:/\w+)?$", text)
-    return int(found[1]) if found else None
+    match = re.search(r"(?:^|:)(\d+)(?:-\d+)?(?:/\w+)?$", text)
+    return int(match[1]) if match else None
 
 
 def words(command: str | list[str]) -> str:

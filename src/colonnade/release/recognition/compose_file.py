@@ -26,12 +26,12 @@ def read_services(path: Path) -> dict[str, Service]:
     except (yaml.YAMLError, UnicodeDecodeError) as error:
         raise UserError(str(path), "cannot be read as YAML", "see docker compose config", detail=str(error)) from error
     services = document.get("services") if isinstance(document, dict) else None
-    variables = path.with_name(".env")
-    values = dict(assignments(variables)) if variables.is_file() else {}
-    known = {name: value for name, value in values.items() if not SECRET.search(name.upper())}
+    env_file = path.with_name(".env")
+    values = dict(assignments(env_file)) if env_file.is_file() else {}
+    variables = {name: value for name, value in values.items() if not SECRET.search(name.upper())}
     return {
         str(name): {
-            key: _filled(value, {} if key == "environment" else known)
+            key: _filled(value, {} if key == "environment" else variables)
             for key, value in (service or {}).items()
             if value is not None
         }
@@ -46,17 +46,17 @@ def assignments(path: Path) -> Iterator[tuple[str, str]]:
             yield match[1], next((value for value in match.groups()[1:] if value is not None), "")
 
 
-def _filled(value: Any, known: Mapping[str, str]) -> Any:
+def _filled(value: Any, variables: Mapping[str, str]) -> Any:
     """What is not known stays as it is."""
     if isinstance(value, dict):
-        return {key: _filled(inner, known) for key, inner in value.items()}
+        return {key: _filled(inner, variables) for key, inner in value.items()}
     if isinstance(value, list):
-        return [_filled(inner, known) for inner in value]
-    return REFERENCE.sub(lambda match: _value(match, known), value) if isinstance(value, str) else value
+        return [_filled(inner, variables) for inner in value]
+    return REFERENCE.sub(lambda match: _value(match, variables), value) if isinstance(value, str) else value
 
 
-def _value(match: re.Match[str], known: Mapping[str, str]) -> str:
+def _value(match: re.Match[str], variables: Mapping[str, str]) -> str:
     escaped, name, default, bare = match.groups()
     if escaped:
         return "$"
-    return known.get(name or bare) or (match[0] if default is None else default)
+    return variables.get(name or bare) or (match[0] if default is None else default)

@@ -31,8 +31,8 @@ def add_environment(app: FoundApp, service: Mapping[str, Any], root: Path) -> No
             continue
         if name in SET:
             continue
-        if known := next((instead for pattern, instead in URLS if pattern.match(value)), None):
-            app.env[name] = known
+        if site_url := next((instead for pattern, instead in URLS if pattern.match(value)), None):
+            app.env[name] = site_url
         elif filled.env:
             app.env |= filled.env
         elif SECRET.search(name.upper()):

@@ -31,18 +31,18 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     entry = _entry(modules)
     folder = manage.path.parent if manage else entry.folder if entry else root
     # There Python imports from, with or without __init__.py in the packages.
-    own = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
-    entry = _entry(own)
+    project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
+    entry = _entry(project_modules)
     settings = settings_module(entry) or settings_module(manage)
     if entry is None or settings is None:
         return None
-    settings = settings_for_servers(settings, own)
+    settings = settings_for_servers(settings, project_modules)
     app = FoundApp("Django", folder.relative_to(root).as_posix())
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
     app.keys[kind] = f"{entry.name}:application"
     chain = settings_chain(folder, settings)
     _serve(app, settings, chain, "python manage.py" if manage else "django-admin")
-    pages, admin = _routes(own, chain)
+    pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
     return app
 

@@ -24,11 +24,11 @@ class Mounts:
         """Of a router by the name that it has in this module."""
         return self._is_prefixed(origin(module, name), frozenset())
 
-    def _is_prefixed(self, router: Origin, seen: frozenset[Origin]) -> bool:
-        if router in seen:
+    def _is_prefixed(self, router: Origin, visited: frozenset[Origin]) -> bool:
+        if router in visited:
             return False
         parents = self._parents.get(router, ())
-        return router in self._prefixed or any(self._is_prefixed(parent, seen | {router}) for parent in parents)
+        return router in self._prefixed or any(self._is_prefixed(parent, visited | {router}) for parent in parents)
 
     @cached_property
     def _calls(self) -> list[tuple[Module, ast.Call, Origin, Origin]]:

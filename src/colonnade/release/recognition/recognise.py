@@ -31,11 +31,11 @@ def recognise(root: Path) -> FoundApp | None:
 
 
 def _fill_variables(app: FoundApp, modules: tuple[Module, ...]) -> None:
-    found = variables(modules)
-    filled = fill(found)
+    app_variables = variables(modules)
+    filled = fill(app_variables)
     app.env = {**filled.env, **app.env}
     url = database_url(text for module in modules for text in dialects(module))
-    if url and "DATABASE_URL" in {variable.name for variable in found}:
+    if url and "DATABASE_URL" in {variable.name for variable in app_variables}:
         app.env["DATABASE_URL"] = url
     app.secrets += filled.secrets
     app.env |= dict.fromkeys(filled.open, "")

@@ -47,7 +47,7 @@ def settings_chain(folder: Path, name: str) -> tuple[Module, ...]:
         path = folder / names.pop().replace(".", "/")
         file = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
         module = read_module(folder, file) if file.is_file() else None
-        if module and file not in [known.path for known in chain]:
+        if module and file not in [link.path for link in chain]:
             module = named_from(folder, module)
             chain.insert(0, module)
             names += _starred(module)

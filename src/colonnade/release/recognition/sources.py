@@ -95,15 +95,15 @@ def import_root(root: Path, path: Path) -> Path:
 
 def python_files(root: Path) -> Iterator[Path]:
     for folder, folders, files in os.walk(root):
-        here = Path(folder)
-        folders[:] = [n for n in folders if n not in SKIPPED and n[0] != "." and not is_environment(here / n)]
+        directory = Path(folder)
+        folders[:] = [n for n in folders if n not in SKIPPED and n[0] != "." and not is_environment(directory / n)]
         yield from (
-            here / name for name in files if name.endswith(".py") and not name.startswith(("test_", "conftest"))
+            directory / name for name in files if name.endswith(".py") and not name.startswith(("test_", "conftest"))
         )
 
 
 def is_environment(folder: Path) -> bool:
-    """Whether it is a virtual environment, which may have any name; no for a folder of somebody else's."""
+    """Whether it is a virtual environment, which may have any name; False for another user's folder."""
     try:
         return (folder / "pyvenv.cfg").exists()
     except PermissionError:
@@ -111,7 +111,7 @@ def is_environment(folder: Path) -> bool:
 
 
 def read_file(path: Path) -> bytes:
-    """Empty for what cannot be read: an editor's lock, a file of somebody else's."""
+    """Empty for what cannot be read: an editor's lock, another user's file."""
     try:
         return path.read_bytes()
     except OSError:

@@ -64,15 +64,15 @@ class Filled:
 
 def variables(modules: Iterable[Module]) -> tuple[Variable, ...]:
     """Each once; required when one place needs it."""
-    found = dict[str, bool]()
+    required_by_name = dict[str, bool]()
     for variable in (variable for module in modules for variable in _of_module(module)):
-        found[variable.name] = found.get(variable.name, False) or variable.required
-    return tuple(Variable(name, required) for name, required in found.items())
+        required_by_name[variable.name] = required_by_name.get(variable.name, False) or variable.required
+    return tuple(Variable(name, required) for name, required in required_by_name.items())
 
 
-def fill(found: Iterable[Variable]) -> Filled:
+def fill(app_variables: Iterable[Variable]) -> Filled:
     env, secrets, unknown = dict[str, str](), list[str](), list[str]()
-    for variable in found:
+    for variable in app_variables:
         name = variable.name
         value = next((value for pattern, value in KNOWN if pattern.match(name.upper())), None)
         if name in SET:
@@ -93,9 +93,9 @@ def dialects(module: Module) -> Iterator[str]:
 
 def database_url(texts: Iterable[str]) -> str | None:
     """With the driver that the first of these URLs names, as `postgresql+asyncpg://`; None where none does."""
-    found = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
+    dialect = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
     place = "${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
-    return f"{found}://{place}" if found else None
+    return f"{dialect}://{place}" if dialect else None
 
 
 def _of_module(module: Module) -> Iterator[Variable]:

@@ -87,14 +87,14 @@ def _factories(modules: Iterable[Module]) -> Iterator[Entry]:
         for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
             required = len(function.args.args) - len(function.args.defaults)
             calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
-            made, kind = next(((call, kind) for call in calls if (kind := framework(module, call))), (None, ""))
+            constructor, kind = next(((call, kind) for call in calls if (kind := framework(module, call))), (None, ""))
             if (
-                made
+                constructor
                 and not required
                 and (isinstance(function, ast.FunctionDef) or kind == "aiohttp")
                 and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function))
             ):
-                yield Entry(module, f"{function.name}()", kind, made, module)
+                yield Entry(module, f"{function.name}()", kind, constructor, module)
 
 
 def _path(root: Path, module: Module) -> str:

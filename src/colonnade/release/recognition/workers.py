@@ -39,7 +39,7 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
     place = module.name if name in ("app", "celery") else f"{module.name}:{name}"
     app.processes["queue"] = f"celery -A {place} worker --loglevel info"
     if scheduled or any(_has_schedule(module) for module in modules):
-        # It ends well each hour, and the next minute starts it with the release that is live by then.
+        # It exits cleanly each hour, and the next minute starts it with the release that is live by then.
         app.jobs["beat"] = (
             f"timeout --preserve-status 3600 celery -A {place} beat --loglevel info --schedule /tmp/celerybeat"
         )
@@ -63,8 +63,10 @@ def _without_django(app: FoundApp, modules: tuple[Module, ...]) -> None:
     if actors:
         app.processes["queue"] = f"dramatiq {' '.join(actors)}"
     elif "rq" in _imports(modules):
-        made = (call for m in modules for call in m.calls if name_of(call.func) in ("Queue", "rq.Queue") and call.args)
-        queues = (text_of(call.args[0]) for call in made)
+        queue_calls = (
+            call for m in modules for call in m.calls if name_of(call.func) in ("Queue", "rq.Queue") and call.args
+        )
+        queues = (text_of(call.args[0]) for call in queue_calls)
         app.processes["queue"] = " ".join(("rq worker", *dict.fromkeys(name for name in queues if name)))
         app.env["RQ_REDIS_URL"] = "${REDIS_URL}"
 

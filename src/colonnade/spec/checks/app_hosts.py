@@ -15,7 +15,7 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
     """Apps that answer where another does, or where the site itself does."""
     taken: dict[tuple[str, str], str] = {}
     for name, app in apps.items():
-        yield from _own(name, app)
+        yield from _reserved_prefix_problems(name, app)
         yield from _pages(name, app)
         for host in dict.fromkeys(app.host or (domain,)):
             before = taken.setdefault((host, app.prefix), name)
@@ -26,7 +26,7 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
                 yield Problem(("apps", name, "prefix"), text, "take another prefix")
 
 
-def _own(name: str, app: AppTable) -> Iterator[Problem]:
+def _reserved_prefix_problems(name: str, app: AppTable) -> Iterator[Problem]:
     if app.prefix == OWN or app.prefix.startswith(f"{OWN}/"):
         yield Problem(("apps", name, "prefix"), f"{OWN} is kept for the site's own pages", "take another prefix")
 

@@ -94,5 +94,5 @@ def _chain_problem(links: list[x509.Certificate], ca: str | None) -> str | None:
         warnings.simplefilter("ignore")
         roots = x509.load_pem_x509_certificates((Path(certifi.where()).read_text() + (ca or "")).encode())
     last = links[-1].issuer
-    known = {root.subject for root in roots}
-    return None if last in known else f"they do not know {last.rfc4514_string()}, who has signed it"
+    root_subjects = {root.subject for root in roots}
+    return None if last in root_subjects else f"they do not know {last.rfc4514_string()}, who has signed it"

@@ -129,9 +129,9 @@ def _active_balancers(entries: ServerEntries) -> Iterator[Problem]:
 
 
 def _balancers_without_public(entries: ServerEntries) -> Iterator[Problem]:
-    """Visitors would be sent to the private address of one, or an address would move where nobody reaches it."""
+    """Visitors would be sent to the private address of one, or an address would move where it is unreachable."""
     balancers = {m.name: entries.by_name[m.name] for m in entries.all if m.role in (Role.LB, EVERY)}
-    having = [name for name, group in balancers.items() if any(m.settings.get("public") for m in group)]
-    for name in balancers.keys() - having if having else ():
-        text = f"has no public address, and {having[0]} has one"
+    with_public = [name for name, group in balancers.items() if any(m.settings.get("public") for m in group)]
+    for name in balancers.keys() - with_public if with_public else ():
+        text = f"has no public address, and {with_public[0]} has one"
         yield Problem(balancers[name][0].keys, text, 'add public = "203.0.113.2"', at_key=True)

@@ -24,11 +24,13 @@ def problems(site: Site) -> Iterator[Problem]:
 
 
 def _option_problems(dns: DnsTable) -> Iterator[Problem]:
-    known = option_names(dns.provider)
+    valid_options = option_names(dns.provider)
     for key, options in (("secrets", dns.secrets), ("options", dns.options)):
         for name in options:
-            if name not in known:
+            if name not in valid_options:
                 text = f"{dns.provider} has no such option"
-                yield Problem((*TABLE, key, name), text, nearest(name, known), at_key=True)
+                yield Problem((*TABLE, key, name), text, nearest(name, valid_options), at_key=True)
     if not dns.secrets and not dns.options:
-        yield Problem(TABLE, f"{dns.provider} lets nobody in without secrets", f"its options: {', '.join(known)}")
+        yield Problem(
+            TABLE, f"{dns.provider} lets nobody in without secrets", f"its options: {', '.join(valid_options)}"
+        )

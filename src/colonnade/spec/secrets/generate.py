@@ -1,4 +1,4 @@
-"""Secrets that nobody chooses: the site's key and its certificate authority, and the passphrase of its backups."""
+"""Generated secrets: the site's key and its certificate authority, and the passphrase of its backups."""
 
 from __future__ import annotations
 

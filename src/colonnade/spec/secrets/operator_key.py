@@ -17,7 +17,7 @@ BEGINNING = "AGE-SECRET-KEY-"
 
 
 def key_path() -> Path:
-    """Where the key stands, in age's own form: `age -d -i` reads it."""
+    """The path of the key, which is in age's format: `age -d -i` reads it."""
     return user_config_path("colonnade") / "key.txt"
 
 

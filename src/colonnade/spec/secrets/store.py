@@ -52,7 +52,7 @@ def doubtful_certificates(loaded: Loaded, vault: Vault) -> tuple[Problem, ...]:
 
 
 def require_secrets(loaded: Loaded, vault: Vault) -> None:
-    """Raises UserError, at the name in the spec, for every secret that the spec names and nobody has set."""
+    """Raises UserError, at the name in the spec, for every secret that the spec names and that is not set."""
     command = "colonnade secrets set" + (f" -e {loaded.environment}" if loaded.environment else "")
     fail_on(
         (
@@ -129,7 +129,7 @@ def open_contents(loaded: Loaded, now: datetime | None = None) -> Contents:
 
 
 def change(loaded: Loaded, work: Callable[[Contents], Contents]) -> Contents:
-    """Writes what `work` makes of the file's contents, and returns it. Nobody else changes the file meanwhile."""
+    """Writes what `work` makes of the file's contents, and returns it. The file is locked meanwhile."""
     from colonnade.spec.secrets import encrypted_file as sealed
 
     open_contents(loaded)  # makes the file on first use

@@ -21,7 +21,7 @@ def bare_schema() -> dict[str, Any]:
 
 
 def find(keys: Keys) -> Node | None:
-    """The schema at a place, or None where nothing may stand."""
+    """The schema at a place, or None where nothing is allowed."""
     node: Node | None = bare_schema()
     for key in keys:
         node = next((child for form in forms(node) if (child := _step(form, key))), None) if node else None

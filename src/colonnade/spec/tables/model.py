@@ -1,4 +1,4 @@
-"""The whole of a spec as one model: its own tables and a table for each component that has options."""
+"""The entire spec as one model: its own tables and a table for each component that has options."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def sections() -> dict[str, type[BaseModel]]:
 
 @cache
 def spec_model() -> type[SpecTable]:
-    """The model that a spec must fit, whole."""
+    """The complete model that a spec must fit."""
     fields: dict[str, Any] = {name: _field(options) for name, options in sections().items()}
     return create_model("Spec", __base__=SpecTable, __doc__="", **fields)
 

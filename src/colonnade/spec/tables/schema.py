@@ -25,7 +25,7 @@ def json_schema() -> dict[str, Any]:
 def explain(key: str) -> str:
     """What a dotted key means, its type and default; of a table, its keys too.
 
-    Names that the user gives may stand in the way, as in `apps.web.health` and `servers.db.db1.zone`; the empty
+    The key may contain user-defined names, as in `apps.web.health` and `servers.db.db1.zone`; the empty
     key is the whole spec. Raises UserError for a key that a spec cannot have.
     """
     keys = tuple(key.split(".")) if key else ()

@@ -45,7 +45,7 @@ RoleTable = Annotated[
 
 
 class ServersTable(Table):
-    """Servers by role, then by name. A role may also be a list of names that stand under other roles."""
+    """Servers by role, then by name. A role may also be a list of names defined under other roles."""
 
     all: RoleTable | None = Field(
         default=None, description="every role; but etcd, cache and monitor only where not listed"

@@ -1,4 +1,4 @@
-"""Where every key and value of a TOML file stands: tomllib does not say."""
+"""The position of every key and value in a TOML file, which tomllib does not report."""
 
 from __future__ import annotations
 
@@ -37,12 +37,12 @@ class Positions:
     """By new key, where the file still has the old one."""
 
     def key(self, keys: Keys) -> Place:
-        """Where a key stands, or the nearest table around it."""
+        """The position of a key, or of the nearest table around it."""
         keys = self.stated(keys)
         return self.keys.get(keys) or self.values.get(keys) or Place(self.file, 1, 1)
 
     def value(self, keys: Keys) -> Place:
-        """Where a value stands, or the nearest table or list around it."""
+        """The position of a value, or of the nearest table or list around it."""
         keys = self.stated(keys)
         return self.values.get(keys) or self.key(keys)
 

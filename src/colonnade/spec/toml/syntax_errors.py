@@ -1,4 +1,4 @@
-"""What tomllib's messages mean to somebody who writes a spec."""
+"""Rewords tomllib's messages for the author of a spec."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Problems of the whole PostgreSQL: WAL that is kept, and transaction numbers that run out."""
+"""Cluster-wide problems of PostgreSQL: retained WAL and transaction ID wraparound."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def read_slots(answer: Answer) -> Iterable[Problem]:
             yield Problem(f"{name} has lost its WAL", "copy the replica anew: patronictl reinit", 0)
             continue
         kept, idle, room = (slot[key] or 0 for key in ("kept", "idle", "room"))
-        # What is kept has come since nobody reads it.
+        # The retained WAL has accumulated since the slot became inactive.
         days = room / (kept / idle) / DAY if idle > HOUR and kept > 0 and slot["room"] is not None else None
         text = f"{name} has no reader and keeps {max(kept, 0) / 1e9:.1f} GB of WAL"
         yield Problem(text, "start its replica, or drop the slot: pg_drop_replication_slot", days)

@@ -41,7 +41,7 @@ class Exchange:
         self.scheduled = scheduled
         self.cookie = cookie
         self.cancel: Callable[[Exchange], None] | None = None
-        """Set by the connection that sends it: nobody waits for the answer any more."""
+        """Set by the connection that sends it: the response is no longer awaited."""
         self.resent = False
         self.answer: Answer | None = None
         self.operation: Operation | None = None

@@ -88,7 +88,7 @@ class KeptPool(Pool):
                 return
 
     def _give_up_stuck(self) -> None:
-        """Else all of them would be there at once when the outage is over, and nobody needs them."""
+        """Otherwise all of them would arrive at once after the outage, when they are no longer needed."""
         for task, begun in self._dials.items():
             if monotonic() - begun > STUCK:
                 task.cancel()
