@@ -131,7 +131,7 @@ def test_a_restart_says_what_it_does_to_the_service() -> None:
     world, design = applied("guestbook")
     stamp(world["db1"], "etcd.service", 0)
     (change,) = make_plan(design, read(world)).changes
-    assert (change.stops, change.effect) == (True, "none while the other members stand")
+    assert (change.stops, change.effect) == (True, "none while the other members are up")
 
 
 @cache

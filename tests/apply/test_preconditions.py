@@ -47,7 +47,7 @@ def test_a_port_that_is_held_is_named_with_its_holder() -> None:
         require_free_ports(designed("guestbook"), {"lb1": holding({443: ("apache2.service", 812)})})
     assert str(caught.value).splitlines() == [
         "lb1: port 443, which haproxy needs, is held by apache2.service (process 812); nothing was changed",
-        "  try: stop it for good: systemctl disable --now apache2.service",
+        "  try: disable it: systemctl disable --now apache2.service",
     ]
 
 

@@ -78,7 +78,7 @@ def test_a_missing_app_path(site: Site) -> None:
     spec = site(app='path = "shp"\nasgi = "shop:app"\n')
     assert refused(lambda: deploy.deploy(spec)) == (
         'colonnade.toml:9:8: apps.web.path: there is no folder "shp"\n'
-        "  try: the path counts from the folder of the spec"
+        "  try: the path is relative to the folder of the spec"
     )
 
 

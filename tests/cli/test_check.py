@@ -49,7 +49,7 @@ def refused(spec: Path) -> str:
 
 def test_an_app_is_checked_and_not_imported(spec: Path, capsys: pytest.CaptureFixture[str]) -> None:
     check(spec)
-    assert capsys.readouterr().out.endswith("shop: the file is right; 3 servers\n")
+    assert capsys.readouterr().out.endswith("shop: the spec is valid; 3 servers\n")
 
 
 def test_a_module_that_is_not_there(spec: Path) -> None:

@@ -64,7 +64,7 @@ def test_without_a_virtual_address_the_plan_names_the_dns_records_of_a_balancer(
 def test_where_it_stopped_and_how_to_go_on() -> None:
     assert str(stop_message(OUTCOME)) == (
         "lb1: haproxy could not be upgraded; lb1 stays drained; db1 not patched\n"
-        "  try: repair the cause, then run `colonnade patch` again: it begins with lb1\n"
+        "  try: fix the cause, then run `colonnade patch` again: it begins with lb1\n"
         "  line 58"
     )
 

@@ -91,7 +91,7 @@ def test_a_rerun_goes_on_from_the_step_that_failed(servers: Servers, spec: Path,
     servers.fail_at = step
     with pytest.raises(UserError, match="the connection was lost") as caught:
         rotate(spec, "database", "web")
-    assert "colonnade secrets rotate database web again goes on from here" in caught.value.hint
+    assert "colonnade secrets rotate database web again resumes from here" in caught.value.hint
     with pytest.raises(UserError, match="is not finished"):
         rotate(spec, "cache", "web")
     rotate(spec, "database")

@@ -45,6 +45,6 @@ def test_hours_ago_are_hours_where_the_clock_has_changed(monkeypatch: pytest.Mon
 
 @pytest.mark.parametrize("text", ["", "yesterday", "10", "25:00", "10 min", "2026-13-40 99:99"])
 def test_what_is_no_time_is_explained(text: str) -> None:
-    with pytest.raises(UserError, match="is no time") as caught:
+    with pytest.raises(UserError, match="is not a valid time") as caught:
         parse_time("--since", text, NOON)
     assert "10min" in caught.value.hint and caught.value.exit_code == Exit.USAGE

@@ -129,7 +129,7 @@ def test_it_is_started_again_when_any_of_its_files_changed() -> None:
 @pytest.mark.parametrize(
     ("lines", "problem"),
     [
-        ('host = "status.example.com"', "host is set, and nobody may log in: expected users"),
+        ('host = "status.example.com"', "host is set, but no user may log in: expected users"),
         (
             'host = "guestbook.example.com"\nusers = { ada = "A" }',
             "guestbook.example.com leads to an application already",

@@ -167,7 +167,7 @@ def test_haproxy_answers_every_challenge_before_it_redirects() -> None:
     [
         ({}, Status.DOWN, "no certificate was ordered yet"),
         ({"end": 0, "error": "no DNS record"}, Status.DOWN, "browsers warn: no DNS record"),
-        ({"end": 1e9, "issuer": "CN=R3"}, Status.DOWN, "browsers warn: it ended on 2001-09-09"),
+        ({"end": 1e9, "issuer": "CN=R3"}, Status.DOWN, "browsers warn: it expired on 2001-09-09"),
         ({"end": 4e9, "issuer": "CN=R3"}, Status.OK, "until 2096-10-02 07:06 UTC, signed by CN=R3"),
         ({"end": 4e9, "issuer": "CN=R3", "renewal": 3e9}, Status.OK, "renewed from 2065-01-24 on"),
         ({"end": 4e9, "issuer": "CN=R3", "error": "too many"}, Status.DEGRADED, "not renewed: too many"),

@@ -44,7 +44,7 @@ def calm(name: str = "guestbook", at: float = NOON) -> Observation:
     )
 
 
-def without(observation: Observation, *servers: str, why: str = "no longer heard") -> Observation:
+def without(observation: Observation, *servers: str, why: str = "no heartbeat") -> Observation:
     """The same with servers lost."""
     links = tuple(replace(w, state=Status.DOWN, rate=0.0) if _names(w) & set(servers) else w for w in observation.links)
     kept = tuple(link for link in links if link.source.partition(":")[2] not in servers)

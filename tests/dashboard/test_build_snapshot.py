@@ -27,7 +27,7 @@ def test_the_verdict_is_the_one_of_status(name: str) -> None:
 
 def test_a_lost_server_is_unknown_and_says_why_once() -> None:
     rows = {row.name: row for row in stories.seen(stories.without(stories.calm(), "web1")).rows}
-    assert (rows["web1"].state, rows["web1"].remarks) == (Status.UNKNOWN, "no longer heard")
+    assert (rows["web1"].state, rows["web1"].remarks) == (Status.UNKNOWN, "no heartbeat")
     assert rows["web2"].state is Status.OK
 
 

@@ -84,7 +84,7 @@ def test_a_server_that_no_monitor_hears_is_unknown() -> None:
     now = seen(data)
     assert now.status.verdict == "degraded"
     row = next(row for row in now.rows if row.name == "web1")
-    assert (row.state, row.remarks) == (Status.UNKNOWN, "no monitor hears it")
+    assert (row.state, row.remarks) == (Status.UNKNOWN, "no monitor reaches it")
 
 
 def test_a_unit_that_does_not_run_is_down_and_its_tier_knows() -> None:

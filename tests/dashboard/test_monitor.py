@@ -208,7 +208,7 @@ def test_it_follows_what_prometheus_tells_and_says_when_that_ends(monitor: Monit
     gone = {each.labels["server"]: each for each in up}["web1"]
     try:
         monitor.prometheus.answers = answers(up=[each for each in up if each is not gone])
-        assert "no monitor hears it" in monitor.await_page("web: 1 of 2 healthy", cookie)
+        assert "no monitor reaches it" in monitor.await_page("web: 1 of 2 healthy", cookie)
         monitor.prometheus.answers = answers(up=None)
         monitor.await_page("Unknown", cookie)
     finally:

@@ -26,7 +26,7 @@ def test_nothing_happened() -> None:
 
 def test_a_server_is_lost_and_comes_back() -> None:
     observation = stories.without(stories.calm(), "web1")
-    assert between(stories.calm(), observation) == [("lost", "web1: no longer heard")]
+    assert between(stories.calm(), observation) == [("lost", "web1: no heartbeat")]
     assert between(observation, stories.calm()) == [("back", "web1 is seen")]
 
 

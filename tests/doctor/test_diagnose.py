@@ -131,8 +131,8 @@ def test_monitors_without_numbers_are_a_finding(servers: Servers) -> None:
     servers.series = {"colonnade_backup": [], "node_filesystem": servers.series["node_filesystem"][1:]}
     first = next(iter(DESIGN.servers))
     assert {(finding.server, finding.problem) for finding in diagnosed()} == {
-        (first, "disks: cannot be checked: the monitors have no numbers"),
-        ("db1", "tests of backups: cannot be checked: the monitors have no numbers"),
+        (first, "disks: cannot be checked: the monitors have no metrics"),
+        ("db1", "tests of backups: cannot be checked: the monitors have no metrics"),
     }
 
 

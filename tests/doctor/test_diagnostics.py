@@ -151,9 +151,9 @@ def test_every_diagnostic_is_tested() -> None:
         (
             PUBLIC,
             certificate(end=NOW + 20 * DAY, renewal=NOW - 10 * DAY, error="rate limited"),
-            f"20 the certificate of {HOST} ends and is not renewed: rate limited; colonnade status",
+            f"20 the certificate of {HOST} expires and is not renewed: rate limited; colonnade status",
         ),
-        (PUBLIC, "", f"0 the certificate of {HOST} ends and is not renewed; colonnade status"),
+        (PUBLIC, "", f"0 the certificate of {HOST} expires and is not renewed; colonnade status"),
         (
             PUBLIC,
             certificate(end=NOW + 20 * DAY),
@@ -162,7 +162,7 @@ def test_every_diagnostic_is_tested() -> None:
         (
             "destinations of alerts",
             "hooks.example.com:443\n",
-            "0 alerts reach nobody: no connection to hooks.example.com:443; "
+            "0 alerts cannot be delivered: no connection to hooks.example.com:443; "
             "correct [alerts], or the provider's firewall",
         ),
         (
@@ -180,7 +180,7 @@ def test_every_diagnostic_is_tested() -> None:
         (
             "replication slots",
             rows({**SLOT, "lost": True, "room": None, "kept": None}),
-            "0 replication slot db2 has lost its WAL; copy the replica anew: patronictl reinit",
+            "0 replication slot db2 has lost its WAL; rebuild the replica: patronictl reinit",
         ),
         (
             "open transactions",
@@ -248,7 +248,7 @@ def test_a_disk_without_a_trend(points: list[tuple[float, float]]) -> None:
 
 
 def test_wraparound_has_a_day_and_names_who_holds_vacuum_back() -> None:
-    text = "PostgreSQL refuses writes when its transaction numbers run out: 1144 of 2144 million are used"
+    text = "PostgreSQL refuses writes when its transaction IDs run out: 1144 of 2144 million are used"
     hint = "end what holds vacuum back: replication slot db2"
     name = "transaction wraparound"
     assert problems(name, rows(AGE)) == [f"- {text}; {hint}"]

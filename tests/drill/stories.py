@@ -107,12 +107,12 @@ def switchover(seed: int = 1) -> Outcome:
     load = tuple(operation for operation in operations(Plot(seed, 40, stall=stall)))
     held = tuple(replace(operation, result=Result.OK, detail="200") for operation in load)
     history = History(held, broken, events, looks(0, 4, 40))
-    return outcome("switchover", "the primary hands over, as planned", "switchover", seed, history)
+    return outcome("switchover", "a planned switchover of the primary", "switchover", seed, history)
 
 
 @cache
 def primary_lost(seed: int = 2, stall: float = 22.0, rate: float = 120.0) -> Outcome:
-    broken = (fault("server", "lose", "db1", "its power is cut", 35),)
+    broken = (fault("server", "lose", "db1", "it crashes", 35),)
     history = History(
         operations(Plot(seed, 75, rate, stall, read_stall=0.4)), broken, tuple(_lost(stall)), looks(stall, 20, 75)
     )
@@ -158,7 +158,7 @@ def balancer_lost(seed: int = 6) -> Outcome:
         Event(FAULT + 0.31, "keepalived", "lb2", "vip1 enters MASTER"),
         Event(FAULT + 13, "keepalived", "lb1", "vip1 enters BACKUP"),
     )
-    broken = (fault("server", "lose", "lb1", "its power is cut", 10),)
+    broken = (fault("server", "lose", "lb1", "it crashes", 10),)
     load = operations(Plot(seed, 40, stall=0.32, read_stall=0.32))
     history = History(load, broken, events, looks(0, 14, 40))
     return outcome("balancer-lost", "a balancer that holds an address is lost", "balancer-lost", seed, history)

@@ -63,7 +63,7 @@ def test_files_are_accepted_and_broken_ones_are_not(root: Path, tmp_path: Path, 
     for rank, step in enumerate(broken, start=1):
         (answer,) = answers[f"{rank:03}"]
         path = step["files"][0]["path"]
-        assert answer.get("problem") == f"{path} was not accepted; the old one stands", path
+        assert answer.get("problem") == f"{path} was not accepted; the old file is kept", path
 
 
 @pytest.mark.parametrize("name", NAMES)

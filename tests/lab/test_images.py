@@ -134,7 +134,7 @@ def test_a_change_and_the_way_back_fail_no_request(site: LabSite) -> None:
 @pytest.mark.parametrize(
     ("before", "after", "reason"),
     [
-        ('"httpd", "-f"', '"false", "-f"', "ends again and again"),
+        ('"httpd", "-f"', '"false", "-f"', "keeps exiting"),
         ('"3000"', '"4000"', "set port = 4000"),
         ('"3000"', '"127.0.0.1:3000"', "where web servers cannot reach it"),
     ],

@@ -154,7 +154,7 @@ def test_who_waited_for_a_deleted_lab_gets_a_lock_on_the_new_one(
 
 def test_a_machine_never_made_is_said_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spec, "LABS", tmp_path)
-    with pytest.raises(UserError, match="not there yet"), locks.machine_lock(spec.Machine("shop", "web1", "")):
+    with pytest.raises(UserError, match="does not exist yet"), locks.machine_lock(spec.Machine("shop", "web1", "")):
         pass
 
 

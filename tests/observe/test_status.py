@@ -58,7 +58,7 @@ DEGRADING: dict[str, tuple[tuple[str, str, Status, str, dict[str, str]], tuple[s
     ),
     "an address held by nobody": (
         ("lb2", "keepalived", OK, "stands by", {"addresses": ""}),
-        ("203.0.113.11 is held by nobody that answers",),
+        ("203.0.113.11 is held by no reachable server",),
     ),
     "an address held twice": (
         ("lb2", "keepalived", OK, "holds both", {"addresses": "203.0.113.10 203.0.113.11"}),

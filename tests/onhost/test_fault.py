@@ -86,7 +86,7 @@ def test_what_cannot_be_made_here_is_not_and_says_why(host: Host) -> None:
 def test_without_its_undoing_nothing_is_broken(host: Host) -> None:
     host.systemd.refuses = True
     answer = host.inject()
-    assert (answer["made"], "could not be armed" in answer["reason"]) == (False, True)
+    assert (answer["made"], "revert timer" in answer["reason"]) == (False, True)
     assert not host.broken.exists()
     assert left(host) == []
 
@@ -106,7 +106,7 @@ def test_what_fails_and_cannot_be_undone_stays_armed(host: Host) -> None:
 def test_a_fault_in_force_is_not_made_again(host: Host) -> None:
     host.inject()
     answer = host.inject(inject=f"touch {host.folder}/again")
-    assert answer["reason"] == "it is made already and not undone yet"
+    assert answer["reason"] == "it is already injected and not yet reverted"
     assert not (host.folder / "again").exists()
     assert host.systemd.timers
 

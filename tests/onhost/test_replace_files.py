@@ -44,7 +44,7 @@ def test_what_is_not_accepted_never_takes_a_place(agent: Agent) -> None:
     assert answer == {
         "step": 0,
         "ok": False,
-        "problem": f"{path} was not accepted; the old one stands",
+        "problem": f"{path} was not accepted; the old file is kept",
         "detail": f"{path}:1: unknown keyword\n",
     }
     assert path.read_text() == "old\n"

@@ -64,7 +64,7 @@ def test_files_of_visitors_are_named_once(bundle: Build, write: Write) -> None:
     for _ in range(2):
         bundle(lines.append, uploads=Uploads("media"))
     (line,) = lines
-    assert line.startswith("web: not shipped, since they are the visitors': files in media (to copy them: colonnade up")
+    assert line.startswith("web: not shipped, since they are uploads: files in media (to copy them: colonnade up")
 
 
 def test_mode_belongs_to_the_release_as_far_as_it_means_something(bundle: Build, folder: Path) -> None:

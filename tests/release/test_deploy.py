@@ -140,7 +140,7 @@ def test_the_whole_fleet_goes_back_when_a_later_server_fails(bench: Bench) -> No
             machine.units[unit] = ["activating", 5]
 
     bench.world.patch.setattr(machine, "_start", start)
-    with pytest.raises(UserError, match="ends again and again") as caught:
+    with pytest.raises(UserError, match="keeps exiting") as caught:
         bench.deploy()
     assert caught.value.where == "app2"
     assert bad in bench.world.machines["app1"].starts

@@ -27,8 +27,8 @@ APP = LAYOUT.site.apps[0]
         (200, "app1-1", ""),
         (302, "app1-1", ""),
         (500, "app1-1", "worker app1-1 answers 500 on /healthz"),
-        (200, "app2-1", "worker app1-1 is not in the chain yet"),
-        (503, "", "nobody answers for worker app1-1: 503"),
+        (200, "app2-1", "worker app1-1 is not in rotation yet"),
+        (503, "", "no response for worker app1-1: 503"),
     ],
 )
 def test_only_the_workers_own_good_answer_counts(status: int, by: str, problem: str) -> None:
@@ -127,7 +127,7 @@ def test_the_last_answer_has_to_be_a_good_one(monkeypatch: pytest.MonkeyPatch) -
 
 def test_a_worker_that_ends_again_and_again_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
     async def broken() -> str:
-        return "colonnade-web@1.service ends again and again"
+        return "colonnade-web@1.service keeps exiting"
 
     async def get(*rest: Any, **more: Any) -> Answer:
         return Answer(503, {})
@@ -136,5 +136,5 @@ def test_a_worker_that_ends_again_and_again_is_not_waited_for(monkeypatch: pytes
     monkeypatch.setattr(module, "BETWEEN", 0.01)
     monkeypatch.setattr(module, "SOON", 0.01)
     gate = HealthGate(LAYOUT, APP, ssl.create_default_context())
-    with pytest.raises(Unhealthy, match="ends again and again"):
+    with pytest.raises(Unhealthy, match="keeps exiting"):
         asyncio.run(gate.wait_healthy(("app1-1",), 60, broken))

@@ -102,7 +102,7 @@ def test_what_changed_on_the_way_is_refused_and_leaves_nothing(
 ) -> None:
     wanted = layer("app", [Member("main.py", b"x = 1\n")])
     other = archive.write(tmp_path / "other.tar.gz", [Member(wanted.parts[0].key, b"x = 2\n", mtime=0)])
-    with pytest.raises(Failed, match="not what was sent"):
+    with pytest.raises(Failed, match="upload is corrupt"):
         made(folder, wanted, monkeypatch, other)
     assert not (folder / wanted.name).exists()
 

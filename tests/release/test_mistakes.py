@@ -68,7 +68,7 @@ def test_a_name_that_may_be_there_is_left_to_python(text: str, write: Write) -> 
 
 def test_a_package_by_path_that_is_not_there(bundle: Build, write: Write, folder: Path) -> None:
     write("requirements.txt", "./libs/shoplib\n")
-    assert refused(bundle) == f"requirements.txt: there is no ./libs/shoplib\n  try: the path counts from {folder}"
+    assert refused(bundle) == f"requirements.txt: there is no ./libs/shoplib\n  try: the path is relative to {folder}"
 
 
 def test_a_folder_that_is_no_package(bundle: Build, write: Write) -> None:
@@ -83,7 +83,7 @@ def test_a_folder_that_is_no_package(bundle: Build, write: Write) -> None:
 UV = {
     "a wheel that is not there": (
         "error: Distribution not found at: file:///srv/shop/wheels/x-1-py3-none-any.whl",
-        "/srv/shop: there is no /srv/shop/wheels/x-1-py3-none-any.whl\n  try: the path counts from /srv/shop",
+        "/srv/shop: there is no /srv/shop/wheels/x-1-py3-none-any.whl\n  try: the path is relative to /srv/shop",
     ),
     "an unknown package": (
         "error: No solution found when resolving dependencies\n  cause: Because flaks was not found in the package "
@@ -101,7 +101,7 @@ UV = {
         "/srv/shop: uwsgi has no wheel for the servers, and nothing is compiled on them\n  try: choose a version that "
         "has one, or build it (pip wheel uwsgi) and require the file: ./wheels/….whl",
     ),
-    "a line that is no requirement": (
+    "a line that is not a requirement": (
         "error: Couldn't parse requirement in `requirements.txt` at position 0\n"
         '  cause: no such comparison operator "=", must be one of ~= == != <= >= < > ===\n         flask=3',
         "requirements.txt: not a requirement, line 1\n"

@@ -25,7 +25,7 @@ def test_rollback_goes_to_what_was_live_before_and_back_again(bench: Bench) -> N
 
 def test_rollback_to_what_is_not_kept(bench: Bench) -> None:
     first = bench.deploy()
-    with pytest.raises(UserError, match="no release to go back to"):
+    with pytest.raises(UserError, match="no release to roll back to"):
         bench.rollback()
     bench.world.log.clear()
     with pytest.raises(UserError) as caught:
@@ -46,7 +46,7 @@ def test_an_irreversible_migration_is_crossed_only_when_told(bench: Bench) -> No
     bench.deploy()
     bench.write(main="3", says="added an index\n")
     third = bench.deploy()
-    with pytest.raises(UserError, match="no way back before it") as caught:
+    with pytest.raises(UserError, match="is marked irreversible") as caught:
         bench.rollback(first)
     assert caught.value.exit_code == Exit.NEEDS_CONFIRMATION
     assert bench.world.serving(third)

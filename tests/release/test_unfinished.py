@@ -62,7 +62,7 @@ def test_a_migration_is_not_run_twice_when_its_runner_dies(bench: Bench) -> None
         if not bench.killed_after(steps, bench.deploy):
             break
     assert sum(m.migrations for m in bench.world.machines.values()) == before + 1
-    with pytest.raises(UserError, match="no way back"):
+    with pytest.raises(UserError, match="is marked irreversible"):
         bench.rollback()
 
 
@@ -73,7 +73,7 @@ def test_an_irreversible_migration_of_an_interrupted_deploy_is_remembered(bench:
         bench.killed_after(60, bench.deploy)
     bench.write(main="corrected")
     bench.deploy()
-    with pytest.raises(UserError, match="no way back"):
+    with pytest.raises(UserError, match="is marked irreversible"):
         bench.rollback(first)
 
 

@@ -137,7 +137,7 @@ def test_a_file_that_begins_with_the_ca(loads: Loads, tmp_path: Path) -> None:
     (tmp_path / "chain.pem").write_text("".join(c.public_bytes(Encoding.PEM).decode() for c in (intermediate, leaf)))
     loaded = loads(SPEC.replace("NAME", "shop.example.com"))
     set_secret(loaded, "SHOP_KEY", as_pem(key))
-    assert "its first certificate is for no host name" in problem(loaded)
+    assert "its first certificate has no host name" in problem(loaded)
 
 
 def test_a_name_that_it_does_not_cover(loads: Loads, tmp_path: Path) -> None:
@@ -151,7 +151,7 @@ def test_one_that_has_ended(loads: Loads, tmp_path: Path) -> None:
     key = bought(tmp_path, "shop.example.com", days=-2)
     loaded = loads(SPEC.replace("NAME", "shop.example.com"))
     set_secret(loaded, "SHOP_KEY", as_pem(key))
-    assert "the certificate ended on" in doubt(loaded)
+    assert "the certificate expired on" in doubt(loaded)
 
 
 def test_a_file_that_is_no_certificate(loads: Loads, tmp_path: Path) -> None:

@@ -53,7 +53,7 @@ def test_who_is_removed_cannot_open_what_is_written_from_then_on(loaded: Loaded)
 
 
 def test_somebody_can_always_open_it(loaded: Loaded) -> None:
-    with pytest.raises(UserError, match="nobody else could open it"):
+    with pytest.raises(UserError, match="no other operator could open it"):
         unshare(loaded, public_key())
     assert operators(loaded)
 
@@ -66,7 +66,7 @@ def test_a_private_key_is_not_taken_for_a_public_one(loaded: Loaded) -> None:
 
 @pytest.mark.parametrize("key", ["", "anna", "age1", "ssh-ed25519 AAAA"])
 def test_what_is_no_key_is_refused(loaded: Loaded, key: str) -> None:
-    with pytest.raises(UserError, match="no public key"):
+    with pytest.raises(UserError, match="not a public key"):
         share(loaded, key, "anna")
 
 

@@ -59,7 +59,7 @@ def test_few_databases_are_joined_by_other_tiers() -> None:
     assert names(placed, Role.ETCD) == ["web1", "app1", "db1"]
     warnings = [note.text for note in notes if note.severity == "warning"]
     assert warnings[0].startswith("one db server: its loss is the loss of the database")
-    assert warnings[1].startswith("one monitor, web1: while it is down the site serves, but nobody gets alerts")
+    assert warnings[1].startswith("one monitor, web1: while it is down the site serves, but no alerts are sent")
 
 
 def test_two_databases_are_a_warning() -> None:

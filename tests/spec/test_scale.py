@@ -53,7 +53,7 @@ def test_edit(path: Path) -> None:
         ("web.worker=2", 'did you mean "web.workers"?'),
         ("web.workers=65", "expected a number of workers from 1 to 49"),
         ("web.workers", "expected a number of workers from 1 to 49"),
-        ("app --add app2=10.0.0.9", "app2: there is a server of this name"),
+        ("app --add app2=10.0.0.9", "app2: a server of this name already exists"),
         ("--add app3=10.0.0.9", "app3: expected one role before --add"),
         ("--remove app7", "app7: there is no such server"),
         ("--remove app1", "app1: stands under app and web"),
@@ -86,7 +86,7 @@ def test_letters_count_on() -> None:
 
 
 def test_names_without_a_pattern_are_asked_for() -> None:
-    with pytest.raises(UserError, match="no number to count on"):
+    with pytest.raises(UserError, match="no number to increment"):
         wanted(["db=2"], {"db": ("paris",)})
 
 

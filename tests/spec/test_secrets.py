@@ -189,7 +189,7 @@ def test_a_key_that_others_can_read_is_refused(loaded: Loaded, bits: int) -> Non
 def test_a_damaged_key_is_named(loaded: Loaded) -> None:
     open_vault(loaded, NOW)
     key_path().write_text("AGE-SECRET-KEY-1\n")
-    with pytest.raises(UserError, match="no age key"):
+    with pytest.raises(UserError, match="not an age key"):
         open_vault(loaded, NOW)
 
 

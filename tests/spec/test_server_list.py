@@ -77,8 +77,8 @@ def test_roles_follow_names_and_groups() -> None:
         'lb = ["web1"]',
     ]
     assert suggestion.notes == (
-        "left out, as its name says no role: bastion",
-        "no name says lb: the web servers have this role too",
+        "left out, as its name suggests no role: bastion",
+        "no name suggests lb: the web servers have this role too",
     )
 
 

@@ -119,7 +119,7 @@ class Execution:
         def on_answer(answer: dict[str, Any]) -> None:
             change = changes[answer["step"]]
             if not answer["ok"]:
-                raise UserError(name, answer["problem"], "repair the cause and apply again", detail=answer["detail"])
+                raise UserError(name, answer["problem"], "fix the cause and apply again", detail=answer["detail"])
             self.outcome.done += 1
             self.report(name, change.component, f"{change.action} {change.target}")
 
@@ -180,7 +180,7 @@ class Execution:
             if monotonic() > deadline:
                 name, reading = bad
                 text = f"{reading.name} is {reading.status}: {reading.text}"
-                raise UserError(name, text, "the servers after it were left alone; see colonnade status")
+                raise UserError(name, text, "the remaining servers were not changed; see colonnade status")
             await asyncio.sleep(POLL_SECONDS)
 
     def _first_unhealthy(self, before: Readings, after: Readings, components: set[str]) -> tuple[str, Reading] | None:

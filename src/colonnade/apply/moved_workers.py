@@ -15,4 +15,4 @@ def moved_workers(layout: Layout, actual: Mapping[str, Actual]) -> Iterator[str]
         ports = {state.facts.worker_ports.get(app.name, first) for state in actual.values()}
         if ports - {first}:
             move = f"{app.name} does not serve until its workers have restarted: they move to port {first}"
-            yield f"{move}, since other apps come before it than at the last apply. One that comes last moves none"
+            yield f"{move}, since other apps come before it than at the last apply. Add apps last to avoid this"

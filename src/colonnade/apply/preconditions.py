@@ -39,7 +39,7 @@ def used_ports(design: Design, name: str, actual: Actual) -> list[tuple[str, str
         holder, process = actual.ports.get(listener.port, ("", 0))
         if holder and holder not in units:
             problem = f"port {listener.port}, which {listener.component} needs, is held by {holder} (process {process})"
-            problems.append((name, problem, f"stop it for good: systemctl disable --now {holder}"))
+            problems.append((name, problem, f"disable it: systemctl disable --now {holder}"))
     return problems
 
 

@@ -52,7 +52,7 @@ async def write_metrics(
     async def write(remote: Remote) -> None:
         status, _, error = await remote.run(f"/bin/sh -c {shlex.quote(write_command(name))}", text.encode())
         if status:
-            raise UserError(remote.server.name, "the account of this run could not be left", detail=error.decode())
+            raise UserError(remote.server.name, "this run could not be recorded", detail=error.decode())
 
     there = [server.name for server in site.with_role(Role.MONITOR) if server.name in fleet.remotes]
     return (await fleet.run_on(write, there))[1]

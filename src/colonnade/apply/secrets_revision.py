@@ -16,7 +16,7 @@ from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-HINT = "fetch the newer file from version control; if it is lost for good: colonnade secrets accept-older"
+HINT = "fetch the newer file from version control; if it is lost: colonnade secrets accept-older"
 
 
 async def revision_error(site: Site, vault: Vault, fleet: Fleet) -> UserError | None:

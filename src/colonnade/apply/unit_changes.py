@@ -94,5 +94,5 @@ def removed_units(design: ServerDesign, actual: Actual) -> Iterator[Change]:
         if name not in names:
             step = {"op": "unit", "component": recorded["component"], "name": name, "action": "stop", "forget": True}
             yield Change(
-                design.server.name, RETIRE, "stop", name, "none, it has left the design", stops=True, step=step
+                design.server.name, RETIRE, "stop", name, "none, it is no longer needed", stops=True, step=step
             )

@@ -88,7 +88,7 @@ def require_all(state: SiteState, reachable: bool = False) -> None:
     raise UserError(
         "",
         f"{', '.join(state.failures)} cannot be reached; nothing was changed",
-        "bring them back, or go on without them: colonnade apply --reachable",
+        "bring them back, or continue without them: colonnade apply --reachable",
         exit_code=Exit.UNREACHABLE,
     )
 

@@ -46,7 +46,7 @@ def list_backups(
     for backup in backups:
         end = f"{backup.end.astimezone():%Y-%m-%d %H:%M:%S}"
         print(ROW.format(end, backup.type, backup.server, f"{backup.size / 1e6:,.1f} MB"))
-    print(f"The database can go back to any second since {describe_moment(since)}.")
+    print(f"The database can be restored to any second since {describe_moment(since)}.")
 
 
 @app.command()
@@ -55,7 +55,7 @@ def now(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) 
     session = open_session(file, environment)
     asyncio.run(_back_up(session))
     if session.site.option(BackupOptions).bucket:
-        log("what a restore needs besides, for your safe: colonnade backup sheet")
+        log("to print what else a restore needs: colonnade backup sheet")
     else:
         log("these backups are on the site's own servers; [backups] bucket names a safer place")
 

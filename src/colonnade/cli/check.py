@@ -22,7 +22,7 @@ from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.secrets.store import doubtful_certificates
 from colonnade.spec.sqlite_files import local_database_note
 
-ConnectOption = Annotated[bool, typer.Option("--connect", help="also look whether the servers are ready, over SSH")]
+ConnectOption = Annotated[bool, typer.Option("--connect", help="also check whether the servers are ready, over SSH")]
 
 
 def check(

@@ -52,7 +52,7 @@ async def _serve(session: Session, port: int, browser: bool) -> None:
         web = server(application(hub, token, hosts), hub)
         url = f"http://{at}/{token}/"
         print(url, flush=True)
-        log("interrupt to end")
+        log("press Ctrl-C to stop")
         with _open_browser(session.loaded.state, url) if browser else nullcontext():
             await _run_together(session, hub, web, opened)
 

@@ -30,7 +30,7 @@ SourceArgument = Annotated[
 ]
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
 
-app = typer.Typer(help="Bring an app's database here from another place, or save it to a file.", no_args_is_help=True)
+app = typer.Typer(help="Import an app's database, or export it to a file.", no_args_is_help=True)
 
 
 @app.command("import")
@@ -73,7 +73,9 @@ async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
 def follow_database(
     source: SourceArgument,
     app: AppOption = None,
-    finish: Annotated[bool, typer.Option("--finish", help="end it, once nothing is written to the old one")] = False,
+    finish: Annotated[
+        bool, typer.Option("--finish", help="stop following, after writes to the old database have stopped")
+    ] = False,
     yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,

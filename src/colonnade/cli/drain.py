@@ -66,14 +66,14 @@ async def _drain(session: Session, server: Server, within: int) -> None:
             log(f"{server.name}: something is still in flight after {within} s")
         _log_unreachable(state, drains)
     for record in records_of(session.site, server):
-        log(f"remove the DNS record {record}: {server.name} serves all who still come")
+        log(f"remove the DNS record {record}: {server.name} keeps serving clients that use it")
     print(f"{server.name} is drained, until: colonnade undrain {server.name}")
 
 
 def _log_unreachable(state: SiteState, drains: tuple[Drain, ...]) -> None:
     away = sorted({drain.run_on for drain in drains} - state.fleet.remotes.keys())
     if away:
-        log(f"{' and '.join(away)} cannot be reached and knows nothing of it: drain again when it is back")
+        log(f"{' and '.join(away)} cannot be reached and was not updated: drain again when it is reachable")
 
 
 async def _switch_over(state: SiteState, server: Server) -> None:

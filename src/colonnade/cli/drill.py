@@ -135,9 +135,9 @@ def _applies(drill: Drill, faults: Iterable[Fault], target: DrillTarget) -> bool
 def _require_permission(target: DrillTarget, typed: str) -> None:
     if target.lab or typed == target.site.name:
         return
-    problem = f"{target.site.name} is no lab" if not typed else f"this is {target.site.name}, not {typed}"
+    problem = f"{target.site.name} is not a lab" if not typed else f"this is {target.site.name}, not {typed}"
     hint = f"try it in the lab first: colonnade drill run -e lab …; or --on-production {target.site.name}"
-    raise UserError("", f"{problem}: nothing was broken", hint, exit_code=Exit.NEEDS_CONFIRMATION)
+    raise UserError("", f"{problem}: no fault was injected", hint, exit_code=Exit.NEEDS_CONFIRMATION)
 
 
 def _report_campaign(campaign: Campaign, folder: Path, output: str) -> None:

@@ -44,7 +44,7 @@ def init(
     """Create a colonnade.toml for the app in its folder. Reads the app's source and runs none of it."""
     table = _server_table(servers) if servers else ""
     if table and path.exists():
-        log(f"{path} is already there, and never overwritten: put this in place of its [servers]")
+        log(f"{path} already exists and is not overwritten: put this in place of its [servers]")
         print(table, end="")
         return
     folder = path.absolute().parent
@@ -77,7 +77,7 @@ def _write(path: Path, text: str) -> None:
         with path.open("x", encoding="utf-8") as file:
             file.write(text)
     except FileExistsError:
-        raise UserError(path.name, "already there, and never overwritten", "edit it, or name another file") from None
+        raise UserError(path.name, "already exists and is not overwritten", "edit it, or name another file") from None
     except OSError as error:
         raise UserError(str(path), f"cannot be written: {error.strerror}", "name a file in a folder of yours") from None
 

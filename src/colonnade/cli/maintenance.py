@@ -28,5 +28,5 @@ async def _switch(session: Session, state: Literal["on", "off"], apps: list[str]
     async with locked_fleet(session, "maintenance") as fleet:
         away = await switch_maintenance(session.site, fleet, state, apps)
     for name in away:
-        log(f"{name} cannot be reached: say it again once it is back")
+        log(f"{name} cannot be reached: run the command again when it is reachable")
     print(f"maintenance is {state} for {', '.join(apps)}")

@@ -35,7 +35,7 @@ from colonnade.remote.fleet import Fleet, open_fleet
 # Long enough for the alerts that count errors of visitors.
 WATCH_SECONDS = 300
 
-DryRunOption = Annotated[bool, typer.Option("--dry-run", help="only say what would happen")]
+DryRunOption = Annotated[bool, typer.Option("--dry-run", help="only show what would happen")]
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only servers with this role")]
 OnOption = Annotated[list[str] | None, typer.Option("--on", metavar="SERVER", help="only this server; repeatable")]
 ExceptOption = Annotated[

@@ -34,7 +34,9 @@ ToOption = Annotated[
 BesideOption = Annotated[
     bool, typer.Option("--beside", help="leave the database alone; make a copy to read: colonnade psql --beside")
 ]
-EndBesideOption = Annotated[bool, typer.Option("--end-beside", help="remove the copy; it ends by itself after a day")]
+EndBesideOption = Annotated[
+    bool, typer.Option("--end-beside", help="remove the copy; it is removed automatically after a day")
+]
 UndoOption = Annotated[bool, typer.Option("--undo", help="return to the last commit before the last restore")]
 FromNothingOption = Annotated[
     bool, typer.Option("--from-nothing", help="after the loss of all servers: database and releases from the bucket")
@@ -43,7 +45,7 @@ ReleaseOption = Annotated[
     Choice, typer.Option("--release", help="the release that was live then, or the live one and its migration")
 ]
 WithoutUndoOption = Annotated[
-    bool, typer.Option("--without-undo", help="go on although the last commits cannot be archived")
+    bool, typer.Option("--without-undo", help="continue even if the last commits cannot be archived")
 ]
 
 

@@ -17,7 +17,9 @@ AppArgument = Annotated[
 ]
 NowOption = Annotated[
     bool,
-    typer.Option("--now", help="End the old secrets at once, although jobs and sessions may use them: for a leak."),
+    typer.Option(
+        "--now", help="Revoke the old secrets immediately, although jobs and sessions may use them: for a leak."
+    ),
 ]
 
 

@@ -53,7 +53,7 @@ def scale(
         require_enough(loaded.site, _drafted(file, environment, {path.name: after}))
         _confirm(path, before, after, order, yes)
         files.rewrite(path, after.encode())
-        log(f"{path.name} is changed; colonnade apply finishes what follows, should it be interrupted")
+        log(f"{path.name} is changed; colonnade apply finishes the change if it is interrupted")
     _converge(file, environment, yes)
 
 
@@ -106,7 +106,7 @@ def _confirm(path: Path, before: str, after: str, order: Order, yes: bool) -> No
     lines = unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm="")
     log("\n".join(lines))
     for _, name in order.removes:
-        log(f"{name} is drained, stopped and forgotten")
+        log(f"{name} is drained, stopped and removed")
     if not yes:
         confirm(f"Write {path.name} and apply it?")
 

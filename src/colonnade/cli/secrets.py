@@ -76,11 +76,11 @@ def unshare(
     loaded = load(file, environment)
     key = operators.key_of(loaded, who)
     if key == keyring.public_key() and not yes:
-        confirm(f"This is your own key: you will not be able to open {loaded.secrets_path.name}. Go on?")
+        confirm(f"This is your own key: you will not be able to open {loaded.secrets_path.name}. Continue?")
     name = operators.operators(loaded)[key]
     operators.unshare(loaded, key)
     typer.echo(
-        f"{name or key} cannot open {loaded.secrets_path.name} from now on, but every copy from before.", err=True
+        f"{name or key} cannot open {loaded.secrets_path.name} from now on, but can still open older copies.", err=True
     )
     typer.echo("Replace what is in them: colonnade secrets rotate all, then the values that you have set", err=True)
 
@@ -110,4 +110,4 @@ def _value(name: str) -> str:
     try:
         return sys.stdin.read().removesuffix("\n")
     except UnicodeDecodeError:
-        raise UserError("", f"{name}: the value is not UTF-8 text", "encode it, with base64 say") from None
+        raise UserError("", f"{name}: the value is not UTF-8 text", "encode it, for example with base64") from None

@@ -23,7 +23,7 @@ from colonnade.remote.fleet import open_fleet
 
 FolderArgument = Annotated[Path, typer.Argument(metavar="FOLDER", help="folder of this computer", file_okay=False)]
 
-app = typer.Typer(help="Bring the files that visitors upload here, or save them to a folder.", no_args_is_help=True)
+app = typer.Typer(help="Import uploaded files, or export them to a folder.", no_args_is_help=True)
 
 
 @app.command("import")
@@ -56,7 +56,7 @@ def export_uploads(
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise UserError(str(folder), f"cannot be made: {error.strerror}", exit_code=Exit.USAGE) from error
+        raise UserError(str(folder), f"cannot be created: {error.strerror}", exit_code=Exit.USAGE) from error
     started = perf_counter()
     count = asyncio.run(_run(session, chosen, folder, to_site=False))
     print(f"{folder} has the files of {chosen.name}: {count} were fetched, {perf_counter() - started:.0f} s")

@@ -104,7 +104,7 @@ def _address_holders(observation: Observation, holders: Holders) -> Iterable[Lin
         for name in names:
             state = Status.UNKNOWN if reading is None else reading.status
             yield Link(
-                f"vip:{address}", f"lb:{name}", state, text=reading.text if reading else "not asked from outside"
+                f"vip:{address}", f"lb:{name}", state, text=reading.text if reading else "not checked from outside"
             )
 
 

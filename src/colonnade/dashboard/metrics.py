@@ -62,7 +62,7 @@ def readings(outline: Outline, units: Mapping[str, Mapping[str, str]], answers: 
     for place in outline.servers:
         server, server_units = _server(place.name, answers), units.get(place.name, {})
         heard = tuple(_of(server, server_units, outline, answers)) if server.heard else ()
-        readings[place.name] = heard or _missing_servers(server_units, "no monitor hears it")
+        readings[place.name] = heard or _missing_servers(server_units, "no monitor reaches it")
     return readings
 
 

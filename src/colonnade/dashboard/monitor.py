@@ -60,7 +60,7 @@ def observe(settings: Settings, history: History) -> Observation:
     """From the latest answer of any monitor."""
     now = time.time()
     answer = history.fresh(now)
-    why = "no Prometheus can be asked"
+    why = "no Prometheus can be queried"
     answers = answer.answers if answer else {}
     return Observation(
         at=now,

@@ -82,7 +82,7 @@ def guarded(app: ASGIApp, hosts: Collection[str]) -> ASGIApp:
         if host.lower() in hosts:
             await app(scope, receive, send_guarded)
         else:
-            refusal = PlainTextResponse("This is not the name of this page.\n", 421)
+            refusal = PlainTextResponse("Unknown host name.\n", 421)
             await refusal(scope, receive, send_guarded)
 
     return answer

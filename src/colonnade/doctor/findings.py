@@ -22,7 +22,7 @@ def findings_of(
     series = (histories or {}).get(diagnostic.promql, ())
     history = tuple(s for s in series if s.labels.get("server", server) == server)
     if histories is not None and not history and not diagnostic.command:
-        return [unchecked(server, diagnostic.name, "the monitors have no numbers")]
+        return [unchecked(server, diagnostic.name, "the monitors have no metrics")]
     try:
         problems = list(diagnostic.read(Answer(now, output.text, history)))
     except (ValueError, KeyError, IndexError, TypeError, AttributeError):

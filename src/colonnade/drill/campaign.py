@@ -119,7 +119,7 @@ async def _run_drill(
             outcome = _refused(target, drill, str(refused))
         if outcome.history.injections or not outcome.error or attempt == ATTEMPTS - 1:
             break
-        log(f"nothing was broken yet, again in {PAUSE:.0f} s: {outcome.error}")
+        log(f"no fault was injected yet, again in {PAUSE:.0f} s: {outcome.error}")
         await asyncio.sleep(PAUSE)
     return outcome
 
@@ -133,7 +133,7 @@ async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteSt
     """One drill from beginning to end. UserError when it cannot begin: then nothing was broken."""
     if target.lab:
         for name in restore_lost(target.lab):
-            log(f"{name}: started again, an earlier drill had left it without power")
+            log(f"{name}: started again, an earlier drill had left it powered off")
     async with AsyncExitStack() as stack:
         fleet = await stack.enter_async_context(open_fleet(target.site.servers, target.site.access))
         if not _applies_itself(run.drill):
@@ -163,4 +163,4 @@ def _applies_itself(drill: Drill) -> bool:
 
 def _log_outcome(faults: Mapping[str, tuple[str, ...]]) -> Iterator[str]:
     for server, names in faults.items():
-        yield f"{server}: undone, left by an earlier drill: {', '.join(names)}"
+        yield f"{server}: reverted a fault of an earlier drill: {', '.join(names)}"

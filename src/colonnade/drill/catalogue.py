@@ -85,7 +85,7 @@ def kill(component: str, where: TargetRule = TargetRule.ONE) -> FaultStep:
 CATALOGUE = (
     Drill(
         "switchover",
-        "the primary hands over, as planned",
+        "a planned switchover of the primary",
         (FaultStep("patroni", "switchover", TargetRule.PRIMARY, WHILE),),
         "switchover",
     ),
@@ -97,7 +97,7 @@ CATALOGUE = (
     ),
     Drill(
         "postgres-frozen",
-        "the primary's PostgreSQL stands still, as with a hung disk",
+        "the primary's PostgreSQL hangs, as with a stalled disk",
         (FaultStep("patroni", "freeze", TargetRule.PRIMARY, FAILOVER),),
         "primary-frozen",
     ),
@@ -106,13 +106,13 @@ CATALOGUE = (
     ),
     Drill(
         "primary-paused",
-        "the primary's server stands still, as a paused virtual machine",
+        "the primary's server freezes, like a paused virtual machine",
         (FaultStep("server", "pause", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
     Drill(
         "disk-stalls",
-        "the primary's disk takes no write for up to three seconds at a time",
+        "the primary's disk stalls writes for up to three seconds at a time",
         (FaultStep("patroni", "stall-disk", TargetRule.PRIMARY, DETECTED),),
         "stalls",
     ),
@@ -121,7 +121,7 @@ CATALOGUE = (
     Drill("app-lost", "an app server is lost", (lose("app", TargetRule.ONE),), "server-lost"),
     Drill(
         "app-cut-from-databases",
-        "an app server is cut from the database servers; the other app servers still reach them",
+        "an app server is partitioned from the database servers; the other app servers still reach them",
         (FaultStep("base", "cut-from-databases", TargetRule.ONE, DETECTED, "app"),),
         "app-cut",
     ),
@@ -135,13 +135,13 @@ CATALOGUE = (
     ),
     Drill(
         "replica-slow",
-        "a replica's server has hardly any processor time",
+        "a replica's server is starved of CPU",
         (FaultStep("patroni", "slow", TargetRule.STANDBY, DETECTED),),
         "slow-server",
     ),
     Drill(
         "balancer-slow",
-        "HAProxy has hardly any processor time on a balancer that holds an address",
+        "HAProxy is starved of CPU on a balancer that holds an address",
         (FaultStep("haproxy", "slow", TargetRule.HOLDER, DETECTED),),
         "slow-server",
     ),
@@ -159,7 +159,7 @@ CATALOGUE = (
     ),
     Drill(
         "balancer-cut-in",
-        "nothing reaches a balancer that holds an address; what it sends arrives",
+        "a balancer that holds an address can send but not receive",
         (FaultStep("base", "cut-in", TargetRule.HOLDER, DETECTED, "haproxy"),),
         "balancer-deaf",
     ),
@@ -179,7 +179,7 @@ CATALOGUE = (
     Drill("pgbouncer-killed", "PgBouncer is killed on an app server", (kill("pgbouncer"),), "pooler"),
     Drill(
         "pgbouncer-paused",
-        "PgBouncer was paused on an app server, and forgotten",
+        "PgBouncer is paused on an app server and not resumed",
         (FaultStep("pgbouncer", "pause", TargetRule.ONE, WHILE),),
         "paused",
     ),
@@ -197,31 +197,31 @@ CATALOGUE = (
     ),
     Drill(
         "primary-cut",
-        "the primary's server is cut from all others",
+        "the primary's server is partitioned from all others",
         (FaultStep("base", "cut", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
     Drill(
         "primary-cut-peers",
-        "the primary's server is cut from its peers; the operator still reaches it",
+        "the primary's server is partitioned from its peers; the operator still reaches it",
         (FaultStep("base", "cut-peers", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
     Drill(
         "primary-cut-databases",
-        "the primary's server is cut from the other database servers; the app servers still reach it",
+        "the primary's server is partitioned from the other database servers; the app servers still reach it",
         (FaultStep("base", "cut-databases", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
     Drill(
         "primary-cut-in",
-        "nothing reaches the primary's server; what it sends arrives",
+        "the primary's server can send but not receive",
         (FaultStep("base", "cut-in", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
     Drill(
         "primary-cut-out",
-        "nothing that the primary's server sends arrives",
+        "the primary's server can receive but not send",
         (FaultStep("base", "cut-out", TargetRule.PRIMARY, FAILOVER, "patroni"),),
         "primary-lost",
     ),
@@ -233,7 +233,7 @@ CATALOGUE = (
     ),
     Drill(
         "memory-squeezed",
-        "the primary has hardly any memory",
+        "the primary is starved of memory",
         (FaultStep("patroni", "squeeze-memory", TargetRule.PRIMARY, WHILE),),
         "squeezed",
     ),

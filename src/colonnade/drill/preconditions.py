@@ -14,7 +14,7 @@ def require_healthy_site(status: SiteStatus) -> None:
     if status.verdict != SERVING:
         raise UserError(
             "",
-            f"the site is {status.verdict} before anything was broken: {status.reasons[0]}",
+            f"the site is {status.verdict} before any fault was injected: {status.reasons[0]}",
             "repair that first (colonnade status), or go on: --anyway",
             detail="\n".join(status.reasons[1:]),
         )
@@ -32,5 +32,5 @@ def require_no_failures(operations: Iterable[Operation]) -> None:
         if operation.kind.startswith("http.") and operation.result is not Result.OK
     ]
     if failed:
-        problem = f"{len(failed)} pages failed before anything was broken, the first with: {failed[0].detail}"
+        problem = f"{len(failed)} pages failed before any fault was injected, the first with: {failed[0].detail}"
         raise UserError("load", problem, "colonnade status; or lower `rate` in [apps.NAME.drill]")

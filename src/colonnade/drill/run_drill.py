@@ -143,7 +143,7 @@ class DrillRun:
         async with asyncio.TaskGroup() as group:
             for planned in self.schedule:
                 group.create_task(self._inject(planned, begun, routes))
-        self.log("waiting until nothing is missing")
+        self.log("waiting for full redundancy")
         if await fully_redundant(self.target, self.recorder, self.recorder.clock.now(), HEALING, self.known_reasons):
             await asyncio.sleep(AFTER)
 
@@ -152,7 +152,7 @@ class DrillRun:
         if not has_recovered(self.recorder.status_samples[-1], self.known_reasons):
             raise UserError(
                 self.drill.name,
-                f"the site was not whole again {HEALING:.0f} s after its healing",
+                f"the site had not recovered {HEALING:.0f} s after the fault was reverted",
                 "colonnade status",
                 detail="\n".join(self.recorder.status_samples[-1].reasons),
             )

@@ -52,7 +52,7 @@ async def timed(target: DrillTarget, record: Recorder) -> StatusSample:
 
 
 def has_recovered(sample: StatusSample, known_reasons: Collection[str]) -> bool:
-    """Whether nothing is missing that was there before the drill. `known_reasons` are the reasons why it was degraded then."""
+    """Whether nothing is missing that was there before the drill. `known_reasons` say why it was degraded then."""
     return sample.verdict == SERVING or (bool(sample.reasons) and set(sample.reasons) <= set(known_reasons))
 
 

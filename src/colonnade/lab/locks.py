@@ -28,7 +28,7 @@ def machine_lock(machine: Machine) -> Iterator[None]:
     except FileNotFoundError as error:
         if machine.folder.exists():
             raise
-        raise UserError(machine.name, "the machine is not there yet", "colonnade lab up") from error
+        raise UserError(machine.name, "the machine does not exist yet", "colonnade lab up") from error
 
 
 @contextmanager

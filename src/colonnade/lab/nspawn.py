@@ -115,7 +115,7 @@ async def _run_script(spec: LabSpec, machine: Machine, script: str) -> str:
     async with connect(spec, machine) as connection:
         done = await connection.run("bash", input=script, timeout=60)
     if done.returncode:
-        raise UserError(machine.name, "what it is there for did not start", detail=str(done.stderr))
+        raise UserError(machine.name, "its service did not start", detail=str(done.stderr))
     return str(done.stdout)
 
 

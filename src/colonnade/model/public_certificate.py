@@ -13,7 +13,7 @@ METRIC = "colonnade_public_certificate_"
 
 
 def describe(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, dict[str, str]]:
-    """`certificate` has `start`, `end` and `renewal` (Unix time), `issuer`, and the `error` with which a CA has refused it.
+    """`certificate` has `start`, `end` and `renewal` (Unix time), `issuer`, and the `error` of a CA that refused it.
 
     Without `renewal`, nothing renews it.
     """
@@ -21,7 +21,7 @@ def describe(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, di
     end, renewal = (datetime.fromtimestamp(certificate.get(key, 0), UTC) for key in ("end", "renewal"))
     facts = {"certificate_of": name}
     if end < datetime.now(UTC):
-        ended = f"it ended on {end:%Y-%m-%d}" if issuer else "no certificate was ordered yet"
+        ended = f"it expired on {end:%Y-%m-%d}" if issuer else "no certificate was ordered yet"
         return Status.DOWN, f"browsers warn: {error or ended}", facts
     facts |= {"end": f"{end:%Y-%m-%dT%H:%M:%SZ}", "issuer": issuer}
     text = f"until {end:%Y-%m-%d %H:%M} UTC, signed by {issuer}"

@@ -13,7 +13,7 @@ from colonnade.observe.routes import unrouted_addresses
 
 # A page that takes longer is as good as none.
 TIMEOUT = 5.0
-NO_ROUTE = "not asked: this computer has no route to it"
+NO_ROUTE = "not checked: this computer has no route to it"
 UNKNOWN_CA = "its certificate is from an unknown CA"
 CERTIFICATE_PROBLEMS = {
     9: "its certificate is not valid yet: is the clock of this computer right?",

@@ -108,7 +108,7 @@ class LiveServer:
                 remote.connection.abort()
 
     def _take(self, answer: dict[str, Any]) -> None:
-        self.last_heartbeat, self.problem = monotonic(), "no longer heard"
+        self.last_heartbeat, self.problem = monotonic(), "no heartbeat"
         if "beat" in answer:
             self._on_heartbeat(answer)
         elif "look" in answer:

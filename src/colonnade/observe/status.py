@@ -165,7 +165,7 @@ def _degrading(
     for address in outline.addresses:
         holders = address_holders(readings, address)
         if len(holders) != 1:
-            yield f"{address} is held by {' and '.join(holders) or 'nobody that answers'}"
+            yield f"{address} is held by {' and '.join(holders) or 'no reachable server'}"
     for part in clusters:
         if len(part.servers) > 1:
             yield f"{part.cluster.component}{part.of}: more than one primary: {', '.join(part.servers)}"

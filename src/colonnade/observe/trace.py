@@ -63,7 +63,7 @@ def _target(site: Site, url: str) -> tuple[tuple[str, ...], str, str]:
     parts = urlsplit(url if "//" in url else f"https://{site.domain}/{url.lstrip('/')}")
     host = parts.hostname or site.domain
     if host not in site.addresses and not site.answers_to(host):
-        raise UserError(url, f"{host} is none of this site's names", f"try https://{site.domain}{parts.path or '/'}")
+        raise UserError(url, f"{host} is not a host name of this site", f"try https://{site.domain}{parts.path or '/'}")
     addresses = (host,) if host in site.addresses else site.addresses
     return addresses, host, (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
 

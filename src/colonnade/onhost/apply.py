@@ -37,7 +37,7 @@ def main(request: dict) -> None:
         # An earlier run whose operator vanished may still be at its last step.
         lock = exclusive(LOCK, 30)
     except BlockingIOError:
-        reply({"step": 0, "ok": False, "problem": "an earlier apply is still at work here", "detail": ""})
+        reply({"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""})
         return
     with lock:
         lift_policy()

@@ -91,7 +91,7 @@ def wait(unit: str, output_folder: str, most: int, opened: OpenedFiles) -> dict:
         opened.read()
         if operator_is_gone():
             run(["systemctl", "stop", "--no-block", unit])
-            raise Failed("the operator is gone")
+            raise Failed("the operator has disconnected")
         if time.monotonic() - measured > MEASURE:
             measured = time.monotonic()
             if size(output_folder) > most:

@@ -42,9 +42,9 @@ def inject(request: dict) -> None:
 def require_fit(request: dict) -> None:
     code, output = shell(request["needs"], NEEDS_SECONDS)
     if code:
-        raise Failed(output.strip() or "it cannot be made here")
+        raise Failed(output.strip() or "it cannot be injected here")
     if os.path.exists(path(request["id"], "undo")) and not is_active(unit(request["id"], "service")):
-        raise Failed("it is made already and not undone yet")
+        raise Failed("it is already injected and not yet reverted")
 
 
 def at_once(request: dict) -> None:

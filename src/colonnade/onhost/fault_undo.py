@@ -29,7 +29,7 @@ def arm(request: dict) -> None:
     done = run(["systemd-run", "--quiet", name, *when, *properties, "/bin/sh", script])
     if done.returncode:
         disarm(request["id"])
-        raise Failed(f"its undoing could not be armed: {done.stdout.strip()}")
+        raise Failed(f"its revert timer could not be started: {done.stdout.strip()}")
 
 
 def undone(identity: str, command: str) -> dict:

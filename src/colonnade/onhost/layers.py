@@ -105,7 +105,7 @@ def unpacked(folder: str) -> dict:
             with open(path, "wb") as file:
                 content = copy_hashed(tar.extractfile(member), file)
             if content != member.name[:64]:
-                raise Failed("what arrived is not what was sent")
+                raise Failed("the upload is corrupt")
     flushed(layers.values())
     return layers
 

@@ -53,7 +53,7 @@ def begin(unit: str, folder: str, request: dict) -> None:
 def finished(unit: str) -> None:
     while active(unit):
         if operator_is_gone():
-            raise Failed("the operator is gone")
+            raise Failed("the operator has disconnected")
         time.sleep(PAUSE)
 
 

@@ -27,7 +27,7 @@ def main(request: dict) -> None:
 
 def reboot_reason() -> str:
     if os.path.exists(REBOOT_REQUIRED):
-        return "an update asks for it"
+        return "an update requires it"
     running = os.uname().release
     # A container runs its host's kernel, whatever is installed in it.
     if os.path.islink(KERNEL) and os.path.isdir(f"{MODULES}/{running}"):

@@ -29,7 +29,7 @@ def main(request: dict) -> None:
         with exclusive(LOCK, request.get("wait", 90)):
             reply({"answer": DO[request["op"]](f"{ROOT}/{request['app']}", request)})
     except BlockingIOError:
-        reply({"problem": "an earlier deploy is still at work here", "detail": ""})
+        reply({"problem": "an earlier deploy is still running here", "detail": ""})
     except Failed as failed:
         reply({"problem": failed.problem, "detail": failed.detail[-4000:]})
     except OSError as error:

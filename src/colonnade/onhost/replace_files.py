@@ -66,14 +66,14 @@ def flush(path: str) -> None:
 def prepare(file: dict) -> None:
     code, output = shell(file["prepare"].replace("{path}", staged(file)), CHECK_SECONDS)
     if code:
-        raise Failed("{} could not be prepared; the old one stands".format(file["path"]), output)
+        raise Failed("{} could not be prepared; the old file is kept".format(file["path"]), output)
 
 
 def check(file: dict) -> None:
     code, output = shell(file["check"].replace("{path}", staged(file)), CHECK_SECONDS)
     if code:
         text = output.replace(staged(file), file["path"])
-        raise Failed("{} was not accepted; the old one stands".format(file["path"]), text)
+        raise Failed("{} was not accepted; the old file is kept".format(file["path"]), text)
 
 
 def check_file(path: str, check: str) -> None:

@@ -111,7 +111,7 @@ def await_ready(step: dict) -> None:
             raise Failed(f"{name} is {state}, not ready within {step['within']} s", journal(name))
         time.sleep(pause)
         pause = min(0.5, pause * 1.5)
-    raise Failed("the operator is gone")
+    raise Failed("the operator has disconnected")
 
 
 def journal(name: str) -> str:

@@ -112,7 +112,7 @@ def require_success(app: App, server: Server, answer: dict[str, Any]) -> None:
     where, printed = f"apps.{app.name}.collect", answer["printed"]
     if answer["bytes"] > MOST:
         problem = f"it made more than {MOST >> 20} MB in {app.static} on {server.name}, and was ended"
-        raise UserError(where, problem, "see that it copies no uploads, sources or packages there", detail=printed)
+        raise UserError(where, problem, "check that it copies no uploads, sources or packages there", detail=printed)
     if answer["done"]:
         return
     hint = next((hint for words, hint in HINTS if any(word in printed for word in words)), HINT)

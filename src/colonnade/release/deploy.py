@@ -138,7 +138,7 @@ class Releases:
             return app_state.intent.base
         chosen = previous(app_state.history, app_state.live, app_state.kept)
         if chosen is None:
-            raise UserError(self.servers.app.name, "there is no release to go back to", "see colonnade releases")
+            raise UserError(self.servers.app.name, "there is no release to roll back to", "see colonnade releases")
         return chosen
 
     def _require_runtime(self, app_state: AppState, release: str) -> None:
@@ -155,8 +155,8 @@ class Releases:
         if (crossed := irreversible_since(app_state.history, release)) and not across:
             raise UserError(
                 release,
-                f"the migration of {', '.join(crossed)} said that there is no way back before it",
-                "if you know better: colonnade rollback --across-irreversible",
+                f"the migration of {', '.join(crossed)} is marked irreversible",
+                "to roll back anyway: colonnade rollback --across-irreversible",
                 exit_code=Exit.NEEDS_CONFIRMATION,
             )
 
@@ -185,7 +185,7 @@ class Releases:
             except UserError as error:
                 if line["result"] == "live":
                     raise
-                self.log(f"not written down: {error.where}: {error.problem}")
+                self.log(f"not recorded: {error.where}: {error.problem}")
 
     async def _prune(self, live: str) -> None:
         state = await self.servers.survey()
@@ -194,7 +194,7 @@ class Releases:
 
     async def _update(self, app_state: AppState, intent: Intent, hold: float, *, judge_pages: bool) -> None:
         for address in unrouted_addresses(self.servers.layout.site):
-            self.log(f"{address} is not asked: this computer has no route to it")
+            self.log(f"{address} is not checked: this computer has no route to it")
         gate = HealthGate(self.servers.layout, self.servers.app, ssl.create_default_context(cadata=self.ca_cert))
         updates = ServerUpdates(self.servers, gate, intent.base)
         update = RollingUpdate(self.servers, updates, intent.target, hold, judge_pages, self.log)

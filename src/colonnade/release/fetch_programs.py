@@ -49,7 +49,7 @@ def _fetch(step: Mapping[str, Any], target: Target, archive: Path) -> None:
         executable, half = Path(folder, "wheel", step["executable"]), Path(folder, "half.gz")
         with executable.open("rb") as file:
             if hashlib.file_digest(file, "sha256").hexdigest() != step["sha256"]:
-                hint = "somebody has replaced it: ask where your package index takes it from"
+                hint = "the file was replaced: check where your package index gets it"
                 raise UserError(
                     step["requirement"] or str(executable), "is not the program that colonnade expects", hint
                 )

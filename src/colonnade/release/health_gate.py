@@ -134,7 +134,7 @@ class HealthGate:
         except TimeoutError:
             return f"worker {name} does not answer {path} within {ANSWER:.0f} s"
         except OSError as error:
-            return f"no way to worker {name} through {address}: {error}"
+            return f"cannot reach worker {name} through {address}: {error}"
         return verdict(name, path, answer.status, answered_by(answer))
 
     async def _get(self, name: str, address: str, path: str) -> Answer:
@@ -159,4 +159,4 @@ def verdict(name: str, path: str, status: int, by: str) -> str:
         return ""
     if by == name:
         return f"worker {name} answers {status} on {path}"
-    return f"worker {name} is not in the chain yet" if by else f"nobody answers for worker {name}: {status}"
+    return f"worker {name} is not in rotation yet" if by else f"no response for worker {name}: {status}"

@@ -75,7 +75,7 @@ class RollingUpdate:
             await self._point(self.base)
         if errors:
             text = "; ".join(f"{error.where}: {error.problem}" for error in errors)
-            hint = f"the way back failed too ({text}): repair it, then colonnade rollback"
+            hint = f"the rollback failed too ({text}): repair it, then colonnade rollback"
             raise RollbackFailed(failure.where, failure.problem, hint, detail=failure.detail) from failure
 
     async def _point(self, release: str) -> None:

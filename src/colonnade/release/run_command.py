@@ -60,7 +60,7 @@ def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
-    hint = "see colonnade status; --on SERVER takes one all the same"
+    hint = "see colonnade status; --on SERVER uses one anyway"
     raise UserError(app.name, "no app server is healthy", hint, detail=seen_as)
 
 

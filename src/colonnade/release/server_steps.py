@@ -71,7 +71,7 @@ class AppServers:
             raise UserError(
                 self.app.name,
                 f"{', '.join(away)} cannot be reached; nothing was changed",
-                "bring them back, or go on without them, which leaves them on the release they have: --reachable",
+                "bring them back, or continue without them, which leaves them on the release they have: --reachable",
                 exit_code=Exit.UNREACHABLE,
             )
 

@@ -103,7 +103,7 @@ class ServerUpdates:
         async def broken() -> str:
             answer = await self.servers.on(server, "look", units=units)
             workers = {unit: Worker(*values) for unit, values in answer.items()}
-            return next((f"{unit} ends again and again" for unit, w in workers.items() if w.restarts >= RESTARTS), "")
+            return next((f"{unit} keeps exiting" for unit, w in workers.items() if w.restarts >= RESTARTS), "")
 
         try:
             names = self.gate.names(server, self.servers.generations[generation])

@@ -104,7 +104,7 @@ class Upload:
                 answer = await send(remote, "release", archive, on_piece, **request)
         except TimeoutError as error:
             text = f"the upload has made no progress for {STALLED:.0f} s"
-            raise UserError(server.name, text, "deploy again when its network and disk are well") from error
+            raise UserError(server.name, text, "deploy again when its network and disk are healthy") from error
         only_answer(server, answer)
 
     async def _pack(self, layer: Layer, keys: list[str]) -> Path:

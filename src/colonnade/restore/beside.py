@@ -16,7 +16,7 @@ async def start_copy(remote: Remote, target: RecoveryTarget) -> str:
     status, output, errors = await remote.run(f"{ROOT}/beside start {shlex.join(target.options)}")
     if status:
         detail = (output + errors).decode(errors="replace").strip()
-        raise UserError(remote.server.name, "the copy could not be made", "colonnade backup list", detail=detail)
+        raise UserError(remote.server.name, "the copy could not be created", "colonnade backup list", detail=detail)
     return output.decode().strip()
 
 

@@ -137,5 +137,5 @@ async def import_dump(primary: Remote, app: str, source: Source) -> None:
         raise unreachable(primary.server, problem, "look at the data, then run the command again")
     if output.decode().strip() != LOADED:
         detail = errors.decode(errors="replace")[-2000:]
-        hint = "write the dump anew: pg_dump -Fc --no-owner --no-acl"
+        hint = "create the dump again: pg_dump -Fc --no-owner --no-acl"
         raise UserError(source.name, "could not be loaded; nothing was changed", hint, detail=detail)

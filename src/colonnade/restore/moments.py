@@ -20,7 +20,7 @@ def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime)
     if not backups:
         raise UserError("--to", "there is no backup yet", "colonnade backup now")
     if not backups[0].end <= moment <= now:
-        since = f"the database can go back to any second since {describe_moment(backups[0].end)}"
+        since = f"the database can be restored to any second since {describe_moment(backups[0].end)}"
         raise UserError("--to", f"{moment.astimezone():%Y-%m-%d %H:%M:%S %Z} is not in the backups", since)
 
 

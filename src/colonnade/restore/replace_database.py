@@ -77,7 +77,7 @@ class DatabaseReplacement:
         try:
             answers = await self._run(f"{ROOT}/archive", (self.primary,))
         except UserError as error:
-            hint = "colonnade status; --without-undo gives up what is not archived yet"
+            hint = "colonnade status; --without-undo discards what is not archived yet"
             raise UserError(error.where, "the last commits cannot be archived", hint, detail=error.detail) from error
         timeline, position = answers[self.primary].split()
         return Archived(int(timeline, 16), position)

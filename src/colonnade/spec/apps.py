@@ -32,11 +32,11 @@ def problems(apps: Mapping[str, AppTable], folder: Path, domain: str) -> Iterato
     for name, app in apps.items():
         keys = ("apps", name)
         if name in reserved or name.startswith("pg_"):
-            hint = "take another: a database is named after it"
+            hint = "choose another name: a database is named after it"
             yield Problem(keys, "the database or the cache uses this name itself", hint, at_key=True)
         if name.removesuffix("_replica") in apps.keys() - {name}:
             text = f"{name.removesuffix('_replica')} reads its replicas under this name"
-            yield Problem(keys, text, "take another: both would have the same database", at_key=True)
+            yield Problem(keys, text, "choose another name: both would have the same database", at_key=True)
         yield from images.problems(app, keys, folder)
         yield from _start(app, keys)
         yield from _folders(app, keys, folder)
@@ -59,7 +59,7 @@ def _start(app: AppTable, keys: Keys) -> Iterator[Problem]:
         yield Problem((*keys, ways[1]), text, "keep the one that starts the application", at_key=True)
     elif ways == ["command"]:
         if "server" in app.model_fields_set:
-            yield Problem((*keys, "server"), "has no use beside command", "remove one of the two", at_key=True)
+            yield Problem((*keys, "server"), "has no effect with command", "remove one of the two", at_key=True)
     elif ways[0] not in RUNS[app.server]:
         able = " or ".join(server for server in RUNS if ways[0] in RUNS[server])
         yield Problem((*keys, "server"), f"{app.server} does not run {ways[0]}", f"use {able}")
@@ -67,13 +67,13 @@ def _start(app: AppTable, keys: Keys) -> Iterator[Problem]:
 
 def _folders(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
     if not is_folder(resolve(app.path, folder)):
-        hint = "the path counts from the folder of the spec"
+        hint = "the path is relative to the folder of the spec"
         yield Problem((*keys, "path"), f'there is no folder "{app.path}"', hint)
     yield from _page(app, (*keys, "maintenance"), folder)
     if app.static and ".." in app.static.split("/"):
         yield Problem((*keys, "static"), "leads out of the application", 'name a folder inside it, like "static"')
     if app.collect and not app.static and not images.in_image(app):
-        yield Problem((*keys, "collect"), "nothing says where it puts the files", 'add static = "…", that folder')
+        yield Problem((*keys, "collect"), "its output folder is not set", 'add static = "…", that folder')
 
 
 def _page(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
@@ -83,10 +83,10 @@ def _page(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
     try:
         size = len(page.read_text(encoding="utf-8").encode())
     except (OSError, ValueError):
-        yield Problem(keys, f'there is no page "{app.maintenance}"', "the path counts from the application's folder")
+        yield Problem(keys, f'there is no page "{app.maintenance}"', "the path is relative to the application's folder")
         return
     if size > LARGEST_PAGE:
-        hint = "no image belongs into it but a small SVG"
+        hint = "embed no images other than a small SVG"
         yield Problem(keys, f"{size} bytes, but HAProxy holds {LARGEST_PAGE} in one buffer", hint)
 
 
@@ -98,7 +98,7 @@ def _variables(app: AppTable, keys: Keys) -> Iterator[Problem]:
     for i, name in enumerate(app.secrets):
         where = (*keys, "secrets", i)
         if name in app.env:
-            yield Problem(where, f"{name} stands in env too", "keep it in secrets if nobody else may read it")
+            yield Problem(where, f"{name} is also defined in env", "keep it in secrets if it is confidential")
         elif name in app.secrets[:i]:
             yield Problem(where, f"{name} is defined twice", "keep one of the two")
 
@@ -114,7 +114,7 @@ def _pages(app: AppTable, keys: Keys) -> Iterator[Problem]:
 def _background(app: AppTable, keys: Keys) -> Iterator[Problem]:
     for name in app.jobs:
         if name in app.processes:
-            hint = "their units would have one name; call one of them otherwise"
+            hint = "their units would have the same name; rename one of them"
             yield Problem((*keys, "jobs", name), "a process has this name too", hint, at_key=True)
 
 

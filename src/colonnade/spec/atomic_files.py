@@ -44,7 +44,7 @@ def private_folder(path: Path) -> None:
     try:
         path.mkdir(mode=0o700, parents=True, exist_ok=True)
     except OSError as error:
-        raise UserError(str(path), f"cannot be made: {error.strerror}", "make this folder writable") from None
+        raise UserError(str(path), f"cannot be created: {error.strerror}", "make this folder writable") from None
 
 
 @contextmanager

@@ -142,7 +142,7 @@ def _with_files(options: Any, section: str, document: Document, folder: Path) ->
             return decode(resolve(name, folder).read_bytes())
         except (OSError, ValueError) as error:
             problem = f'cannot read "{name}": {getattr(error, "strerror", None) or "not a text file"}'
-            fail_on([Problem((section, *keys), problem, "the path counts from the spec")], document.positions)
+            fail_on([Problem((section, *keys), problem, "the path is relative to the spec")], document.positions)
             raise
 
     return options.with_files(read_text)

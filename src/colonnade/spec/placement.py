@@ -68,7 +68,7 @@ def _with(server: Server, chosen: Mapping[Role, frozenset[str]]) -> Server:
 def _note(role: Role, hosts: Iterable[Server], before: Iterable[Server]) -> Note:
     names = ", ".join(host.name for host in hosts)
     if before:
-        return Note("info", f"{role} stands on {names} only: more would have to agree on every step")
+        return Note("info", f"{role} runs on {names} only: more members would slow down every write")
     return Note("info", f"{role} runs on {names}: the spec does not place it")
 
 
@@ -76,7 +76,7 @@ def _watch(placed: Sequence[Server]) -> tuple[Note, ...]:
     monitors = _with_role(Role.MONITOR, placed)
     if len(monitors) != 1:
         return ()
-    text = f"one monitor, {monitors[0].name}: while it is down the site serves, but nobody gets alerts"
+    text = f"one monitor, {monitors[0].name}: while it is down the site serves, but no alerts are sent"
     return (Note("warning", f"{text}; two or more are recommended"),)
 
 

@@ -87,7 +87,7 @@ def parse_order(targets: Sequence[Target], add: Mapping[str, str], remove: Seque
     removed = [(_role_of(name, roles, listed), name) for name in remove]
     new = [(_role_to_join(name, roles), name, address) for name, address in add.items()]
     if taken_name := next((name for name in add if name in taken), None):
-        raise _usage(taken_name, "there is a server of this name", "take another")
+        raise _usage(taken_name, "a server of this name already exists", "take another")
     for target in (target for target in targets if target.role and target.count is not None):
         left = [name for name in listed[target.role] if (target.role, name) not in removed]
         left += [name for role, name, _ in new if role == target.role]
@@ -136,7 +136,7 @@ def _after(name: str) -> str:
         return f"{stem}{int(digits) + 1:0{len(digits)}}"
     if re.fullmatch("[a-y]", name):
         return chr(ord(name) + 1)
-    raise _usage(name, "its name has no number to count on from", "name the new one: --add NAME=ADDRESS")
+    raise _usage(name, "its name has no number to increment", "name the new one: --add NAME=ADDRESS")
 
 
 def highest(names: Sequence[str], count: int) -> list[str]:

@@ -78,12 +78,12 @@ def _roles(named: Mapping[str, ListedServer]) -> tuple[dict[str, list[str]], lis
     }
     if Role.DB not in roles or not roles.keys() & STAND_INS.keys():
         return _by_number(list(named))
-    notes = [f"left out, as its name says no role: {name}" for name in named if name not in by_name]
+    notes = [f"left out, as its name suggests no role: {name}" for name in named if name not in by_name]
     for role, others in STAND_INS.items():
         if role not in roles:
             other = next(other for other in others if other in roles)
             roles[role] = roles[other]
-            notes.append(f"no name says {role}: the {other} servers have this role too")
+            notes.append(f"no name suggests {role}: the {other} servers have this role too")
     for role in [role for role in VOTERS if role in roles]:
         roles[role], left = _odd(roles[role])
         notes += [f"left out, since {role} takes an odd number, from three on: {name}" for name in left]
@@ -108,7 +108,7 @@ def _by_number(names: list[str]) -> tuple[dict[str, list[str]], list[str]]:
     if len(names) < DATABASES + LEAST:
         return {EVERY: names}, ["every server has every role: any one of them may be lost"]
     front, databases = names[:-DATABASES], names[-DATABASES:]
-    notes = ["the names say no roles: the last three servers have the database"]
+    notes = ["the names suggest no roles: the last three servers have the database"]
     if len(front) < FRONT:
         return {"lb": front, "web": front, "app": front, "db": databases}, notes
     return {"lb": front[:2], "web": front[2:4], "app": front[4:], "db": databases}, notes

@@ -60,7 +60,7 @@ def test_the_first_monitor_that_answers_sends_it(monitors: Monitors) -> None:
 
 def test_a_report_that_nobody_takes_is_an_error(monitors: Monitors) -> None:
     monitors.silent = set(DESIGN.servers)
-    with pytest.raises(UserError, match="no monitor takes it"):
+    with pytest.raises(UserError, match="no monitor accepted it"):
         asyncio.run(report.send_report(DESIGN.layout, "patch succeeded", ""))
 
 

@@ -83,7 +83,7 @@ class World:
 
     async def ask(self, remote: Remote, verb: str, **request: Any) -> Any:
         needs_reboot = any(event == ("upgrade with reboot", remote.server.name) for event in self.events)
-        return {"reboot": "an update asks for it" if needs_reboot else "", "units": self.units}
+        return {"reboot": "an update requires it" if needs_reboot else "", "units": self.units}
 
     async def follow(self, remote: Remote, verb: str, on_answer: Callable[[Any], None], steps: list[Any]) -> None:
         for number, step in enumerate(steps):

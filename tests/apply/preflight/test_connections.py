@@ -92,7 +92,7 @@ def test_what_fails_alike_is_one_finding() -> None:
         "error: lb2: cannot be reached from lb1 on IP protocol 112 (VRRP): no answer; "
         "allow IP protocol 112 (VRRP) from 203.0.113.2 in the provider's firewall",
         "warning: lb1: cannot be reached from this computer on TCP port 443: refused; "
-        "a firewall on the way refuses it: allow TCP port 443 from anywhere",
+        "a firewall rejects it: allow TCP port 443 from anywhere",
     ]
 
 

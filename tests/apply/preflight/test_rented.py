@@ -32,7 +32,7 @@ def findings(design: Design, **facts: ServerFacts) -> list[str]:
 def test_servers_that_get_out_through_the_balancers_cannot_do_so_before_the_first_apply(design: Design) -> None:
     site, error = design.layout.site, "E: Unable to locate package nginx"
     assert findings(design, s1=healthy(site, "s1", packages=error)) == [
-        "info: s1: cannot get packages yet: `apply` opens its way out through the load balancers first; "
+        "info: s1: cannot get packages yet: `apply` sets up NAT through the load balancers first; "
     ]
     applied = replace(ACTUAL, manifest={**ACTUAL.manifest, "units": {UNIT: {}}})
     for name, own in (("s1", applied), ("lb1", ACTUAL)):

@@ -34,7 +34,7 @@ def test_healthy_servers_have_none() -> None:
         ),
         (
             {"actual": replace(ACTUAL, facts=replace(ACTUAL.facts, machine="i686"))},
-            "error: a: has a processor of the kind i686; use one of x86_64, aarch64",
+            "error: a: has the processor architecture i686; use one of x86_64, aarch64",
         ),
         (
             {"clock": -312.0},
@@ -68,16 +68,16 @@ def test_healthy_servers_have_none() -> None:
         (
             {"ports": {22: "ssh.service", 80: "apache2.service"}},
             "error: a: port 80, which haproxy needs, is held by apache2.service (process 812); "
-            "stop it for good: systemctl disable --now apache2.service",
+            "disable it: systemctl disable --now apache2.service",
         ),
         (
             {"ports": {22: "ssh.service", 3306: "mariadb.service"}},
             "warning: a: mariadb.service serves others on port 3306, which the firewall will close; "
-            "give it a machine of its own, unless nobody needs it",
+            "move it elsewhere if it is still needed",
         ),
         (
             {"services": frozenset({"ufw.service"})},
-            "warning: a: ufw.service has rules of its own, which count beside colonnade's; remove them: ufw disable",
+            "warning: a: ufw.service has rules of its own, in addition to colonnade's; remove them: ufw disable",
         ),
         ({"boot": "b"}, "error: b: it is the same machine as a; give each server one address"),
     ],

@@ -104,7 +104,7 @@ def test_two_reads_that_no_order_explains() -> None:
 def test_an_element_that_nobody_appended() -> None:
     finding = judged(txn(ok, "anna", 1, 2, "append x 1"), txn(ok, "ben", 3, 4, "r x 1 7"))
     assert finding.verdict is Verdict.FAIL
-    assert named(finding, "unwritten") == "unwritten: 7 was read in key x, and nobody appended it"
+    assert named(finding, "unwritten") == "unwritten: 7 was read in key x, but was never appended"
 
 
 def test_an_element_that_nobody_appended_in_a_list_of_another_order() -> None:

@@ -96,7 +96,7 @@ def test_an_entry_that_nobody_sent_is_unexpected() -> None:
     finding = check(EVENING, found("tea", "milk", "gin"))
     assert finding.verdict is Verdict.FAIL
     assert "1 unexpected" in finding.text
-    assert "entry gin, sent by nobody" in finding.examples[0]
+    assert "entry gin, never sent" in finding.examples[0]
 
 
 def test_copies_that_differ_in_an_unknown_entry_prove_nothing() -> None:

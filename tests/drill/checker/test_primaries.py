@@ -75,7 +75,7 @@ def test_a_commit_without_a_timeline_inside_anothers_reign() -> None:
     reign = (commit("db1", 1, 2, 1), commit("db1", 6, 7, 1))
     finding = check(history(*reign, commit("db2", 3, 4, None)))
     assert finding.verdict is Verdict.FAIL
-    assert finding.text.endswith("1 inside another server's reign")
+    assert finding.text.endswith("1 inside another server's term")
     assert "db2 acknowledged a commit" in finding.examples[0]
 
 

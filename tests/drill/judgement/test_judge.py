@@ -54,11 +54,11 @@ def test_a_checker_that_crashes_hides_nothing(monkeypatch: pytest.MonkeyPatch) -
 
 def test_pages_that_fail_before_anything_is_broken_stop_the_drill() -> None:
     require_no_failures([operation("http.get", "10.0.0.1"), operation("ledger.add", "1", Result.FAIL)])
-    with pytest.raises(UserError, match="1 pages failed before anything was broken, the first with: 503"):
+    with pytest.raises(UserError, match="1 pages failed before any fault was injected, the first with: 503"):
         require_no_failures([operation("http.get", "10.0.0.1", Result.FAIL)])
 
 
 def test_a_site_that_misses_something_is_refused() -> None:
     require_healthy_site(SiteStatus("serving", (), (), {}, ()))
-    with pytest.raises(UserError, match="degraded before anything was broken: web: 1 of 2 healthy"):
+    with pytest.raises(UserError, match="degraded before any fault was injected: web: 1 of 2 healthy"):
         require_healthy_site(SiteStatus("degraded", ("web: 1 of 2 healthy", "web2: lost"), (), {}, ()))

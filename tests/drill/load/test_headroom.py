@@ -26,7 +26,7 @@ def test_in_time() -> None:
     [
         (
             Summary(sent=9, late_p99=0.06, late_max=0.07, busiest=0.97),
-            "the load generator was late by 60 ms at p99: its core is full",
+            "the load generator was late by 60 ms at p99: its CPU core is saturated",
         ),
         (
             Summary(sent=9, lag_p99=0.06, lag_max=0.07, busiest=0.3),

@@ -53,7 +53,7 @@ def test_loads_operations_and_summaries_cross_as_they_are() -> None:
 
 
 def test_what_is_no_load_is_refused() -> None:
-    with pytest.raises(UserError, match="no description of a load"):
+    with pytest.raises(UserError, match="invalid load description"):
         read_load(b'{"domain": 3}\n')
 
 

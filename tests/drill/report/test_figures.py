@@ -128,7 +128,7 @@ def drawn(history: History) -> str:
 def test_the_timeline_names_fault_gap_recovery_and_every_daemon() -> None:
     text = drawn(stories.primary_lost().history)
     for words in (
-        *("db1: its power is cut", "db1: undone", "good again after", "no write for 22.1 s", "no page for 0.406 s"),
+        *("db1: it crashes", "db1: undone", "recovered after", "no write for 22.1 s", "no page for 0.406 s"),
         *("etcd", "Patroni", "HAProxy", "Sentinel", "degraded", "db2: promoted itself"),
     ):
         assert words in text, words
@@ -152,7 +152,7 @@ def test_a_fault_that_was_not_made_is_not_drawn() -> None:
 def test_the_figure_is_told_in_sentences() -> None:
     history = stories.primary_lost().history
     text = describe(history, numbers(history), time_of(history))
-    assert "At 10.0 seconds, db1: its power is cut, until 45.0 seconds." in text
+    assert "At 10.0 seconds, db1: it crashes, until 45.0 seconds." in text
     assert "No write was acknowledged for 22.1 s, from 10.0 to 32.0 seconds." in text
 
 

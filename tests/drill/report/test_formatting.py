@@ -59,13 +59,13 @@ def test_the_verdict_in_words() -> None:
     assert summary.verdict_of(stories.repeated(2)) == "the drill passed"
     assert summary.verdict_of(Campaign((stories.switchover(), stories.balancer_lost()))) == "all 2 drills passed"
     assert summary.verdict_of(Campaign((stories.crashed(),))) == "the drill proved nothing: its verdict is unknown"
-    assert summary.verdict_of(Campaign(())) == "nothing was drilled"
+    assert summary.verdict_of(Campaign(())) == "no drill was run"
 
 
 def test_reasons_name_what_is_missing_or_over_worst_first() -> None:
     values = summary.reasons(Series((stories.primary_killed(),)))
     assert values[0].startswith("ledger: 2 of ")
-    assert "longest gap in writes: 7.43 s, at most 3 s" in values
+    assert "longest write outage: 7.43 s, at most 3 s" in values
     assert summary.reasons(Series((stories.clock_jumped(),))) == (
         "not made: db1: the clock is set an hour ahead (no CAP_SYS_TIME in this machine)",
     )

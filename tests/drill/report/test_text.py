@@ -96,7 +96,7 @@ def test_a_crash() -> None:
 
 
 def test_nothing_at_all() -> None:
-    assert as_text(Campaign(())) == "nothing was drilled"
+    assert as_text(Campaign(())) == "no drill was run"
 
 
 def test_what_a_daemon_logs_does_not_drive_the_terminal() -> None:

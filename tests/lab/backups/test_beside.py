@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
 def test_both_servers_have_a_backup_from_the_start(site: LabSite) -> None:
     listed = site.run("backup", "list", "-e", "lab").stdout
     assert {line.split()[3] for line in listed.splitlines()[1:-1]} == {"a", "b"}
-    assert "can go back to any second since" in listed
+    assert "can be restored to any second since" in listed
     assert site.status()["backups"]["since"]
 
 

@@ -38,5 +38,5 @@ def test_undo_returns_to_the_last_commit_before_the_restore(site: LabSite) -> No
 def test_a_moment_outside_the_backups_is_refused_with_the_span_that_there_is(site: LabSite) -> None:
     for moment in ("2001-01-01 12:00", "2999-01-01 12:00"):
         refused = site.run("restore", "-e", "lab", "--to", moment, "--yes", check=False)
-        assert refused.returncode and "can go back to any second since" in refused.stderr
+        assert refused.returncode and "can be restored to any second since" in refused.stderr
     site.await_verdict()

@@ -25,7 +25,7 @@ SOON = 12 + 30
 # The endpoints see it as well, and may have taken the worker out before it is asked again.
 ILL = (
     "answers 500 on /healthz, after it had answered",
-    "is not in the chain yet, after it had answered",
+    "is not in rotation yet, after it had answered",
 )
 SOCKET = "/run/colonnade-endpoints/admin.sock"
 OUT = f"echo show servers state app-web | socat stdio {SOCKET} | grep -c ' app1-[12]b* [^ ]* . 8 '"

@@ -161,7 +161,7 @@ def test_alerts_that_cannot_leave_are_a_finding(mirrored: LabSite) -> None:
     destination = f"{lab_network('guestbook-test').gateway}:9"
     with applied(mirrored, f'[alerts]\nwebhook = "http://{destination}/alerts"'):
         found = findings(mirrored, Exit.FAILED)
-    assert found == {("mon1", f"alerts reach nobody: no connection to {destination}")}
+    assert found == {("mon1", f"alerts cannot be delivered: no connection to {destination}")}
 
 
 def expect(site: LabSite, faults: list[Fault]) -> None:

@@ -83,7 +83,7 @@ def ended_by(number: signal.Signals, guestbook: LabSite, name: str) -> int:
     with subprocess.Popen(command, cwd=guestbook.spec.parent, stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr
         for line in process.stderr:
-            if "power is cut" in line:
+            if "it crashes" in line:
                 break
         process.send_signal(number)
         process.communicate(timeout=120)
@@ -109,5 +109,5 @@ def test_a_site_that_misses_something_is_refused(guestbook: LabSite) -> None:
     refused = guestbook.run("drill", "run", "worker-killed", "-e", "lab", check=False)
     guestbook.lab("start", "web2")
     assert refused.returncode == 1
-    assert "before anything was broken" in refused.stderr and "--anyway" in refused.stderr
+    assert "before any fault was injected" in refused.stderr and "--anyway" in refused.stderr
     guestbook.await_verdict()

@@ -161,7 +161,7 @@ def test_a_configuration_the_daemon_refuses_leaves_the_old_one_standing(guestboo
     finally:
         guestbook.spec.write_text(spec)
     assert refused.returncode == 1
-    assert "nginx.conf was not accepted; the old one stands" in refused.stderr
+    assert "nginx.conf was not accepted; the old file is kept" in refused.stderr
     assert guestbook.status()["verdict"] == "serving"
 
 

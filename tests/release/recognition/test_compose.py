@@ -130,7 +130,7 @@ def test_what_has_no_place_is_named(tmp_path: Path, capsys: pytest.CaptureFixtur
     app_of(tmp_path)
     printed = capsys.readouterr().err
     for key in ("privileged", "devices", "cap_add", "networks", "secrets"):
-        assert f"{key} of web has no place here" in printed
+        assert f"{key} of web is not supported" in printed
     assert "it runs mysql:8, and the site has PostgreSQL" in printed
 
 

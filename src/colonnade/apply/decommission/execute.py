@@ -86,7 +86,7 @@ class Decommission:
                 status, output, error = await self.fleet.remotes[name].run(f"/bin/sh -c {shlex.quote(cleanup.command)}")
                 if status:
                     text = (output + error).decode(errors="replace")
-                    raise UserError(name, f"failed: {cleanup.text}", "repair the cause and apply again", detail=text)
+                    raise UserError(name, f"failed: {cleanup.text}", "fix the cause and apply again", detail=text)
                 self.report(cleanup.server, cleanup.component, cleanup.text)
                 return
 

@@ -136,11 +136,11 @@ def removal_changes(removal: Removal) -> tuple[Change, ...]:
     """A leave as the lines of a plan."""
     name, lost = removal.server.name, "" if removal.last or not removal.whole_server else "it cannot be reached: "
     changes = [
-        Change(name, d.component, "drain", f"at {d.run_on}", "none, what is in flight ends first")
+        Change(name, d.component, "drain", f"at {d.run_on}", "none, in-flight requests finish first")
         for d in removal.drains
     ]
     changes += [*removal.stops]
     changes += [Change(name, f.component, "forget", f.text, f"{lost}none for the others") for f in removal.cleanups]
     if lost and not removal.cleanups:
-        changes.append(Change(name, RETIRE, "forget", name, f"{lost}switch it off for good"))
+        changes.append(Change(name, RETIRE, "forget", name, f"{lost}shut it down permanently"))
     return (*changes, *removal.last)

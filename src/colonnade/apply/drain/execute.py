@@ -27,7 +27,7 @@ async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | No
 
 
 async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-    await _run_on_all(fleet, drains, undrain_script, "could not be brought back")
+    await _run_on_all(fleet, drains, undrain_script, "could not be undrained")
 
 
 async def wait_until_idle(fleet: Fleet, drains: Iterable[Drain], within: float) -> bool:

@@ -34,7 +34,7 @@ async def send_report(layout: Layout, subject: str, text: str) -> None:
             answers, _ = await fleet.run_on(post, (monitor,))
             if answers.get(monitor):
                 return
-    raise UserError("", "the report was not sent: no monitor takes it", "colonnade status")
+    raise UserError("", "the report was not sent: no monitor accepted it", "colonnade status")
 
 
 def as_alert(site: str, subject: str, text: str) -> bytes:

@@ -16,8 +16,8 @@ from colonnade.model.site import Server
 
 CAUSES = {
     "timeout": ("no answer", "allow {what} from {sources} in the provider's firewall"),
-    "refused": ("refused", "a firewall on the way refuses it: allow {what} from {sources}"),
-    "closed": ("the connection is ended on the way", "allow {what} from {sources} in what filters it"),
+    "refused": ("refused", "a firewall rejects it: allow {what} from {sources}"),
+    "closed": ("the connection is closed in transit", "allow {what} from {sources} in the firewall between them"),
     "unreachable": ("no route", "put both into one private network, or use addresses that reach each other"),
     "large packets": ("large packets are lost", "lower the MTU of its network interface to that of the network"),
 }

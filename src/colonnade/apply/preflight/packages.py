@@ -31,7 +31,7 @@ def package_findings(site: Site, server: Server, server_facts: ServerFacts) -> I
         return
     nat = nat_of(site, server)
     if nat and not nat.is_gateway and UNIT not in server_facts.actual.manifest["units"]:
-        text = "cannot get packages yet: `apply` opens its way out through the load balancers first"
+        text = "cannot get packages yet: `apply` sets up NAT through the load balancers first"
         yield Finding("info", server.name, text, "")
         return
     last = server_facts.packages.splitlines()[-1]

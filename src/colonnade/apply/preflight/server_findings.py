@@ -47,7 +47,7 @@ def _system(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     if problem := version_problem(server, server_facts.actual.facts.debian):
         yield Finding("error", server.name, f"runs {server_facts.system}: {problem}", f"install Debian {DEBIAN}")
     if server_facts.actual.facts.machine not in MACHINES:
-        text = f"has a processor of the kind {server_facts.actual.facts.machine}"
+        text = f"has the processor architecture {server_facts.actual.facts.machine}"
         yield Finding("error", server.name, text, f"use one of {', '.join(MACHINES)}")
 
 
@@ -101,9 +101,9 @@ def _others(design: Design, server: Server, server_facts: ServerFacts) -> Iterat
     for port, holder in server_facts.ports.items():
         if port not in ours and not holder.startswith(("systemd-", "ssh")):
             text = f"{holder} serves others on port {port}, which the firewall will close"
-            yield Finding("warning", server.name, text, "give it a machine of its own, unless nobody needs it")
+            yield Finding("warning", server.name, text, "move it elsewhere if it is still needed")
     for unit in sorted(server_facts.services & FIREWALLS.keys()):
-        text = f"{unit} has rules of its own, which count beside colonnade's"
+        text = f"{unit} has rules of its own, in addition to colonnade's"
         yield Finding("warning", server.name, text, f"remove them: {FIREWALLS[unit]}")
 
 

@@ -85,7 +85,7 @@ async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -
         # In the last step the old ones have ended on the servers that are done.
         valid = "the new secrets are valid" if rotation.step == "revoke" else "old and new secrets are both valid"
         again = f"{command(rotation)}{' --now' if now else ''}"
-        hint = f"{again} again goes on from here; until then {valid}"
+        hint = f"{again} again resumes from here; until then {valid}"
         raise UserError(error.where, error.problem, hint, detail=error.detail, exit_code=error.exit_code) from None
     if rotation.step == "use" and not now:
         await _wait_until_unused(session, contents, fleet)

@@ -29,4 +29,4 @@ def parse_time(option: str, text: str, now: datetime) -> datetime:
         return last.astimezone(UTC)
     except ValueError:
         hint = 'write 30s, 10min, 2h or 1d ago, or a time: "06:30", "2026-11-26 06:30"'
-        raise UserError(option, f'"{text}" is no time', hint, exit_code=Exit.USAGE) from None
+        raise UserError(option, f'"{text}" is not a valid time', hint, exit_code=Exit.USAGE) from None

@@ -22,7 +22,7 @@ def as_text(site: Site, notes: Iterable[Note], findings: Sequence[Finding] | Non
         lines.append("DNS records to set, with a TTL of 60 seconds:")
         lines += [f"  {name:<30} {kind:<4} {address}" for name, kind, address in records]
     lines += [_line(finding) for finding in findings or ()]
-    return "\n".join([*lines, f"{site.name}: the file is right; {len(site.servers)} servers{_sum(findings)}"])
+    return "\n".join([*lines, f"{site.name}: the spec is valid; {len(site.servers)} servers{_sum(findings)}"])
 
 
 def _line(finding: Finding) -> str:

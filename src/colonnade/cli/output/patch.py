@@ -70,7 +70,7 @@ def stop_message(outcome: PatchOutcome) -> UserError:
     state = "stays drained" if stopped.drained else "is in rotation"
     alone = f"; {', '.join(outcome.not_patched)} not patched" if outcome.not_patched else ""
     begins = f": it begins with {stopped.where}" if stopped.drained else ""
-    hint = f"repair the cause, then run `colonnade patch` again{begins}"
+    hint = f"fix the cause, then run `colonnade patch` again{begins}"
     return UserError(
         stopped.where,
         f"{stopped.problem}; {stopped.where} {state}{alone}",

@@ -34,7 +34,7 @@ def as_text(app: str, app_state: AppState) -> str:
 
 
 def _cells(row: Listed) -> tuple[str, ...]:
-    where = ", ".join(row.live_on) + (" (no way back before its migration)" if row.irreversible else "")
+    where = ", ".join(row.live_on) + (" (irreversible migration)" if row.irreversible else "")
     return row.release, row.at or "never", row.who or "-", row.revision or "-", where
 
 

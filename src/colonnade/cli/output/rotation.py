@@ -19,7 +19,7 @@ NAMES = {
 STEPS = {
     "accept": "1/3 daemons accept the new secrets too",
     "use": "2/3 clients use the new secrets",
-    "revoke": "3/3 the old secrets end",
+    "revoke": "3/3 the old secrets are revoked",
 }
 # Workers read the former key from SECRET_KEY_FALLBACKS, so two steps are enough.
 KEY_STEPS = {
@@ -29,13 +29,13 @@ KEY_STEPS = {
 DONE = "rotated {}; commit the secrets file, other copies of it are refused from now on"
 
 WORKERS = "The workers of {} restart, one server after the other."
-ONCE = "Programs that were started before, as jobs, may end first; --now does not wait for them."
-LEAKED = "Programs that were started before, as jobs, lose their connections."
+ONCE = "Running programs, such as jobs, may finish first; --now does not wait for them."
+LEAKED = "Running programs, such as jobs, lose their connections."
 FALLBACKS = (
     "The former key is in SECRET_KEY_FALLBACKS for two weeks. An application that does not read this variable logs its "
     "visitors out."
 )
-LOGGED_OUT = "The former key ends at once: visitors of {} are logged out."
+LOGGED_OUT = "The former key is revoked immediately: visitors of {} are logged out."
 CERTIFICATES = (
     "Every daemon gets new certificates. Those that read them only when they start restart, server by server."
 )

@@ -34,7 +34,7 @@ def as_text(site: Site, status: SiteStatus) -> str:
 
 
 def _address(site: Site, status: SiteStatus, address: str) -> str:
-    held = " and ".join(address_holders(status.servers, address)) or "nobody that answers"
+    held = " and ".join(address_holders(status.servers, address)) or "no reachable server"
     outside = next((f", {r.text}" for r in status.outside if r.name == address), "")
     return f"  {dashboard_url(address):<30} held by {held}{outside}"
 
@@ -68,9 +68,9 @@ def _footer(status: SiteStatus) -> Iterable[str]:
     for name, text in public_certificates(status.servers).items():
         yield f"  {name}: certificate {text}"
     if since := recoverable_since(status.servers):
-        yield f"  database can go back to any second since {since.astimezone():%Y-%m-%d %H:%M}{_verified(status)}"
+        yield f"  database can be restored to any second since {since.astimezone():%Y-%m-%d %H:%M}{_verified(status)}"
     if lacks_recovery_sheet(status.servers):
-        yield "  recovery sheet: nobody has confirmed one: colonnade backup sheet"
+        yield "  recovery sheet: not confirmed: colonnade backup sheet"
     days = certificate_days(status.servers)
     yield "  internal certificates: unknown" if days is None else f"  internal certificates end in {days} days"
 

@@ -26,7 +26,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
             f"alertmanager_cluster_members < {count}",
             Severity.WARNING,
             "monitor",
-            "the Alertmanager of {{ $labels.server }} does not hear the others",
+            "the Alertmanager of {{ $labels.server }} cannot reach its peers",
             f"It counts {{{{ $value }}}} of {count}: alerts may come twice.",
             for_="2m",
         )

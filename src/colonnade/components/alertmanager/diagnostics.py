@@ -19,7 +19,7 @@ def connect(host: str, port: int) -> str:
 
 def read_destinations(answer: Answer) -> Iterable[Problem]:
     if destinations := answer.text.split():
-        text = f"alerts reach nobody: no connection to {', '.join(sorted(destinations))}"
+        text = f"alerts cannot be delivered: no connection to {', '.join(sorted(destinations))}"
         yield Problem(text, "correct [alerts], or the provider's firewall", 0)
 
 

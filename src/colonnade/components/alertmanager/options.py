@@ -85,7 +85,7 @@ class AlertsOptions(BaseModel):
     watchdog: Url | None = Field(
         default=None,
         examples=["https://watch.example.net/shop"],
-        description="URL of a service outside that expects a POST each minute and tells when none comes",
+        description="URL of an external service that expects a POST each minute and alerts if none arrives",
     )
 
     @field_validator("smtp")
@@ -93,7 +93,7 @@ class AlertsOptions(BaseModel):
     def _reachable(cls, value: SmtpTable | None, info: ValidationInfo) -> SmtpTable | None:
         if info.data.get("email") and value is None:
             hint = 'add smtp = { host = "mail.example.com:587", sender = "alerts@example.com" }'
-            raise wrong_value("email is set, and no mail server takes it: expected smtp", hint)
+            raise wrong_value("email is set, but no mail server is: expected smtp", hint)
         return value
 
     @property

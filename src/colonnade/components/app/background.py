@@ -64,7 +64,7 @@ def _process(app: App, process: Process, server: Server) -> Iterable[Resource]:
             process_unit(app, process, number),
             restart_on=(environment_path(app), path),
             conditional=True,
-            effect="the other servers' go on",
+            effect="it keeps running on the other servers",
         )
 
 

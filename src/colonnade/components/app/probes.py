@@ -38,7 +38,7 @@ def read_process(output: Output) -> tuple[Status, str, dict[str, str]]:
         return Status.DEGRADED, "does not run: no release yet, or stopped by hand", {}
     since = float(now) - int(started) / 1e6
     if state != "active" or (restarts != "0" and since < SETTLED):
-        return Status.DEGRADED, f"does not stay up: started anew {restarts} times", {}
+        return Status.DEGRADED, f"does not stay up: restarted {restarts} times", {}
     return Status.OK, "runs", {}
 
 
@@ -49,7 +49,7 @@ def read_job(output: Output) -> tuple[Status, str, dict[str, str]]:
         return Status.DEGRADED, "its timer does not run", {}
     if result != "success":
         return Status.DEGRADED, f"its last run here failed: {result}", {}
-    return Status.OK, "waits for its time", {}
+    return Status.OK, "waits for its next run", {}
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

@@ -78,7 +78,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         "base",
         "jump-clock",
         server.name,
-        "the clock is an hour ahead, and nobody sets it right",
+        "the clock is an hour ahead, and is not corrected",
         inject=f"systemctl stop chrony.service; {PYTHON} {quote(JUMP)}",
         undo=f"{PYTHON} {quote(JUMP_BACK)} && systemctl start --no-block chrony.service",
         needs=MAY_SET_CLOCK,

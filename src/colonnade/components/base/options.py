@@ -9,5 +9,5 @@ class BaseOptions(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
     ntp: tuple[str, ...] = Field((), description="time servers; Debian's pool when empty")
-    journal: str = Field("512M", pattern=r"^\d+[KMGT]$", description="most disk the journal may take")
+    journal: str = Field("512M", pattern=r"^\d+[KMGT]$", description="maximum disk space for the journal")
     security_updates: bool = Field(True, description="install Debian's security updates at night, in turns")

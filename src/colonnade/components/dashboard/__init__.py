@@ -102,7 +102,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         NAME,
         restart_on=(UNIT, SETTINGS, *files, *(path for certificate in certificates for path in certificate.paths)),
         ready=check_page(layout, server),
-        effect="the dashboard is away for a second",
+        effect="the dashboard is unavailable for a second",
     )
 
 

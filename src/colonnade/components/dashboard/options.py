@@ -35,7 +35,7 @@ class DashboardOptions(BaseModel):
     def _somebody(cls, value: dict[str, str], info: ValidationInfo) -> dict[str, str]:
         if info.data.get("host") and not value:
             hint = 'add users = { ada = "DASHBOARD_ADA" } and: colonnade secrets set DASHBOARD_ADA'
-            problem = "host is set, and nobody may log in: expected users"
+            problem = "host is set, but no user may log in: expected users"
             raise wrong_value(problem, hint)
         return value
 

@@ -154,7 +154,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         NAME,
         restart_on=(UNIT,),
         reload_on=(CONFIG, LUA, CHECKS_LUA, ONE_PRIMARY_LUA, trusted_path(*MONITORS), *certificate.paths),
-        effect="connections are cut once",
+        effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
 

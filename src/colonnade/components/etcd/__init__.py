@@ -68,7 +68,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         # Who the members are is asked at each start. etcd reads its certificate at each handshake, but CAs only once.
         restart_on=(ENVIRONMENT, DROP_IN, *trusted.values()),
         ready=HEALTH,
-        effect="none while the other members stand",
+        effect="none while the other members are up",
     )
 
 

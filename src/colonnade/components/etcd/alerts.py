@@ -14,8 +14,8 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         "etcd_server_has_leader == 0",
         Severity.CRITICAL,
         "etcd",
-        "etcd on {{ $labels.server }} knows no leader",
-        "It does not hear a majority of the members: nobody can become primary by its word.",
+        "etcd on {{ $labels.server }} has no leader",
+        "It cannot reach a majority of the members, so no primary can be elected through it.",
         for_="20s",
     )
     fsync = "rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])"

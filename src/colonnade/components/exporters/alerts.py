@@ -10,7 +10,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.patch import METRIC, OVERDUE_DAYS
 from colonnade.model.rules import AlertRule, Rule, Severity
 
-LOST = """{{ $labels.server }} ({{ $labels.roles }}) answers none of the monitors' questions. \
+LOST = """{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. \
 {{ if query "site:serves:bool == 1" }}The site serves{{ else }}The site does not serve{{ end }}. \
 {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier }}: {{ if lt .Value 0.0 }}does not serve\
 {{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}""".replace("\\\n", "")
@@ -42,8 +42,8 @@ def _there() -> Iterable[Rule]:
         "up == 0",
         WARNING,
         "server",
-        "{{ $labels.component }} on {{ $labels.server }} gives no numbers",
-        "{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, frozen, or cut off.",
+        "{{ $labels.component }} on {{ $labels.server }} exports no metrics",
+        "{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, hung, or unreachable.",
         for_="1m",
     )
     yield AlertRule(
@@ -100,7 +100,7 @@ def _room() -> Iterable[Rule]:
         "node_nf_conntrack_entries / node_nf_conntrack_entries_limit > 0.8",
         WARNING,
         "server",
-        "{{ $labels.server }} can track few more connections",
+        "{{ $labels.server }} is near its connection tracking limit",
         f"{PERCENT} of the kernel's table is in use; once it is full, new connections are dropped.",
         for_="5m",
     )
@@ -113,7 +113,7 @@ def _clock() -> Iterable[Rule]:
         WARNING,
         "server",
         "the clock of {{ $labels.server }} is wrong",
-        "It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates live by clocks.",
+        "It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates depend on it.",
         for_="2m",
     )
 

@@ -26,7 +26,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         f"{full} > 0.8",
         Severity.WARNING,
         "balancer",
-        "{{ $labels.server }} can take few more visitors",
+        "{{ $labels.server }} is near its connection limit",
         "{{ $value | humanizePercentage }} of the connections that it may have are in use.",
         for_="5m",
     )

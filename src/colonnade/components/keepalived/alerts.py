@@ -22,7 +22,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.CRITICAL,
         "balancer",
         "{{ $labels.address }} is held by {{ $value }} balancers",
-        "The balancers do not hear each other, and each believes that it is the only one: visitors reach either.",
+        "The balancers cannot reach each other, so each has claimed the address: visitors reach either.",
         for_="20s",
     )
     for vip in layout.site.vips:
@@ -31,7 +31,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
             f'absent(node_network_address_info{{address="{vip.address}"}})',
             Severity.CRITICAL,
             "balancer",
-            f"nobody holds {vip.address}",
+            f"no balancer holds {vip.address}",
             f"No balancer that answers has {vip.address}: visitors who use it reach nothing.",
             for_="20s",
             labels=(("address", vip.address),),

@@ -29,7 +29,7 @@ class MoverOptions(BaseModel):
         examples=["DIGITALOCEAN_TOKEN"],
         description="name of the secret with the API's token; HETZNER_TOKEN or DIGITALOCEAN_TOKEN when not set",
     )
-    api: str | None = Field(default=None, pattern=r"^https?://\S+$", description="URL of the API, where it is another")
+    api: str | None = Field(default=None, pattern=r"^https?://\S+$", description="URL of the API, if not the default")
     metadata: str = Field(default=METADATA, pattern=r"^http://\S+$", description="URL of the servers' metadata service")
 
     @classmethod

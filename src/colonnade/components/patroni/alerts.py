@@ -32,7 +32,7 @@ def _leader() -> Iterable[Rule]:
         CRITICAL,
         "database",
         "the database has no primary",
-        "No PostgreSQL that answers leads: nothing can be written.",
+        "No reachable PostgreSQL is primary: nothing can be written.",
         # A lost server is followed by another within 26 s, Patroni's floor; that is no alert of its own.
         for_="45s",
     )
@@ -41,7 +41,7 @@ def _leader() -> Iterable[Rule]:
         "sum(patroni_primary) > 1",
         CRITICAL,
         "database",
-        "{{ $value }} PostgreSQL servers call themselves primary",
+        "{{ $value }} PostgreSQL servers claim to be primary",
         "Only the one that holds the lease in etcd may be written to; the endpoints use no other.",
         for_="20s",
     )
@@ -72,7 +72,7 @@ def _followers(layout: Layout) -> Iterable[Rule]:
             CRITICAL,
             "database",
             "no replica confirms writes",
-            "A commit waits for a second server, and none is left to give its word: writes hang, or are on one server.",
+            "A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.",
             for_="1m",
         )
     yield AlertRule(
@@ -100,7 +100,7 @@ def _followers(layout: Layout) -> Iterable[Rule]:
         WARNING,
         "database",
         "the primary keeps much WAL for {{ $labels.slot_name }}",
-        "{{ $value | humanize1024 }}B wait for it; at 4 GB it is given up and must be copied anew.",
+        "{{ $value | humanize1024 }}B wait for it; at 4 GB the slot is invalidated and the replica must be rebuilt.",
         for_="5m",
     )
 
@@ -112,7 +112,7 @@ def _upkeep() -> Iterable[Rule]:
         WARNING,
         "database",
         "Patroni is paused",
-        "Nobody takes over while it is: a lost primary stays lost.",
+        "Automatic failover is off: a lost primary is not replaced.",
         for_="10m",
     )
     yield AlertRule(
@@ -121,7 +121,7 @@ def _upkeep() -> Iterable[Rule]:
         WARNING,
         "database",
         "PostgreSQL on {{ $labels.server }} waits for a restart",
-        "A setting has changed that needs one, and nobody has restarted it for a quarter of an hour.",
+        "A changed setting requires a restart, which has been pending for 15 minutes.",
         for_="15m",
     )
 
@@ -133,7 +133,7 @@ def _load(layout: Layout) -> Iterable[Rule]:
         f"sum by (server) (pg_stat_activity_count) / {limit} > 0.8",
         WARNING,
         "database",
-        "PostgreSQL on {{ $labels.server }} can take few more connections",
+        "PostgreSQL on {{ $labels.server }} is near its connection limit",
         f"{{{{ $value | humanizePercentage }}}} of {limit} connections are in use.",
         for_="5m",
     )

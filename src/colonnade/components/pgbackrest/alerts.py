@@ -30,7 +30,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         WARNING,
         "database",
         "the storage of the backups does not answer",
-        f"New commits wait on the primary, 1 GB at most. The database can go back to any moment until {ARCHIVED}.",
+        f"New commits wait on the primary, 1 GB at most. The database can be restored to any moment until {ARCHIVED}.",
         for_="15m",
     )
     # Two in a row may fail because of a server that was off for a night.

@@ -97,7 +97,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "pgbouncer.service",
         restart_on=(DROP_IN,),
         reload_on=(CONFIG, USERS, HBA, *certificate.paths),
-        effect="queries are cut once",
+        effect="queries are interrupted once",
     )
     yield Task("connections of revoked logins", f"runuser -u {USER} -- {END_REVOKED}", on=(USERS,))
 

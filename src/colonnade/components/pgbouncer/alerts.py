@@ -23,6 +23,6 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "app",
         "queries to {{ $labels.database }} wait on {{ $labels.server }}",
-        "{{ $value }} clients wait for a connection: the pool is used up or paused, or nobody leads.",
+        "{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.",
         for_="1m",
     )

@@ -14,8 +14,8 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         "vector(1)",
         Severity.INFO,
         "monitor",
-        "the monitors watch",
-        "Always fires. A service outside that hears it regularly can tell when it stops: then nobody watches the site.",
+        "monitoring is running",
+        "Always fires. If an external service stops receiving it, the site is no longer monitored.",
     )
     yield AlertRule(
         "RulesFail",
@@ -32,6 +32,6 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "app",
         "{{ $labels.app }} runs in {{ $value }} releases",
-        "The servers have not all got the same release for a quarter of an hour: a deploy ended half-way.",
+        "The servers have run different releases for 15 minutes: a deploy ended half-way.",
         for_="15m",
     )

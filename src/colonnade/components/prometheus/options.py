@@ -9,7 +9,7 @@ class PrometheusOptions(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
     keep: str = Field(
-        default="15d", pattern=r"^[1-9]\d{0,3}[dwy]$", description="how long numbers are kept, as 15d, 8w or 1y"
+        default="15d", pattern=r"^[1-9]\d{0,3}[dwy]$", description="how long metrics are kept, as 15d, 8w or 1y"
     )
     runbooks: str = Field(
         default="docs/runbooks",
@@ -18,5 +18,7 @@ class PrometheusOptions(BaseModel):
         description="where your copy of the pages in docs/runbooks is; every alert names its own",
     )
     disk: str = Field(
-        default="2GB", pattern=r"^[1-9]\d{0,4}[MGT]B$", description="most disk they may take; the oldest go first"
+        default="2GB",
+        pattern=r"^[1-9]\d{0,4}[MGT]B$",
+        description="maximum disk space for metrics; the oldest are deleted first",
     )

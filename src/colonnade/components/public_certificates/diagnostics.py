@@ -25,7 +25,7 @@ def read_end(name: str, answer: Answer) -> Iterable[Problem]:
             yield Problem(f"the certificate of {name} ends", "buy the next one: docs/certificates.md", days)
     elif not end or answer.now > renewal + (end - renewal) / 4:
         why = f": {error}" if error else ""
-        yield Problem(f"the certificate of {name} ends and is not renewed{why}", "colonnade status", days)
+        yield Problem(f"the certificate of {name} expires and is not renewed{why}", "colonnade status", days)
 
 
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:

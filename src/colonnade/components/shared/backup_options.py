@@ -20,7 +20,7 @@ class BackupOptions(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
 
     days: int = Field(
-        default=14, ge=0, le=3650, examples=[30], description="days to which the database can go back; 0: no backups"
+        default=14, ge=0, le=3650, examples=[30], description="days of point-in-time recovery; 0: no backups"
     )
     bucket: str | None = Field(
         default=None, examples=["shop-backups"], description="S3 bucket; two of the site's own servers when not set"

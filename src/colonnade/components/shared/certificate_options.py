@@ -68,7 +68,7 @@ class DnsTable(BaseModel):
         default={}, examples=[{"auth_token": "DNS_TOKEN"}], description="names of secrets, by the provider's options"
     )
     options: dict[str, str] = Field(
-        default={}, examples=[{"zone_id": "023e105f"}], description="the provider's options that are no secrets"
+        default={}, examples=[{"zone_id": "023e105f"}], description="the provider's options that are not secret"
     )
 
 
@@ -96,7 +96,7 @@ class CertificateOptions(BaseModel):
         examples=["letsencrypt"],
         description=f"the CA: {', '.join((OWN, *DIRECTORIES))}, or the URL of an ACME directory",
     )
-    email: str | None = Field(default=None, examples=["ops@example.com"], description="where the CA may write to")
+    email: str | None = Field(default=None, examples=["ops@example.com"], description="contact address for the CA")
     profile: str | None = Field(default=None, examples=["shortlived"], description="one of the CA's profiles")
     ca: str | None = Field(
         default=None, examples=["corp-root.pem"], description="certificate of a company's own CA, a file"

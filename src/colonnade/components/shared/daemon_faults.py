@@ -90,7 +90,7 @@ def slowed(daemon: Daemon) -> Fault:
     pulses = f"while :; do {stop}; sleep 0.$$((RANDOM % 600 + 200)); {resume}; sleep 0.05; done"
     inject = f"systemd-run --quiet --collect --unit={runner} /bin/bash -c '{pulses}'"
     undo = f"systemctl stop {runner} 2>/dev/null; {daemon.resume}"
-    text = f"{daemon.unit} stands still for nine tenths of the time"
+    text = f"{daemon.unit} is frozen 90% of the time"
     return _fault(daemon, "slow", text, inject, undo, safe=True)
 
 

@@ -24,7 +24,7 @@ class PatroniOptions(BaseModel):
         default=15,
         ge=3,
         le=3600,
-        description="seconds without a commit after which a primary that stands still is replaced",
+        description="seconds without a commit after which a hung primary is replaced",
     )
     settings: dict[str, str | int | float | bool] = Field(
         default_factory=dict, description="postgresql.conf parameters that replace the tuned ones"

@@ -60,8 +60,8 @@ def _answered(options: SloOptions) -> Objective:
         count=lambda window: f"sum(increase({bad}[{window}]))",
         promised=options.availability,
         subject="requests",
-        broken=f"were answered 5xx; promised is {options.availability} without.",
-        spent=" At this pace a month's errors are used up in {days}.",
+        broken=f"were answered 5xx; the objective is {options.availability} availability.",
+        spent=" At this rate a month's error budget is used up in {days}.",
     )
 
 
@@ -74,7 +74,7 @@ def _fast(options: SloOptions) -> Objective:
         count=lambda window: f"sum(increase({every}[{window}])) - sum(increase({fast}[{window}]))",
         promised=options.fast,
         subject="answers",
-        broken=f"began later than {options.latency}; promised is that {options.fast} do not.",
+        broken=f"began later than {options.latency}; the objective is that {options.fast} do not.",
     )
 
 

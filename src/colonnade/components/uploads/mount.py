@@ -43,7 +43,7 @@ def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterab
     yield File(unit, unit_file(app, executable, keys))
     restart_on = (unit, *(file.path for file in bucket_files))
     yield Unit(
-        uploads_unit(app), restart_on=restart_on, ready_within=100, effect="uploaded files are away for a second"
+        uploads_unit(app), restart_on=restart_on, ready_within=100, effect="uploaded files are unavailable for a second"
     )
     yield Task(f"size of {app.name}'s uploads", f"{FORMAT} {settings}", on=(settings,))
 

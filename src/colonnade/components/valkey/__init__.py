@@ -76,7 +76,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         restart_on=(SENTINEL_CONF, SENTINEL_DROP_IN, *layout.certificate("valkey", server).paths),
         ready=f"{ASK_SENTINEL} PING | grep -q PONG",
         interrupts=False,
-        effect="none while the other Sentinels stand",
+        effect="none while the other Sentinels are up",
     )
     for app in layout.site.apps:
         yield from instance.resources(layout, server, app)

@@ -20,7 +20,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "cache",
         f"Valkey{of} on {{{{ $labels.server }}}} does not follow its primary",
-        "Its link has been down for two minutes: what it holds grows old.",
+        "Its link has been down for two minutes: its data is becoming stale.",
         for_="2m",
     )
     yield AlertRule(
@@ -43,7 +43,7 @@ def _leader(apps: Iterable[str], of: str) -> Iterable[Rule]:
         Severity.CRITICAL,
         "cache",
         f"the cache{of} has no primary",
-        "No Valkey that answers leads: sessions cannot be written.",
+        "No reachable Valkey is primary: sessions cannot be written.",
         for_="30s",
     )
     yield AlertRule(
@@ -51,7 +51,7 @@ def _leader(apps: Iterable[str], of: str) -> Iterable[Rule]:
         f"sum by (app) ({PRIMARIES}) > 1",
         Severity.WARNING,
         "cache",
-        f"{{{{ $value }}}} Valkey servers{of} call themselves primary",
+        f"{{{{ $value }}}} Valkey servers{of} claim to be primary",
         "The endpoints use the one that has replicas; what is written to the other is lost.",
         for_="1m",
     )

@@ -83,7 +83,7 @@ class SshSource:
         silent = [server.server.name for server in self.servers if server.silent()]
         word = f"nothing from {', '.join(silent)}" if silent else ""
         yield Source("Servers over SSH", None if len(silent) == len(self.servers) else now, word)
-        yield Source("The site from outside, as a visitor", self.outside_at, "" if self.outside else "not asked yet")
+        yield Source("The site from outside, as a visitor", self.outside_at, "" if self.outside else "not checked yet")
 
 
 def sockets(server: Server) -> tuple[tuple[str, str], ...]:

@@ -26,7 +26,7 @@ MEANING = {
     "internal": "a transaction disagrees with itself",
     "duplicate": "an element more than once in a list",
     "incompatible order": "two reads that no one order explains",
-    "unwritten": "an element that nobody appended",
+    "unwritten": "an element that was never appended",
     "G0": "dirty write",
     "G1a": "read of an aborted append",
     "G1b": "read of half a transaction",

@@ -57,7 +57,7 @@ def _incompatible(log: Log, txns: Txns) -> Iterator[Anomaly]:
 
 def _unwritten(log: Log) -> Iterator[Anomaly]:
     for element in log.elements_read() - log.writers.keys():
-        yield Anomaly("unwritten", f"{element} was read in key {log.key}, and nobody appended it")
+        yield Anomaly("unwritten", f"{element} was read in key {log.key}, but was never appended")
 
 
 def _aborted(log: Log, txns: Txns) -> Iterator[Anomaly]:

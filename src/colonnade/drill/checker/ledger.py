@@ -103,8 +103,8 @@ def _text(ledger: Ledger, final: Final) -> str:
     )
     parts = {
         f"{len(ledger.lost):,} of {acknowledged} lost: {_from(ledger.lost, final)}": ledger.lost,
-        f"{len(ledger.phantom):,} phantom: failed, and there": ledger.phantom,
-        f"{len(ledger.unexpected):,} unexpected: there, and nobody sent it": ledger.unexpected,
+        f"{len(ledger.phantom):,} phantom: failed, but present": ledger.phantom,
+        f"{len(ledger.unexpected):,} unexpected: present, but never sent": ledger.unexpected,
         f"{len(ledger.diverged):,} diverged: of unknown result, and not the same in all places": ledger.diverged,
     }
     if summary := "; ".join(text for text, ids in parts.items() if ids):
@@ -139,7 +139,7 @@ def _examples(ledger: Ledger, adds: Sequence[Operation], final: Final) -> tuple[
     return (
         *(f"{noun} {_sent(sent[key])}, lost: not on {_without(key, final)}" for key in _few(ledger.lost)),
         *(f"{noun} {_sent(sent[key])}, phantom: on {_with(key, final)}" for key in _few(ledger.phantom)),
-        *(f"{noun} {key}, sent by nobody: on {_with(key, final)}" for key in _few(ledger.unexpected)),
+        *(f"{noun} {key}, never sent: on {_with(key, final)}" for key in _few(ledger.unexpected)),
         *(f"{noun} {_sent(sent[key])}, diverged: not on {_without(key, final)}" for key in _few(ledger.diverged)),
     )
 

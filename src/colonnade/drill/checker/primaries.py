@@ -120,7 +120,7 @@ def _text(counts: dict[str, int]) -> str:
     parts = {
         f"{counts['superseded']:,} superseded, on an older timeline": counts["superseded"],
         f"{amount(counts['shared'], 'timeline')} shared by two servers": counts["shared"],
-        f"{counts['inside']:,} inside another server's reign": counts["inside"],
+        f"{counts['inside']:,} inside another server's term": counts["inside"],
     }
     if summary := "; ".join(text for text, count in parts.items() if count):
         return f"two primaries at once: of {commits} {summary}"

@@ -30,7 +30,7 @@ def _on(layout: Layout, server: Server) -> Iterable[Fault]:
 
 def reboots(servers: Iterable[Server]) -> tuple[Fault, ...]:
     """Each server lost without a word. It comes back when it has booted."""
-    text = "its kernel is made to boot again at once"
+    text = "it is reset without a shutdown"
     return tuple(
         Fault("server", "lose", server.name, text, REBOOT, "true", CAN_REBOOT, isolates=True) for server in servers
     )
@@ -43,7 +43,7 @@ def power_cuts(servers: Iterable[Server]) -> tuple[Fault, ...]:
 
 def _power_cut(name: str) -> Fault:
     stop, start = (f"colonnade lab {verb} {name}" for verb in ("stop", "start"))
-    return Fault("server", "lose", name, "its power is cut", stop, start, isolates=True)
+    return Fault("server", "lose", name, "it crashes", stop, start, isolates=True)
 
 
 def pauses(servers: Iterable[Server]) -> tuple[Fault, ...]:
@@ -53,4 +53,4 @@ def pauses(servers: Iterable[Server]) -> tuple[Fault, ...]:
 
 def _pause(name: str) -> Fault:
     pause, start = (f"colonnade lab {verb} {name}" for verb in ("pause", "start"))
-    return Fault("server", "pause", name, "it stands still, as a paused virtual machine", pause, start, isolates=True)
+    return Fault("server", "pause", name, "it freezes, like a paused virtual machine", pause, start, isolates=True)

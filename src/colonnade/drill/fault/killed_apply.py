@@ -96,7 +96,7 @@ class Operator:
         process = await self._run("backup", "verify")
         _, errors = await process.communicate()
         if process.returncode:
-            return NotInjected(fault, f"the backup is of no use: {errors.decode(errors='replace')[-500:]}")
+            return NotInjected(fault, f"the backup is unusable: {errors.decode(errors='replace')[-500:]}")
         return Injected(fault, at, time.monotonic())
 
     async def deploy(self, fault: Fault) -> Injected | NotInjected:

@@ -71,7 +71,7 @@ def watchdog(spec: lab.LabSpec, name: str, seconds: float) -> subprocess.Popen[b
     process.stdin.flush()
     if process.stdout.readline() != ARMED:
         process.kill()
-        raise UserError(name, "the process that would give its power back did not start", detail=WATCHDOG)
+        raise UserError(name, "the watchdog that restarts it did not start", detail=WATCHDOG)
     return process
 
 

@@ -27,5 +27,5 @@ async def _undo(remote: Remote) -> tuple[str, ...]:
     stuck = [name for name, result in results.items() if not result["undone"]]
     if stuck:
         hint = f"see there: systemctl status 'colonnade-undo-{stuck[0]}.*'"
-        raise UserError(remote.server.name, f"a fault of an earlier drill stays in force: {stuck[0]}", hint)
+        raise UserError(remote.server.name, f"a fault of an earlier drill is still active: {stuck[0]}", hint)
     return tuple(sorted(results))

@@ -74,8 +74,8 @@ async def undo(fleet: Fleet, access: Access, injected: Injected) -> Reverted:
         answers = await _ask(remote, UNDO_SECONDS, do="undo", id=identity(fault), undo=fault.undo)
     last, record = answers.last, answers.last["injected"]
     if not last["undone"]:
-        hint = f"the server goes on trying; by hand there: {fault.undo}"
-        raise UserError(fault.server, f"{fault.component} {fault.name} is still in force", hint, detail=last["reason"])
+        hint = f"the server keeps retrying; to revert it by hand, run there: {fault.undo}"
+        raise UserError(fault.server, f"{fault.component} {fault.name} is still active", hint, detail=last["reason"])
     return Reverted(
         answers.local_time(last["at"]), last["itself"], answers.local_time(record["at"]) if record else None
     )

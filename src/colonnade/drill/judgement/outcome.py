@@ -45,7 +45,7 @@ class Outcome:
         for injection in self.schedule[len(injections) :]:
             yield f"not reached: {injection.server}: {injection.text}"
         if not injections and not self.schedule:
-            yield "nothing was broken"
+            yield "no fault was injected"
 
     @property
     def verdict(self) -> Verdict:

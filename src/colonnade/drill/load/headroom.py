@@ -40,7 +40,7 @@ def require_headroom(summary: Summary, usual: float = USUAL, longest: float = LO
     """After some seconds of the load and before anything is broken. UserError when the client is late already."""
     finding = headroom(summary, usual, longest)
     if finding.verdict is not Verdict.PASS:
-        raise UserError("load", finding.text, "lower the rates, or let this computer do less beside the drill")
+        raise UserError("load", finding.text, "lower the rates, or reduce other load on this computer")
 
 
 def require_descriptors(load: Load, limit: int) -> None:
@@ -53,4 +53,4 @@ def require_descriptors(load: Load, limit: int) -> None:
 
 
 def _why(summary: Summary) -> str:
-    return "its core is full" if summary.busiest >= FULL else "this computer did not let it run"
+    return "its CPU core is saturated" if summary.busiest >= FULL else "this computer did not let it run"

@@ -40,7 +40,7 @@ class LoadProcess:
         begun.cancel()
         if not self._begun.is_set():
             self.abort()
-            raise UserError("load", "the load generator did not start", "read what it said", detail=await self._errors)
+            raise UserError("load", "the load generator did not start", "see its output", detail=await self._errors)
 
     def stop(self) -> None:
         """Nothing more is sent; what is in flight is waited for."""
@@ -57,7 +57,7 @@ class LoadProcess:
         await self._read
         if code := await self._process.wait():
             problem = f"the load generator failed with {code}"
-            raise UserError("load", problem, "read what it said", detail=await self._errors)
+            raise UserError("load", problem, "see its output", detail=await self._errors)
 
     async def _read_lines(self) -> None:
         assert self._process.stdout  # noqa: S101  asked for

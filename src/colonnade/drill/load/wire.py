@@ -25,9 +25,7 @@ def read_load(line: bytes) -> Load:
     try:
         return TypeAdapter(Load).validate_json(line)
     except ValidationError as error:
-        raise UserError(
-            "load", "this is no description of a load", "read drill/load/load.py", detail=str(error)
-        ) from None
+        raise UserError("load", "invalid load description", "read drill/load/load.py", detail=str(error)) from None
 
 
 def operation_line(operation: Operation) -> bytes:

@@ -11,7 +11,7 @@ NAMES = {
     "failed_posts_not_in_flight": "failed POSTs, not in flight",
     "longest_gap": "longest gap",
     "longest_address_gap": "longest gap at one address",
-    "longest_write_gap": "longest gap in writes",
+    "longest_write_gap": "longest write outage",
     "late": "answers later than 250 ms, once it is known",
     "detected": "time to detect",
     "recovered": "time to recover",

@@ -38,7 +38,7 @@ def verdict_of(campaign: Campaign) -> str:
     counts = Counter(series.verdict for series in campaign.series)
     total = f"{len(campaign.series)} {'drill' if len(campaign.series) == 1 else 'drills'}"
     if not campaign.series:
-        return "nothing was drilled"
+        return "no drill was run"
     if counts[Verdict.PASS] == len(campaign.series):
         return f"all {total} passed" if len(campaign.series) > 1 else "the drill passed"
     if len(campaign.series) == 1:

@@ -41,7 +41,7 @@ def describe(history: History, numbers: Numbers, time: Time) -> str:
             sentences.append(
                 f"{nothing} for {quantity(gap.seconds, 's')}, from {gap.start:.1f} to {gap.end:.1f} seconds."
             )
-    return " ".join([*sentences, "The tables below tell the same in numbers."])
+    return " ".join([*sentences, "The tables below show the same in numbers."])
 
 
 def _load(history: History, numbers: Numbers, time: Time) -> Iterable[Panel]:
@@ -61,7 +61,7 @@ def _head(history: History, numbers: Numbers, time: Time) -> Panel:
     """What was broken and undone, and when the service was good again, above everything."""
     labels = [label for injection in history.injections for label in _labels(injection)]
     if numbers.recovery and numbers.recovery.seconds:
-        recovery = f"good again after {quantity(numbers.recovery.seconds, 's')}"
+        recovery = f"recovered after {quantity(numbers.recovery.seconds, 's')}"
         labels.append(Label(numbers.recovery.at, recovery, "good", "good"))
     placed = place(labels, time, 6)
     height = LINE * rows_used(placed) + 4

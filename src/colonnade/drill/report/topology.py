@@ -27,7 +27,7 @@ TIERS = {
     Role.APP: "App servers: app, PgBouncer",
     Role.DB: "Database: PostgreSQL",
     Role.CACHE: "Cache: Valkey",
-    Role.ETCD: "Votes on who leads: etcd",
+    Role.ETCD: "Leader election: etcd",
 }
 NOT_A_SERVER = "operator"
 

@@ -17,7 +17,7 @@ CREATE = f"CREATE SCHEMA {SCHEMA}; COMMENT ON SCHEMA {SCHEMA} IS 'made by colonn
 
 async def prepare(routes: Routes, tables: Iterable[str]) -> None:
     """Makes the schema and the tables anew, as the app's own role, which owns its database. UserError."""
-    await _run(routes, " ".join([DROP, CREATE, *tables]), "the drill's tables could not be made")
+    await _run(routes, " ".join([DROP, CREATE, *tables]), "the drill's tables could not be created")
 
 
 async def remove(routes: Routes) -> None:

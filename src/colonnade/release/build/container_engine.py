@@ -77,7 +77,7 @@ class Engine:
                 if process.stdout:
                     yield process.stdout
             if process.returncode:
-                raise tarfile.ReadError("the archive has no end")
+                raise tarfile.ReadError("the archive is truncated")
         except tarfile.ReadError as error:
             text = f"{self.program} could not read the image to its end"
             raise UserError(where, text, "is the disk full?", detail=str(error)) from error
@@ -112,10 +112,8 @@ def require_platform(where: str, machine: str, builds_across: bool) -> tuple[str
 
     `builds_across`: the Dockerfile compiles for other processors itself.
     """
-    target_platform, local_platform = (
-        PLATFORMS.get(machine, machine),
-        PLATFORMS.get(platform.machine(), platform.machine()),
-    )
+    target_platform = PLATFORMS.get(machine, machine)
+    local_platform = PLATFORMS.get(platform.machine(), platform.machine())
     if target_platform == local_platform:
         return ()
     # Docker Desktop brings its own emulator.

@@ -63,7 +63,7 @@ def _requirement(folder: Path, line: str) -> Requirement:
     try:
         return Requirement(line)
     except InvalidRequirement as error:
-        raise UserError(str(folder / "pyproject.toml"), f'"{line}" is no requirement', str(error)) from error
+        raise UserError(str(folder / "pyproject.toml"), f'"{line}" is not a requirement', str(error)) from error
 
 
 def _plain(table: dict[str, Any]) -> Locked:

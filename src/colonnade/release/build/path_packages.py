@@ -55,7 +55,7 @@ def flags(packages: tuple[Local, ...]) -> tuple[str, ...]:
 def _package(folder: Path, path: str, origin: str) -> Local:
     target = (folder / path).resolve()
     if not target.is_dir():
-        raise UserError(origin, f"there is no {path}", f"the path counts from {folder}")
+        raise UserError(origin, f"there is no {path}", f"the path is relative to {folder}")
     name = package_name(target)
     if name is None:
         hint = "give it a pyproject.toml with [project] and a name"

@@ -19,10 +19,12 @@ def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
         return ()
     where, folder = f"apps.{app.name}.static", PurePosixPath(app.static).as_posix()
     if not (root / folder).is_dir():
-        raise UserError(where, f"{app.path / folder} is no folder", "make it, leave static out, or set collect")
+        raise UserError(where, f"{app.path / folder} is not a folder", "make it, leave static out, or set collect")
     members = tuple(_within(root, _followed(root, folder), tuple(tree)))
     if not members:
-        raise UserError(where, f"no file to serve in {app.path / folder}", "see that .colonnadeignore keeps them")
+        raise UserError(
+            where, f"no file to serve in {app.path / folder}", "check that .colonnadeignore does not exclude them"
+        )
     return members
 
 
@@ -30,7 +32,9 @@ def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
     """What the app's command has collected in `files` there."""
     members = tuple(_within(path, "files", tuple(tree)))
     if not members:
-        raise UserError(f"apps.{app.name}.collect", f"it collected no file: {app.collect}", "leave it out, and static")
+        raise UserError(
+            f"apps.{app.name}.collect", f"it collected no file: {app.collect}", "remove both collect and static"
+        )
     return members
 
 

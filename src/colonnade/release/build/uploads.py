@@ -32,7 +32,7 @@ def report_local_files(app: App, cache: Path, log: Callable[[str], None], workdi
     reported = cache / f"reported-{sha256(str(folder).encode()).hexdigest()[:16]}"
     if has_files(folder) and not reported.exists():
         command = f"colonnade uploads import {os.path.relpath(folder)}"
-        log(f"{app.name}: not shipped, since they are the visitors': files in {path} (to copy them: {command})")
+        log(f"{app.name}: not shipped, since they are uploads: files in {path} (to copy them: {command})")
         cache.mkdir(parents=True, exist_ok=True)
         reported.touch()
 

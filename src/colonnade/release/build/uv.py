@@ -98,7 +98,7 @@ def complaint(folder: str, stderr: str, origin: str = "") -> UserError:
             where, "cannot download the requirements", "check the network and uv's index", detail=detail
         )
     if match := MISSING.search(stderr):
-        return UserError(where, f"there is no {match[1]}", f"the path counts from {folder}", detail=detail)
+        return UserError(where, f"there is no {match[1]}", f"the path is relative to {folder}", detail=detail)
     if match := MALFORMED.search(stderr):
         return UserError(match[1], f"not a requirement, line {_line(folder, match)}", match[3], detail=detail)
     if match := UNKNOWN.search(stderr):
@@ -106,7 +106,7 @@ def complaint(folder: str, stderr: str, origin: str = "") -> UserError:
         return UserError(where, f"there is no package {match[1]}", hint, detail=detail)
     if "No solution found" in stderr:
         return _unsatisfiable(where, stderr, detail)
-    return UserError(where, "uv cannot install the requirements", "read what uv says", detail=detail)
+    return UserError(where, "uv cannot install the requirements", "see uv's output", detail=detail)
 
 
 def _line(folder: str, match: re.Match[str]) -> int:

@@ -51,7 +51,7 @@ def recognise(root: Path) -> FoundApp | None:
     _start(app, app_services[web])
     add_environment(app, app_services[web], root)
     app.remarks += [
-        f"{key} of {web} has no place here: {why}" for key, why in NO_PLACE.items() if app_services[web].get(key)
+        f"{key} of {web} is not supported: {why}" for key, why in NO_PLACE.items() if app_services[web].get(key)
     ]
     for name, service in services.items():
         if name != web:

@@ -23,12 +23,12 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
                 yield _clash(name, app, f"{host}{app.prefix}", before)
             elif hidden := _hidden_by(apps, host, app.prefix, domain):
                 text = f"{app.prefix} is where the static files of {hidden} are"
-                yield Problem(("apps", name, "prefix"), text, "take another prefix")
+                yield Problem(("apps", name, "prefix"), text, "choose another prefix")
 
 
 def _reserved_prefix_problems(name: str, app: AppTable) -> Iterator[Problem]:
     if app.prefix == OWN or app.prefix.startswith(f"{OWN}/"):
-        yield Problem(("apps", name, "prefix"), f"{OWN} is kept for the site's own pages", "take another prefix")
+        yield Problem(("apps", name, "prefix"), f"{OWN} is reserved for the site's own pages", "choose another prefix")
 
 
 def _pages(name: str, app: AppTable) -> Iterator[Problem]:
@@ -36,7 +36,7 @@ def _pages(name: str, app: AppTable) -> Iterator[Problem]:
     drill = ((("drill", key), getattr(app.drill, key)) for key in ("read", "write", "session"))
     for keys, page in ((("health",), app.health), *((("warm",), page) for page in app.warm), *drill):
         if page and not _below(app.prefix, page):
-            hint = f"name a page that begins with {app.prefix}: the app sees whole paths"
+            hint = f"name a page that begins with {app.prefix}: the prefix is not stripped"
             yield Problem(("apps", name, *keys), f"{page} is not below the app's prefix {app.prefix}", hint)
 
 

@@ -22,7 +22,7 @@ def _ports(site: Site) -> Iterator[Problem]:
         first = ports.setdefault(app.cache_port, app.name)
         if first != app.name:
             text = f"its cache would have the port of {first}'s, {app.cache_port}"
-            yield Problem(("apps", app.name), text, "take another name: the port is derived from it", at_key=True)
+            yield Problem(("apps", app.name), text, "choose another name: the port is derived from it", at_key=True)
 
 
 def _memory(site: Site) -> Iterator[Problem]:

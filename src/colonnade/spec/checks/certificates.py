@@ -55,7 +55,7 @@ def doubts(site: Site, vault: Vault) -> Iterator[Problem]:
         keys = ("certificates", "files", pattern, "chain")
         links = x509.load_pem_x509_certificates(chain_and_key(bought, vault)[0].encode())
         if links[0].not_valid_after_utc < datetime.now(UTC):
-            yield Problem(keys, f"the certificate ended on {links[0].not_valid_after_utc:%Y-%m-%d}", "renew it")
+            yield Problem(keys, f"the certificate expired on {links[0].not_valid_after_utc:%Y-%m-%d}", "renew it")
         if problem := _chain_problem(links, options.ca):
             hint = "append the intermediate certificates to the file; for a company's own CA, add ca"
             yield Problem(keys, f"browsers do not trust it: {problem}", hint)
@@ -67,7 +67,7 @@ def _leaf_problems(pattern: str, leaf: x509.Certificate, secret: str, text: str)
         names = leaf.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
         hint = "the file begins with the site's own certificate, and CAs follow"
-        yield Problem((*keys, "chain"), "its first certificate is for no host name", hint)
+        yield Problem((*keys, "chain"), "its first certificate has no host name", hint)
         return
     dns_names = names.get_values_for_type(x509.DNSName)
     if not any(covers(name, pattern) for name in dns_names):
@@ -76,7 +76,7 @@ def _leaf_problems(pattern: str, leaf: x509.Certificate, secret: str, text: str)
         key = load_pem_private_key(text.encode(), None)
     except (ValueError, TypeError):
         hint = f"colonnade secrets set {secret} < key.pem"
-        yield Problem((*keys, "key"), f"the secret {secret} is no private key in PEM form", hint)
+        yield Problem((*keys, "key"), f"the secret {secret} is not a private key in PEM form", hint)
         return
     if key.public_key() != leaf.public_key():
         yield Problem((*keys, "key"), f"the secret {secret} is the key of another certificate", "set the right one")
@@ -95,4 +95,4 @@ def _chain_problem(links: list[x509.Certificate], ca: str | None) -> str | None:
         roots = x509.load_pem_x509_certificates((Path(certifi.where()).read_text() + (ca or "")).encode())
     last = links[-1].issuer
     root_subjects = {root.subject for root in roots}
-    return None if last in root_subjects else f"they do not know {last.rfc4514_string()}, who has signed it"
+    return None if last in root_subjects else f"they do not know {last.rfc4514_string()}, its issuer"

@@ -14,5 +14,5 @@ def problems(site: Site) -> Iterator[Problem]:
     for section, options in zip(sections(), site.options, strict=True):
         for name in getattr(options, "host_names", ()):
             if name in site.hosts:
-                hint = f"take another, like {section}.{site.domain}"
+                hint = f"choose another, like {section}.{site.domain}"
                 yield Problem((section, "host"), f"{name} leads to an application already", hint)

@@ -30,12 +30,12 @@ def in_image(app: AppTable) -> bool:
 def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
     given = app.model_fields_set
     if app.port and (app.asgi or app.wsgi):
-        text = f"has no use beside {'asgi' if app.asgi else 'wsgi'}: {app.server} gets its port from colonnade"
+        text = f"has no effect with {'asgi' if app.asgi else 'wsgi'}: {app.server} gets its port from colonnade"
         yield Problem((*keys, "port"), text, "remove it", at_key=True)
     if not in_image(app):
         for key in (*OF_BUILD, *OF_IMAGE):
             if key in given:
-                yield Problem((*keys, key), "has no use without an image", 'add dockerfile = "…"', at_key=True)
+                yield Problem((*keys, key), "has no effect without an image", 'add dockerfile = "…"', at_key=True)
         yield from _absolute_folders(app, keys)
         return
     if app.dockerfile is not None and app.image is not None:
@@ -43,14 +43,14 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         yield Problem((*keys, "image"), text, "keep dockerfile to build the image here", at_key=True)
     for key, (reason, hint) in REASONS.items():
         if key in given:
-            yield Problem((*keys, key), f"has no use beside an image: {reason}", hint, at_key=True)
+            yield Problem((*keys, key), f"has no effect with an image: {reason}", hint, at_key=True)
     if app.dockerfile is None:
         for key in OF_BUILD:
             if key in given:
-                text = "has no use beside image, which is built already"
+                text = "has no effect with image, which is built already"
                 yield Problem((*keys, key), text, "remove it, or set dockerfile instead of image", at_key=True)
     elif not (resolve(app.path, folder) / app.dockerfile).is_file():
-        hint = "the path counts from the application's folder"
+        hint = "the path is relative to the application's folder"
         yield Problem((*keys, "dockerfile"), f'there is no file "{app.dockerfile}"', hint)
     for i, path in enumerate(app.writable):
         if ".." in path.split("/"):

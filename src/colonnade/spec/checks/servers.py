@@ -53,7 +53,7 @@ def _one_server(group: list[ServerEntry], entries: ServerEntries) -> Iterator[Pr
         return
     if first.name in TAKEN:
         yield Problem(
-            first.keys, "this name means something else on the servers", f'call the server "{first.name}1"', at_key=True
+            first.keys, "this name is reserved on the servers", f'call the server "{first.name}1"', at_key=True
         )
     if not any(entry.settings.get("address") for entry in group):
         yield Problem(first.keys, "has no address", 'add address = "10.0.0.11"', at_key=True)

@@ -30,20 +30,20 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
             yield Problem(("apps", other), text, "take another", at_key=True)
         url = app.uploads.url
         if url and url in urls:
-            yield Problem(keys, f"{urls[url]} has its uploads under {url} too", "take another url")
+            yield Problem(keys, f"{urls[url]} has its uploads under {url} too", "choose another url")
         elif url and app.static and url == f"{app.prefix.rstrip('/')}/static/":
-            yield Problem(keys, f"the static files have the url {url}", 'take another, like "/media/"')
+            yield Problem(keys, f"the static files have the url {url}", 'choose another, like "/media/"')
         elif url:
             urls[url] = name
 
 
 def _files(uploads: UploadsTable, keys: Keys, folder: Path) -> Iterator[Problem]:
     """Those that the table names."""
-    hint = "the path counts from the spec"
+    hint = "the path is relative to the spec"
     if uploads.ca and b"-----BEGIN CERTIFICATE-----" not in _beginning(resolve(uploads.ca, folder)):
-        yield Problem((*keys, "ca"), f'"{uploads.ca}" is no file with a certificate', hint)
+        yield Problem((*keys, "ca"), f'"{uploads.ca}" is not a certificate file', hint)
     if uploads.juicefs and not _beginning(resolve(uploads.juicefs, folder)).startswith(b"\x7fELF"):
-        yield Problem((*keys, "juicefs"), f'"{uploads.juicefs}" is no program for Linux', hint)
+        yield Problem((*keys, "juicefs"), f'"{uploads.juicefs}" is not a Linux executable', hint)
 
 
 def _beginning(path: Path) -> bytes:
@@ -59,7 +59,7 @@ def _folder(app: AppTable, uploads: UploadsTable, root: Path) -> Iterator[tuple[
     if ".." in uploads.path.split("/"):
         yield "leads out of the application", 'name a folder inside it, like "media"'
     elif app.static and f"{uploads.path}/".startswith(f"{app.static}/"):
-        yield f"{uploads.path} belongs to the static files of a release", 'take another folder, like "media"'
+        yield f"{uploads.path} belongs to the static files of a release", 'choose another folder, like "media"'
     elif not uploads.path.startswith("/") and (database := sqlite_file(root / uploads.path)):
         name = database.relative_to(root / uploads.path)
         yield f"{name} {SQLITE}", "use DATABASE_URL, or move the file out of the folder"

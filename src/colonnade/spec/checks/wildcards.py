@@ -32,5 +32,5 @@ def _option_problems(dns: DnsTable) -> Iterator[Problem]:
                 yield Problem((*TABLE, key, name), text, nearest(name, valid_options), at_key=True)
     if not dns.secrets and not dns.options:
         yield Problem(
-            TABLE, f"{dns.provider} lets nobody in without secrets", f"its options: {', '.join(valid_options)}"
+            TABLE, f"{dns.provider} requires credentials in secrets", f"its options: {', '.join(valid_options)}"
         )

@@ -63,15 +63,13 @@ def _sealed(path: Path) -> bytes:
 def _key_for(path: Path) -> pyrage.x25519.Identity:
     if key_path().exists():
         return identity()
-    hint = (
-        "restore the key; or `colonnade secrets key` makes one, and somebody who can open the file shares it with you"
-    )
+    hint = "restore the key; or `colonnade secrets key` makes one, and another operator shares the file with you"
     raise UserError(path.name, f"your key is missing: there is no {key_path()}", hint)
 
 
 def _refused(path: Path, reason: str, public: str) -> UserError:
     if "No matching keys" in reason:
-        hint = f"ask somebody who can open it to run: colonnade secrets share {public}"
+        hint = f"ask an operator who can open it to run: colonnade secrets share {public}"
         return UserError(path.name, f"not encrypted for your key, {key_path()}", hint)
     return _damaged(path)
 

@@ -50,7 +50,7 @@ def identity() -> x25519.Identity:
         raise UserError(str(path), f"cannot be read: {error.strerror}", "restore the key, or its mode (0600)") from None
     except IdentityError:
         hint = f"restore it from your copy: one line begins with {BEGINNING}"
-        raise UserError(str(path), "this is no age key", hint) from None
+        raise UserError(str(path), "this is not an age key", hint) from None
 
 
 def _line(path: Path) -> str:

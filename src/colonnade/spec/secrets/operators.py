@@ -26,7 +26,9 @@ def share(loaded: Loaded, key: str, name: str) -> None:
 def unshare(loaded: Loaded, key: str) -> None:
     """Encrypts the file for the others alone. UserError when there are none."""
     if operators(loaded).keys() <= {key}:
-        raise UserError(loaded.secrets_path.name, "nobody else could open it", "colonnade secrets share KEY first")
+        raise UserError(
+            loaded.secrets_path.name, "no other operator could open it", "colonnade secrets share KEY first"
+        )
     change(
         loaded,
         lambda old: old.model_copy(update={"operators": {k: v for k, v in old.operators.items() if k != key}}),
@@ -58,4 +60,4 @@ def _require_public(key: str) -> None:
         x25519.Recipient.from_str(key)
     except RecipientError:
         hint = "your colleague's colonnade secrets key prints it"
-        raise UserError(key, "this is no public key: expected age1…", hint, exit_code=Exit.USAGE) from None
+        raise UserError(key, "this is not a public key: expected age1…", hint, exit_code=Exit.USAGE) from None

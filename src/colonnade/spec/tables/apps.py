@@ -45,7 +45,7 @@ class DrillTable(Table):
     session: str | None = Field(
         default=None, pattern=URL_PATH, description="page that counts in the session and answers JSON"
     )
-    counter: str = Field(default="visits", description="where the count stands in that answer")
+    counter: str = Field(default="visits", description="key of the count in that response")
     rate: int = Field(default=30, ge=1, le=5000, description="reads per second; a fifth as many writes")
     socket: str | None = Field(
         default=None, pattern=URL_PATH, description="page of WebSockets that send a message back once it is kept"
@@ -188,7 +188,7 @@ class AppTable(Table):
         default=(), description="host names it answers to; the domain when not set"
     )
     prefix: str = Field(
-        default="/", pattern=PREFIX, examples=["/api"], description="where its paths begin; it sees them whole"
+        default="/", pattern=PREFIX, examples=["/api"], description="path prefix; it is not stripped from requests"
     )
     server: Literal["granian", "gunicorn", "uvicorn"] = Field(default="granian", description="what runs asgi or wsgi")
     static: str | None = Field(
@@ -212,7 +212,7 @@ class AppTable(Table):
     warm: Annotated[tuple[Page, ...], BeforeValidator(one_or_more, json_schema_input_type=str | list[str])] = Field(
         default=(),
         examples=["/", "/search?q=a"],
-        description="pages asked of each new instance before visitors come; its prefix when not set",
+        description="warm-up pages, requested from each new instance before it gets traffic; its prefix when not set",
     )
     migrate: Line | None = Field(default=None, description="command that runs once for each release, before it serves")
     maintenance: str | None = Field(
@@ -232,14 +232,14 @@ class AppTable(Table):
     )
     workers: int = Field(default=2, ge=1, le=49, description="instances on each app server")
     drain: int = Field(
-        default=30, ge=1, le=600, description="seconds a stopping instance has to finish what it has begun"
+        default=30, ge=1, le=600, description="seconds a stopping instance has to finish in-flight requests"
     )
     start: int = Field(default=30, ge=1, le=600, description="seconds until the first healthy answer of a release")
     canary: int = Field(
         default=5, ge=0, le=3600, description="seconds a release is watched on the first server before the next gets it"
     )
     migrate_limit: int = Field(default=600, ge=1, le=86400, description="seconds after which a migration is ended")
-    keep: int = Field(default=5, ge=2, le=100, description="releases kept on the servers to go back to")
+    keep: int = Field(default=5, ge=2, le=100, description="releases kept on the servers for rollbacks")
     env: dict[Variable, Text] = Field(default_factory=dict, description="environment variables")
     secrets: tuple[Variable, ...] = Field(
         default=(), description="names set with `colonnade secrets set`, given as variables"
@@ -256,4 +256,4 @@ class AppTable(Table):
         examples=["media"],
         description="folder for files that visitors upload: every app server sees them, and releases leave it alone",
     )
-    drill: DrillTable = Field(default_factory=DrillTable, description="pages that drills ask for")
+    drill: DrillTable = Field(default_factory=DrillTable, description="pages that drills request")

@@ -29,7 +29,9 @@ class ServerTable(Table):
     zone: Line | None = Field(
         default=None, description="rack, room or hypervisor, lost as one; the server by itself when not set"
     )
-    weight: int = Field(default=100, ge=1, le=256, description="share of the requests, beside its neighbours' weights")
+    weight: int = Field(
+        default=100, ge=1, le=256, description="share of the requests, relative to the other servers' weights"
+    )
     backup: bool = Field(default=False, description="serves only while no other server of its role does")
     memory: str | None = Field(
         default=None, pattern=SIZE, examples=["768M"], description="what the site may use of a shared server"
@@ -55,7 +57,7 @@ class ServersTable(Table):
     app: RoleTable | None = Field(default=None, description="the applications, PgBouncer")
     db: RoleTable | None = Field(default=None, description="PostgreSQL under Patroni")
     etcd: RoleTable | None = Field(
-        default=None, description="the vote on the primary; three of the db servers when left out"
+        default=None, description="leader election for the database; three of the db servers when left out"
     )
     cache: RoleTable | None = Field(
         default=None, description="Valkey and Sentinel; three of the db servers when left out"

@@ -89,9 +89,9 @@ def _unusable(value: Any, keys: Keys) -> Iterator[Problem]:
         for i, item in enumerate(value):
             yield from _unusable(item, (*keys, i))
     elif not isinstance(value, str | int | float):
-        yield Problem(keys, "a date or time has no meaning here", "put it in quotes if text is meant")
+        yield Problem(keys, "a date or time is not allowed here", "put it in quotes if text is meant")
     elif not isinstance(value, str) and not -LARGEST <= value < LARGEST:
-        yield Problem(keys, "this number has no meaning here", "give one that fits into 64 bits")
+        yield Problem(keys, "this number is not allowed here", "give one that fits into 64 bits")
 
 
 def _merged(base: dict[str, Any], overlay: dict[str, Any]) -> dict[str, Any]:

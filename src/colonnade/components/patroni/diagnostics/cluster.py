@@ -43,7 +43,7 @@ def read_slots(answer: Answer) -> Iterable[Problem]:
     for slot in rows(answer.text):
         name = f"replication slot {slot['slot']}"
         if slot["lost"]:
-            yield Problem(f"{name} has lost its WAL", "copy the replica anew: patronictl reinit", 0)
+            yield Problem(f"{name} has lost its WAL", "rebuild the replica: patronictl reinit", 0)
             continue
         kept, idle, room = (slot[key] or 0 for key in ("kept", "idle", "room"))
         # The retained WAL has accumulated since the slot became inactive.
@@ -58,7 +58,7 @@ def read_wraparound(answer: Answer) -> Iterable[Problem]:
         return
     holder = database["holder"] if database["held"] > YOUNG else ""
     used = f"{database['age'] / 1e6:.0f} of {LAST / 1e6:.0f} million"
-    text = f"PostgreSQL refuses writes when its transaction numbers run out: {used} are used"
+    text = f"PostgreSQL refuses writes when its transaction IDs run out: {used} are used"
     hint = f"end what holds vacuum back: {holder}" if holder else "VACUUM (FREEZE) in each database"
     pace = sum(rise_per_day(series.points) for series in answer.history)
     yield Problem(text, hint, (LAST - database["age"]) / pace if pace else None)

@@ -30,7 +30,7 @@ class Judged(NamedTuple):
 class Loss(Enum):
     """How a request was lost with its connection."""
 
-    UNPROCESSED = "the server said that it did nothing with it"
+    UNPROCESSED = "the server reported that it did not process the request"
     UNANSWERED = "a connection that had served before ended before the first byte of the answer"
     BROKEN = "anything else"
 

@@ -78,8 +78,8 @@ groups:
       window: 1h
     annotations:
       summary: visitors get errors
-      description: '{{ $value | humanizePercentage }} of the requests of 1h were answered 5xx; promised is 99.9% without.
-        At this pace a month''s errors are used up in 2 days.'
+      description: '{{ $value | humanizePercentage }} of the requests of 1h were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 2 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h])))
@@ -93,8 +93,8 @@ groups:
       window: 6h
     annotations:
       summary: visitors get errors
-      description: '{{ $value | humanizePercentage }} of the requests of 6h were answered 5xx; promised is 99.9% without.
-        At this pace a month''s errors are used up in 5 days.'
+      description: '{{ $value | humanizePercentage }} of the requests of 6h were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 5 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1d])))
@@ -108,8 +108,8 @@ groups:
       window: 1d
     annotations:
       summary: visitors get errors
-      description: '{{ $value | humanizePercentage }} of the requests of 1d were answered 5xx; promised is 99.9% without.
-        At this pace a month''s errors are used up in 10 days.'
+      description: '{{ $value | humanizePercentage }} of the requests of 1d were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 10 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[3d])))
@@ -123,8 +123,8 @@ groups:
       window: 3d
     annotations:
       summary: visitors get errors
-      description: '{{ $value | humanizePercentage }} of the requests of 3d were answered 5xx; promised is 99.9% without.
-        At this pace a month''s errors are used up in 30 days.'
+      description: '{{ $value | humanizePercentage }} of the requests of 3d were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 30 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1h])) / sum(rate(colonnade_request_duration_seconds_count[1h])))
@@ -138,7 +138,8 @@ groups:
       window: 1h
     annotations:
       summary: visitors wait
-      description: '{{ $value | humanizePercentage }} of the answers of 1h began later than 1s; promised is that 99% do not.'
+      description: '{{ $value | humanizePercentage }} of the answers of 1h began later than 1s; the objective is that 99%
+        do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
@@ -152,7 +153,8 @@ groups:
       window: 6h
     annotations:
       summary: visitors wait
-      description: '{{ $value | humanizePercentage }} of the answers of 6h began later than 1s; promised is that 99% do not.'
+      description: '{{ $value | humanizePercentage }} of the answers of 6h began later than 1s; the objective is that 99%
+        do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1d])) / sum(rate(colonnade_request_duration_seconds_count[1d])))
@@ -166,7 +168,8 @@ groups:
       window: 1d
     annotations:
       summary: visitors wait
-      description: '{{ $value | humanizePercentage }} of the answers of 1d began later than 1s; promised is that 99% do not.'
+      description: '{{ $value | humanizePercentage }} of the answers of 1d began later than 1s; the objective is that 99%
+        do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[3d])) / sum(rate(colonnade_request_duration_seconds_count[3d])))
@@ -180,7 +183,8 @@ groups:
       window: 3d
     annotations:
       summary: visitors wait
-      description: '{{ $value | humanizePercentage }} of the answers of 3d began later than 1s; promised is that 99% do not.'
+      description: '{{ $value | humanizePercentage }} of the answers of 3d began later than 1s; the objective is that 99%
+        do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
 - name: monitor
   rules:
@@ -201,9 +205,8 @@ groups:
       severity: info
       tier: monitor
     annotations:
-      summary: the monitors watch
-      description: 'Always fires. A service outside that hears it regularly can tell when it stops: then nobody watches the
-        site.'
+      summary: monitoring is running
+      description: Always fires. If an external service stops receiving it, the site is no longer monitored.
       runbook_url: docs/runbooks/Watchdog.md
   - alert: RulesFail
     expr: increase(prometheus_rule_evaluation_failures_total[5m]) > 0
@@ -238,7 +241,7 @@ groups:
       tier: app
     annotations:
       summary: queries to {{ $labels.database }} wait on {{ $labels.server }}
-      description: '{{ $value }} clients wait for a connection: the pool is used up or paused, or nobody leads.'
+      description: '{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.'
       runbook_url: docs/runbooks/QueriesWait.md
   - alert: ReleaseMismatch
     expr: count by (app) (count by (app, release) (colonnade_release_info)) > 1
@@ -248,7 +251,7 @@ groups:
       tier: app
     annotations:
       summary: '{{ $labels.app }} runs in {{ $value }} releases'
-      description: 'The servers have not all got the same release for a quarter of an hour: a deploy ended half-way.'
+      description: 'The servers have run different releases for 15 minutes: a deploy ended half-way.'
       runbook_url: docs/runbooks/ReleaseMismatch.md
 - name: etcd
   rules:
@@ -259,8 +262,8 @@ groups:
       severity: critical
       tier: etcd
     annotations:
-      summary: etcd on {{ $labels.server }} knows no leader
-      description: 'It does not hear a majority of the members: nobody can become primary by its word.'
+      summary: etcd on {{ $labels.server }} has no leader
+      description: It cannot reach a majority of the members, so no primary can be elected through it.
       runbook_url: docs/runbooks/EtcdNoLeader.md
   - alert: EtcdDiskSlow
     expr: histogram_quantile(0.99, sum by (server, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.1
@@ -293,7 +296,7 @@ groups:
       tier: server
     annotations:
       summary: '{{ $labels.server }} is lost'
-      description: '{{ $labels.server }} ({{ $labels.roles }}) answers none of the monitors'' questions. {{ if query "site:serves:bool
+      description: '{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. {{ if query "site:serves:bool
         == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
         }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
       runbook_url: docs/runbooks/ServerDown.md
@@ -304,9 +307,8 @@ groups:
       severity: warning
       tier: server
     annotations:
-      summary: '{{ $labels.component }} on {{ $labels.server }} gives no numbers'
-      description: '{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, frozen, or cut
-        off.'
+      summary: '{{ $labels.component }} on {{ $labels.server }} exports no metrics'
+      description: '{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, hung, or unreachable.'
       runbook_url: docs/runbooks/TargetDown.md
   - alert: UnitDown
     expr: label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
@@ -368,7 +370,7 @@ groups:
       severity: warning
       tier: server
     annotations:
-      summary: '{{ $labels.server }} can track few more connections'
+      summary: '{{ $labels.server }} is near its connection tracking limit'
       description: '{{ $value | humanizePercentage }} of the kernel''s table is in use; once it is full, new connections are
         dropped.'
       runbook_url: docs/runbooks/ConnectionTableFull.md
@@ -380,7 +382,7 @@ groups:
       tier: server
     annotations:
       summary: the clock of {{ $labels.server }} is wrong
-      description: It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates live by clocks.
+      description: It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates depend on it.
       runbook_url: docs/runbooks/ClockSkew.md
   - alert: PatchOverdue
     expr: bottomk(1, colonnade_patched_timestamp_seconds) < time() - 1814400
@@ -434,7 +436,7 @@ groups:
       severity: warning
       tier: balancer
     annotations:
-      summary: '{{ $labels.server }} can take few more visitors'
+      summary: '{{ $labels.server }} is near its connection limit'
       description: '{{ $value | humanizePercentage }} of the connections that it may have are in use.'
       runbook_url: docs/runbooks/BalancerFull.md
   - alert: AddressHeldTwice
@@ -446,7 +448,7 @@ groups:
       tier: balancer
     annotations:
       summary: '{{ $labels.address }} is held by {{ $value }} balancers'
-      description: 'The balancers do not hear each other, and each believes that it is the only one: visitors reach either.'
+      description: 'The balancers cannot reach each other, so each has claimed the address: visitors reach either.'
       runbook_url: docs/runbooks/AddressHeldTwice.md
   - alert: AddressUnheld
     expr: absent(node_network_address_info{address="203.0.113.10"})
@@ -456,7 +458,7 @@ groups:
       tier: balancer
       address: 203.0.113.10
     annotations:
-      summary: nobody holds 203.0.113.10
+      summary: no balancer holds 203.0.113.10
       description: 'No balancer that answers has 203.0.113.10: visitors who use it reach nothing.'
       runbook_url: docs/runbooks/AddressUnheld.md
   - alert: AddressUnheld
@@ -467,7 +469,7 @@ groups:
       tier: balancer
       address: 203.0.113.11
     annotations:
-      summary: nobody holds 203.0.113.11
+      summary: no balancer holds 203.0.113.11
       description: 'No balancer that answers has 203.0.113.11: visitors who use it reach nothing.'
       runbook_url: docs/runbooks/AddressUnheld.md
   - alert: AddressMoved
@@ -493,7 +495,7 @@ groups:
       tier: database
     annotations:
       summary: the database has no primary
-      description: 'No PostgreSQL that answers leads: nothing can be written.'
+      description: 'No reachable PostgreSQL is primary: nothing can be written.'
       runbook_url: docs/runbooks/NoPrimary.md
   - alert: TwoPrimaries
     expr: sum(patroni_primary) > 1
@@ -502,7 +504,7 @@ groups:
       severity: critical
       tier: database
     annotations:
-      summary: '{{ $value }} PostgreSQL servers call themselves primary'
+      summary: '{{ $value }} PostgreSQL servers claim to be primary'
       description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
       runbook_url: docs/runbooks/TwoPrimaries.md
   - alert: PrimaryChanged
@@ -533,7 +535,7 @@ groups:
       tier: database
     annotations:
       summary: no replica confirms writes
-      description: 'A commit waits for a second server, and none is left to give its word: writes hang, or are on one server.'
+      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
       runbook_url: docs/runbooks/NoSynchronousStandby.md
   - alert: ReplicaNotStreaming
     expr: patroni_replica == 1 and on (server) patroni_postgres_streaming == 0
@@ -563,7 +565,7 @@ groups:
       tier: database
     annotations:
       summary: the primary keeps much WAL for {{ $labels.slot_name }}
-      description: '{{ $value | humanize1024 }}B wait for it; at 4 GB it is given up and must be copied anew.'
+      description: '{{ $value | humanize1024 }}B wait for it; at 4 GB the slot is invalidated and the replica must be rebuilt.'
       runbook_url: docs/runbooks/SlotKeepsWal.md
   - alert: FailoverPaused
     expr: max(patroni_is_paused) == 1
@@ -573,7 +575,7 @@ groups:
       tier: database
     annotations:
       summary: Patroni is paused
-      description: 'Nobody takes over while it is: a lost primary stays lost.'
+      description: 'Automatic failover is off: a lost primary is not replaced.'
       runbook_url: docs/runbooks/FailoverPaused.md
   - alert: RestartPending
     expr: patroni_pending_restart == 1
@@ -583,7 +585,7 @@ groups:
       tier: database
     annotations:
       summary: PostgreSQL on {{ $labels.server }} waits for a restart
-      description: A setting has changed that needs one, and nobody has restarted it for a quarter of an hour.
+      description: A changed setting requires a restart, which has been pending for 15 minutes.
       runbook_url: docs/runbooks/RestartPending.md
   - alert: DatabaseConnectionsFull
     expr: sum by (server) (pg_stat_activity_count) / 100 > 0.8
@@ -592,7 +594,7 @@ groups:
       severity: warning
       tier: database
     annotations:
-      summary: PostgreSQL on {{ $labels.server }} can take few more connections
+      summary: PostgreSQL on {{ $labels.server }} is near its connection limit
       description: '{{ $value | humanizePercentage }} of 100 connections are in use.'
       runbook_url: docs/runbooks/DatabaseConnectionsFull.md
   - alert: BackupStorageDown
@@ -603,8 +605,8 @@ groups:
       tier: database
     annotations:
       summary: the storage of the backups does not answer
-      description: New commits wait on the primary, 1 GB at most. The database can go back to any moment until {{ with query
-        "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first | value | humanizeTimestamp
+      description: New commits wait on the primary, 1 GB at most. The database can be restored to any moment until {{ with
+        query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first | value | humanizeTimestamp
         }}{{ end }}.
       runbook_url: docs/runbooks/BackupStorageDown.md
   - alert: BackupOverdue
@@ -657,7 +659,7 @@ groups:
       tier: cache
     annotations:
       summary: the cache has no primary
-      description: 'No Valkey that answers leads: sessions cannot be written.'
+      description: 'No reachable Valkey is primary: sessions cannot be written.'
       runbook_url: docs/runbooks/NoCachePrimary.md
   - alert: TwoCachePrimaries
     expr: sum by (app) (redis_instance_info{role="master"}) > 1
@@ -666,7 +668,7 @@ groups:
       severity: warning
       tier: cache
     annotations:
-      summary: '{{ $value }} Valkey servers call themselves primary'
+      summary: '{{ $value }} Valkey servers claim to be primary'
       description: The endpoints use the one that has replicas; what is written to the other is lost.
       runbook_url: docs/runbooks/TwoCachePrimaries.md
   - alert: CachePrimaryChanged
@@ -687,7 +689,7 @@ groups:
       tier: cache
     annotations:
       summary: Valkey on {{ $labels.server }} does not follow its primary
-      description: 'Its link has been down for two minutes: what it holds grows old.'
+      description: 'Its link has been down for two minutes: its data is becoming stale.'
       runbook_url: docs/runbooks/CacheReplicaAlone.md
   - alert: CacheFull
     expr: redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
