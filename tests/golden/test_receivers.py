@@ -144,12 +144,12 @@ def test_servers_lost_together_are_one_message(received: Received) -> None:
 
 def test_the_result_of_a_patch_is_a_message_of_its_own(received: Received) -> None:
     before = len(received.mails), len(received.posts)
-    send(as_alert("trio", "patch stopped", "b: nginx could not be upgraded\n  try: repair the cause"))
+    send(as_alert("trio", "patch stopped", "b: nginx could not be upgraded\n  try: fix the cause"))
     received.await_all(lambda seen: len(seen.mails) > before[0] and len(seen.posts) > before[1], 10)
     sleep(3)
     assert received.subjects()[before[0] :] == ["[trio] patch stopped"]
     assert received.text_of("[trio] patch stopped").splitlines()[:2] == [
         "b: nginx could not be upgraded",
-        "  try: repair the cause",
+        "  try: fix the cause",
     ]
     assert [post["commonLabels"]["alertname"] for post in received.posts[before[1] :]] == ["PatchReport"]

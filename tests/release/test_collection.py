@@ -87,7 +87,7 @@ def test_files_of_the_static_folder_that_are_in_the_release_stay(collecting: Ben
         ("echo no such finder >&2; exit 3", "failed on app1: ", "without secrets, database, cache or network"),
         ("echo 'Read-only file system: x' >&2; exit 1", "failed on app1: ", "it may write to out and /tmp alone"),
         ("echo 'Error 111: Connection refused' >&2; exit 1", "failed on app1: ", "add --skip-checks"),
-        ("true", "it collected no file", "leave it out"),
+        ("true", "it collected no file", "remove both"),
         ("head -c 3000 /dev/zero >out/big", "it made more than 0 MB in out on app1", "copies no uploads"),
     ],
 )

@@ -262,7 +262,9 @@ def test_another_processor_is_refused_before_the_build(
     engine: FakeEngine, make: Build, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr("colonnade.release.build.container_engine.EMULATORS", str(tmp_path))
-    with pytest.raises(UserError, match="the servers have arm64 processors, and this computer, an amd64 one") as caught:
+    with pytest.raises(
+        UserError, match="the servers have arm64 processors, which this amd64 computer cannot"
+    ) as caught:
         make(machine="aarch64")
     assert "qemu-user-static" in caught.value.hint
     (tmp_path / "qemu-aarch64").touch()

@@ -66,7 +66,7 @@ def test_no_static_no_layer(bundle: Build) -> None:
 
 
 def test_missing_folder(bundle: Build) -> None:
-    with pytest.raises(UserError, match="static is no folder") as caught:
+    with pytest.raises(UserError, match="static is not a folder") as caught:
         bundle(static="static")
     assert caught.value.where == "apps.web.static"
 

@@ -16,14 +16,14 @@ SUFFIX = ".list"
 def unknown(folder: str, layers: dict) -> dict:
     """Of each layer that is not there: the groups that no other layer has. `layers` gives the names of theirs."""
     absent = {name: groups for name, groups in layers.items() if not os.path.isdir(f"{folder}/{name}")}
-    known_groups = groups_of_all(folder) if absent else {}
-    return {name: [group for group in groups if group not in known_groups] for name, groups in absent.items()}
+    known = groups_of_all(folder) if absent else {}
+    return {name: [group for group in groups if group not in known] for name, groups in absent.items()}
 
 
 def complete(folder: str, layers: dict, sent: dict) -> dict:
     """The list of each layer, from the groups that were sent and those that are there."""
-    known_groups = {**groups_of_all(folder), **sent}
-    return {name: {group: known_groups[group] for group in groups} for name, groups in layers.items()}
+    known = {**groups_of_all(folder), **sent}
+    return {name: {group: known[group] for group in groups} for name, groups in layers.items()}
 
 
 def keep(folder: str, lists: dict) -> None:

@@ -170,10 +170,10 @@ def joined(source: str, target: str) -> None:
 
 def with_bytecode(source: str, target: str) -> None:
     """It is valid for the same time and size, wherever the file is."""
-    source_bytecode, there = bytecode(source), bytecode(target)
-    if os.path.exists(source_bytecode):
-        os.makedirs(os.path.dirname(there), exist_ok=True)
-        joined(source_bytecode, there)
+    cached, link = bytecode(source), bytecode(target)
+    if os.path.exists(cached):
+        os.makedirs(os.path.dirname(link), exist_ok=True)
+        joined(cached, link)
 
 
 def bytecode(path: str) -> str:

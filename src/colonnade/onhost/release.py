@@ -141,9 +141,9 @@ def prepare(root: str, names: list, release: str, fresh: bool) -> None:
         discard(f"{root}/workers/{name}.retired")
 
 
-def start(unit_names: list) -> None:
-    run(["systemctl", "reset-failed", *unit_names])
-    done = run(["systemctl", "start", *unit_names])
+def start(names: list) -> None:
+    run(["systemctl", "reset-failed", *names])
+    done = run(["systemctl", "start", *names])
     if done.returncode:
         raise Failed("the workers could not be started", done.stdout)
 
@@ -172,9 +172,9 @@ def ending(app: str, names: list) -> str:
     return f"colonnade-end-{app}-{names[0]}.service"
 
 
-def kill(unit_names: list) -> None:
+def kill(names: list) -> None:
     """The stop comes first, so that nothing starts them again."""
-    running = [unit for unit, (state, *_) in workers(unit_names).items() if state not in ("inactive", "failed", "")]
+    running = [unit for unit, (state, *_) in workers(names).items() if state not in ("inactive", "failed", "")]
     if running:
         run(["systemctl", "stop", "--no-block", *running])
         run(["systemctl", "kill", "--signal=SIGKILL", *running])

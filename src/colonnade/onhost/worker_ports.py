@@ -44,9 +44,9 @@ def describe(unit: str, port: str, addresses: list) -> str:
         return ""
     if not addresses:
         return NO_PORT.format(unit=unit, port=port)
-    bound_addresses = [address for address, bound_port in addresses if bound_port == port]
-    if not bound_addresses:
+    bound = [address for address, bound_port in addresses if bound_port == port]
+    if not bound:
         return OTHER_PORT.format(unit=unit, port=port, other=addresses[0][1])
-    if all(address.startswith(LOOPBACK) for address in bound_addresses):
-        return ONLY_LOCAL.format(unit=unit, address=bound_addresses[0])
+    if all(address.startswith(LOOPBACK) for address in bound):
+        return ONLY_LOCAL.format(unit=unit, address=bound[0])
     return ""

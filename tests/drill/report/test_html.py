@@ -98,7 +98,7 @@ def test_the_verdict_stands_on_top_and_every_drill_in_the_summary() -> None:
     assert words_of(next(tree.iter("h1"))) == "6 drills: 1 failed, 2 unknown, 3 passed"
     (summary,) = tables(tree, "Each drill")
     rows = {row[0]: row[1:] for row in summary[1:]}
-    assert rows["The primary hands over, as planned"] == [
+    assert rows["A planned switchover of the primary"] == [
         "pass",
         "0 at most 0",
         "0.976 s in writes, at most 2 s",
