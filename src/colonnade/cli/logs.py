@@ -51,7 +51,7 @@ def logs(
     environment: EnvironmentOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """Merge the journals of all servers, sorted by time."""
+    """Merge the logs of all servers, sorted by time."""
     session = open_session(file, environment)
     write = writer(output, list(session.site.by_name))
     begin = parse_time("--since", since, datetime.now()).timestamp() if since else None

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from colonnade.components.nginx.access_log import ACCESS_LOG
+from colonnade.components.nginx.access_log import ACCESS_LOG, PROGRAMS
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -14,8 +14,8 @@ from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
 WEB_SERVERS = ("web1", "web2")
-# Without disk space: a hole, and the end of a line.
-GROW = f"truncate -s 257M {ACCESS_LOG.path} && echo >>{ACCESS_LOG.path}"
+# With no space, for one run.
+ROTATE = f"cd {PROGRAMS}; echo SPACE=0 >>settings; systemctl start colonnade-access-log; sed -i '$d' settings"
 
 
 def workers_of(site: LabSite, path: str) -> list[str]:
@@ -27,7 +27,7 @@ def workers_of(site: LabSite, path: str) -> list[str]:
 def test_no_request_is_lost_in_a_rotation(guestbook: LabSite) -> None:
     guestbook.await_verdict()
     browser = Browser(guestbook)
-    steps = (f"{GROW} && systemctl start colonnade-access-log", "systemctl reload nginx", f"test -s {ACCESS_LOG.path}")
+    steps = (ROTATE, "systemctl reload nginx", f"test -s {ACCESS_LOG.path}")
     for step in steps:
         for address in guestbook.addresses * 2:
             assert browser.get(f"{address}rotation")[0] == 404
@@ -37,4 +37,4 @@ def test_no_request_is_lost_in_a_rotation(guestbook: LabSite) -> None:
     assert all(worker.startswith("app") for worker in workers_of(guestbook, "/rotation"))
     for server in WEB_SERVERS:
         assert "Permission denied" not in on(guestbook, server, "journalctl -u nginx --since=-2min")
-        on(guestbook, server, f"rm {ACCESS_LOG.path}.1")
+        on(guestbook, server, f"test -s {ACCESS_LOG.path}.1")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.components.endpoints import SOCKET as ENDPOINTS
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -15,7 +16,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 @pytest.mark.parametrize(
     ("where", "socket", "backend"),
     [
-        (("web1", "web2"), "/run/colonnade-endpoints/admin.sock", "app-web"),
+        (("web1", "web2"), ENDPOINTS, "app-web"),
         (("lb1", "lb2"), "/run/haproxy/admin.sock", "web"),
     ],
     ids=["workers", "web servers"],
@@ -61,12 +62,24 @@ def test_a_healthy_primary_is_the_only_server_that_is_checked(guestbook: LabSite
     guestbook.await_verdict()
 
     def is_checked_alone() -> bool:
-        command = f"echo show servers state {backend} | socat stdio /run/colonnade-endpoints/admin.sock"
+        command = f"echo show servers state {backend} | socat stdio {ENDPOINTS}"
         rows = [row.split() for row in on(guestbook, "app1", command).splitlines() if f" {backend} " in row]
         # srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
         return sorted((int(row[5]), int(row[13]) & 4) for row in rows) == [(0, 0), (0, 0), (2, 4)]
 
     until(is_checked_alone, "replicas should not be asked whether they are the primary", 10)
+
+
+def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook: LabSite) -> None:
+    """Whichever server has the primary. Requests would not show it: without a healthy worker all are tried."""
+    guestbook.await_verdict()
+    tell_each(guestbook, "app1", ENDPOINTS, "primary", "disable health {0}")
+    try:
+        status = on(guestbook, "app1", "curl -s -w '%{http_code}' localhost:8445/web")
+    finally:
+        tell_each(guestbook, "app1", ENDPOINTS, "primary", "enable health {0}; set server {0} health down")
+    assert status.strip() == "200"
+    guestbook.await_verdict()
 
 
 def worker_clients(site: LabSite, server: str) -> set[str]:

@@ -19,7 +19,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         for_="20s",
     )
     fsync = "rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])"
-    # A heartbeat is 100 ms: slower than that, a leader is taken for lost.
+    # Half a heartbeat: a leader that misses heartbeats is replaced.
     yield AlertRule(
         "EtcdDiskSlow",
         f"histogram_quantile(0.99, sum by (server, le) ({fsync})) > 0.1",

@@ -14,15 +14,13 @@ from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL, Containe
 from colonnade.release.build import image_files
 from colonnade.release.build.archive import Member
 from colonnade.release.build.build_or_pull import build_or_pull
-from colonnade.release.build.image_checks import check_program, warnings
+from colonnade.release.build.image_checks import check_program, size_warning, warnings
 from colonnade.release.build.image_start import INITIAL, WRITABLE, ImageConfig
 from colonnade.release.build.image_tree import ImageTree
 from colonnade.release.build.layer import Layer, layer
 from colonnade.release.build.static_files import served
 from colonnade.release.build.uploads import report_local_files
 
-LARGE = 1_000_000_000
-"""Bytes. Engines count all layers, with files that a later one deletes: an image of 0.7 GB had 1.1."""
 ACCOUNTS = ("passwd", "group")
 
 
@@ -32,9 +30,8 @@ def build_image(
     """Builds or pulls the image, and makes layers of its files. `machine` is the servers' processor."""
     where, began = image.key(app.name), perf_counter()
     engine, document = build_or_pull(app, image, machine, secrets, log)
-    if (size := document.get("Size", 0)) > LARGE:
-        hint = "a slim base, and a last stage without compilers, make it smaller"
-        log(f"warning: {app.name}: the image's layers have {size / 1e9:.1f} GB, which takes minutes to send ({hint})")
+    if warning := size_warning(document.get("Size", 0)):
+        log(f"warning: {app.name}: {warning}")
     files = image_files.image_files(
         cache, f"{app.path} {app.name}", document["Id"], lambda: engine.files(document["Id"], where)
     )

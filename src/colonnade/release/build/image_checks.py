@@ -23,6 +23,16 @@ SUPERVISOR_USER = re.compile(rb"(?m)^\s*user\s*=")
 """In the settings of supervisord, which can change the user of a program only as root."""
 MIGRATES = re.compile(r"\bdb:(?:migrate|prepare)\b|\bmigrate\b|\b(?:alembic|db) upgrade\b|\bmigrations:migrate\b")
 SHOWN = 5
+LARGE = 1_000_000_000
+"""Bytes. Engines count all layers, with files that a later one deletes: an image of 0.7 GB had 1.1."""
+
+
+def size_warning(size: int) -> str | None:
+    """`size` is in bytes, as the container engine reports it."""
+    if size <= LARGE:
+        return None
+    hint = "a slim base, and a last stage without compilers, make it smaller"
+    return f"the image's layers have {size / 1e9:.1f} GB, which takes minutes to send ({hint})"
 
 
 def check_program(app: App, config: ImageConfig, tree: ImageTree, where: str) -> None:

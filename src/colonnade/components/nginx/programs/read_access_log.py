@@ -10,18 +10,22 @@ from __future__ import annotations
 
 import argparse
 import json
+import math
 import os
 import re
 import select
 import signal
 import sys
-from collections.abc import Iterator
+from bisect import bisect_left
+from collections.abc import Iterator, Reversible
 from contextlib import suppress
+from functools import partial
 from mmap import PROT_READ, mmap
 from typing import BinaryIO
 
+TIME = re.compile(rb'\{"time":(\d+\.\d{3}),')
 # A line that a crash or a full disk has cut short has no end, and the next line follows it directly.
-LINE = re.compile(rb'.*(\{"time":(\d+\.\d{3}),.*\})\n')
+LINE = re.compile(rb".*(%s.*\})\n" % TIME.pattern)
 # Each worker of nginx has a buffer of its own, so lines are out of order, by less than this many seconds.
 DISORDER = 2.0
 POLL_MILLISECONDS = 50
@@ -34,9 +38,7 @@ def main() -> None:
     if options.after_cursor:
         seek_cursor(files, options.after_cursor)
     else:
-        remaining = options.lines
-        for file in reversed(files.values()):
-            remaining -= seek_back(file, remaining, options.since)
+        seek_back(files.values(), options.lines, options.since)
     while True:
         for inode, file in files.items():
             for entry in entries(inode, file, options.since, options.grep.encode()):
@@ -51,7 +53,7 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file")
     parser.add_argument("--since", type=lambda text: float(text.removeprefix("@")), default=0.0)
-    parser.add_argument("--lines", type=int, default=sys.maxsize)
+    parser.add_argument("--lines", type=int)
     parser.add_argument("--after-cursor")
     parser.add_argument("--grep", default="", help="plain text")
     parser.add_argument("--follow", action="store_true")
@@ -82,20 +84,23 @@ def seek_cursor(files: dict[int, BinaryIO], cursor: str) -> None:
             return
 
 
-def seek_back(file: BinaryIO, lines: int, since: float) -> int:
-    """Goes back from the end by so many lines, or to the time. Returns by how many lines."""
-    if not os.fstat(file.fileno()).st_size:
-        return 0
-    with mmap(file.fileno(), 0, prot=PROT_READ) as content:
-        position, count = content.rfind(b"\n") + 1, 0
-        while position and count < lines:
-            start = content.rfind(b"\n", 0, position - 1) + 1
-            match = LINE.match(content[start:position])
-            if match and float(match[2]) < since - DISORDER:
-                break
-            position, count = start, count + 1
-    file.seek(position)
-    return count
+def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float) -> None:
+    """Skips what is older than the time, and all but the last so many lines."""
+    for file in reversed(files):
+        if not os.fstat(file.fileno()).st_size:
+            continue
+        with mmap(file.fileno(), 0, prot=PROT_READ) as content:
+            first = bisect_left(range(len(content)), since - DISORDER, key=partial(time_after, content))
+            position = first if lines is None else content.rfind(b"\n") + 1
+            while lines and position > first:
+                position, lines = content.rfind(b"\n", 0, position - 1) + 1, lines - 1
+        file.seek(position)
+
+
+def time_after(content: mmap, position: int) -> float:
+    """Of the first line that starts at this position or later."""
+    match = TIME.search(content, position)
+    return float(match[1]) if match else math.inf
 
 
 def entries(inode: int, file: BinaryIO, since: float, text: bytes) -> Iterator[dict[str, str]]:

@@ -4,8 +4,9 @@
 set -eu
 . "${0%/*}/settings"
 
-[ -e "$ACCESS_LOG" ] || exit 0
-[ "$(stat -c %s "$ACCESS_LOG")" -gt $(($(numfmt --from=iec "$SPACE") / 2)) ] || exit 0
-mv "$ACCESS_LOG" "$ACCESS_LOG.1"
+if [ -e "$ACCESS_LOG" ]; then
+    [ "$(stat -c %s "$ACCESS_LOG")" -gt $(($(numfmt --from=iec "$SPACE") / 2)) ] || exit 0
+    mv "$ACCESS_LOG" "$ACCESS_LOG.1"
+fi
 # nginx writes to the renamed file until it gets the signal: no line is lost.
 ! systemctl is-active --quiet nginx.service || systemctl kill --kill-whom=main --signal=USR1 nginx.service
