@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from colonnade.model.layout import Layout
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 
 WEEK = 7
 
@@ -14,7 +15,7 @@ WEEK = 7
 def update_days(layout: Layout, server: Server) -> tuple[int, ...]:
     """Days of the week, Sunday is 0. The fewer failure domains there are, the more often each has its turn."""
     turns = _turns(layout)
-    return tuple(range(turns[server.domain], WEEK, len(set(turns.values()))))
+    return tuple(range(turns[server.domain], WEEK, min(WEEK, len(turns))))
 
 
 @lru_cache(maxsize=16)
@@ -24,14 +25,14 @@ def _turns(layout: Layout) -> Mapping[str, int]:
     for server in layout.site.servers:
         domains.setdefault(server.domain, []).append(server)
     turns: dict[str, int] = {}
-    nights: list[list[Server]] = [[] for _ in range(min(WEEK, len(domains)))]
+    nights: list[Counter[frozenset[Role]]] = [Counter() for _ in range(min(WEEK, len(domains)))]
     for domain, servers in domains.items():
-        turns[domain] = min(range(len(nights)), key=lambda night: (_peers(nights[night], servers), len(nights[night])))
-        nights[turns[domain]] += servers
+        turns[domain] = min(range(len(nights)), key=lambda night: _crowding(nights[night], servers))
+        nights[turns[domain]].update(server.roles for server in servers)
     return turns
 
 
-def _peers(others: Iterable[Server], servers: Iterable[Server]) -> int:
-    """How many of the others have a role of these."""
+def _crowding(night: Counter[frozenset[Role]], servers: Iterable[Server]) -> tuple[int, int]:
+    """How many servers of the night share a role with these, and how many it has in all."""
     roles = frozenset(role for server in servers for role in server.roles)
-    return sum(bool(other.roles & roles) for other in others)
+    return sum(count for other_roles, count in night.items() if other_roles & roles), night.total()
