@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 def _template(name: str) -> Template:
     from colonnade.components.shared.templates import environment
 
-    return environment().get_template(name)
+    template = environment().get_template(name)
+    # Each rendering copies them, and to copy Jinja2's ChainMap takes longer than to render a short file.
+    template.globals = dict(template.globals)
+    return template
 
 
 def render(component: str, path: str, **context: Any) -> str:
