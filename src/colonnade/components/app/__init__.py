@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from functools import lru_cache
 
 from colonnade.components.app import background
 from colonnade.components.app.app_servers import RUN_GUNICORN, RUN_UVICORN, command_line, is_list
@@ -14,6 +13,7 @@ from colonnade.components.app.probes import probes
 from colonnade.components.app.sandbox import RELEASES, WORKERS, account, environment_path, restrict_code, root
 from colonnade.components.app.unit_file import TRANSLATE_PORT, Program, unit_file
 from colonnade.components.app.workers import instances, link_workers, port, serves, unit
+from colonnade.components.shared.caching import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES, instance
 from colonnade.components.shared.journals import restarts_journal
@@ -48,13 +48,21 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         )
 
 
-@lru_cache(maxsize=64)
 def environment_file(layout: Layout, app: App) -> str:
     """The same on every server."""
     return render("app", FILE, variables=environment(layout, app))
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield from _common_resources(layout)
+    for app in layout.site.apps:
+        yield from _app_resources(layout, app)
+        yield from _workers(layout, server, app)
+        yield from background.resources(app, server)
+
+
+@cached_resources
+def _common_resources(layout: Layout) -> Iterable[Resource]:
     # Commands written on other systems say python.
     yield Package("python-is-python3")
     yield Package("curl")
@@ -68,35 +76,36 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(RUN_GUNICORN, program("app", "run_gunicorn.py"), mode=0o755)
     if any(app.port for app in layout.site.apps):
         yield File(TRANSLATE_PORT, program("app", "translate_port.py"), mode=0o755)
-    for app in layout.site.apps:
-        yield from _app(layout, server, app)
 
 
-def _app(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
-    certificate = layout.certificate(f"app-{app.name}", server)
-    shared = environment_path(app)
-    template = f"/etc/systemd/system/colonnade-{app.name}@.service"
+@cached_resources
+def _app_resources(layout: Layout, app: App) -> Iterable[Resource]:
     yield User(account(app.name), home=root(app), groups=("colonnade-app",))
     yield from release_folders(root(app))
     yield Directory(f"{root(app)}/{WORKERS}", mode=0o711)
     yield Task(f"permissions of {app.name}", f"cd {root(app)} && {restrict_code(account(app.name))}")
-    yield File(shared, environment_file(layout, app), mode=0o600, secret=True)
+    yield File(environment_path(app), environment_file(layout, app), mode=0o600, secret=True)
+
+
+def _workers(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
+    certificate = layout.certificate(f"app-{app.name}", server)
+    shared, link = environment_path(app), link_workers(app)
+    template = f"/etc/systemd/system/colonnade-{app.name}@.service"
     start = command_line(app, server, certificate)
     runtime = f"colonnade-{app.name}-%i"
     worker_program = Program(f"{app.name}, worker %i", start, runtime, numbered=True, is_list=is_list(app.command))
-    yield File(template, unit_file(app, worker_program), prepare=link_workers(app))
+    yield File(template, unit_file(app, worker_program), prepare=link)
     for worker, generation in instances(app):
         worker_file = f"/etc/colonnade/apps/{app.name}-{instance(worker, generation)}.env"
         at = str(port(app, worker, generation))
         pairs = [("PORT", at), ("COLONNADE_WORKER", str(worker)), ("COLONNADE_SERVER", server.name)]
-        yield File(worker_file, render("app", FILE, variables=pairs), prepare=link_workers(app))
+        yield File(worker_file, render("app", FILE, variables=pairs), prepare=link)
         yield Unit(
             unit(app, worker, generation),
             restart_on=(shared, worker_file, template, certificate.certificate_path),
             conditional=True,
             effect="the other workers take its requests",
         )
-    yield from background.resources(app, server)
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:

@@ -11,6 +11,7 @@ from colonnade.components.base.faults import faults
 from colonnade.components.base.nights import update_days
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
+from colonnade.components.shared.caching import cached_resources
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
@@ -46,7 +47,7 @@ def hosts(layout: Layout, server: Server) -> str:
     site, hostname = layout.site, layout.size(server).hostname
     local = (site.role_name(Role.DB),) if server.has(Role.APP) else ()
     # A rented server often has a name that its provider chose.
-    if hostname in {"", "localhost", *site.by_name}:
+    if hostname in ("", "localhost") or hostname in site.by_name:
         return common_hosts(layout, local)
     return render("base", HOSTS, site=site, local=local, server=server, hostname=hostname)
 
@@ -57,7 +58,6 @@ def common_hosts(layout: Layout, local: tuple[str, ...]) -> str:
     return render("base", HOSTS, site=layout.site, local=local, hostname="")
 
 
-@lru_cache(maxsize=64)
 def text(layout: Layout, path: str) -> str:
     """A file that is the same on every server."""
     site = layout.site
@@ -72,17 +72,22 @@ def sshd(layout: Layout, *, is_jump: bool) -> str:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield File(HOSTS, hosts(layout, server))
+    if layout.size(server).cloud_init:
+        yield File(CLOUD_HOSTS, hosts(layout, server))
+    yield File(NIGHTS, render("base", NIGHTS, days=update_days(layout, server), is_balancer=server.has(Role.LB)))
+    yield File(SSHD, sshd(layout, is_jump=server in layout.site.access.via), check="sshd -t -f {path}")
+    yield from common_resources(layout)
+
+
+@cached_resources
+def common_resources(layout: Layout) -> Iterable[Resource]:
     for name in ("chrony", "iproute2", "unattended-upgrades", "python3"):
         yield Package(name)
     yield Directory("/etc/colonnade")
     yield File(REVISION, revision_text(layout.vault))
-    yield File(HOSTS, hosts(layout, server))
-    if layout.size(server).cloud_init:
-        yield File(CLOUD_HOSTS, hosts(layout, server))
     for path in (SYSCTL, JOURNALD, UPGRADES, NEEDRESTART, SSHD_DROP_IN):
         yield File(path, text(layout, path))
-    yield File(NIGHTS, render("base", NIGHTS, days=update_days(layout, server), is_balancer=server.has(Role.LB)))
-    yield File(SSHD, sshd(layout, is_jump=server in layout.site.access.via), check="sshd -t -f {path}")
     yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,))
     yield Unit("systemd-journald.service", restart_on=(JOURNALD,))
     yield Unit("ssh.service", reload_on=(SSHD,))

@@ -10,6 +10,7 @@ from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members
+from colonnade.components.shared.caching import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
@@ -131,6 +132,11 @@ def unit() -> str:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     certificate = layout.certificate("endpoints", server)
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
+    return common_resources(config(layout, server.has(Role.APP), server.has(Role.WEB), number), certificate.paths)
+
+
+@cached_resources
+def common_resources(configuration: str, certificate_paths: tuple[str, ...]) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
     yield User(USER)
@@ -140,7 +146,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(CHECKS_LUA, render("endpoints", CHECKS_LUA))
     yield File(
         CONFIG,
-        config(layout, server.has(Role.APP), server.has(Role.WEB), number),
+        configuration,
         group=USER,
         mode=0o640,
         secret=True,
@@ -150,7 +156,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, LUA, CHECKS_LUA, trusted_path(*MONITORS), *certificate.paths),
+        reload_on=(CONFIG, LUA, CHECKS_LUA, trusted_path(*MONITORS), *certificate_paths),
         effect="connections are cut once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))

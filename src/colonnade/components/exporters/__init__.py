@@ -11,6 +11,7 @@ from colonnade.components.exporters.alerts import alerts
 from colonnade.components.exporters.daemons import EXPORTERS, ROOT, VALKEY_PASSWORDS, WEB, Exporter
 from colonnade.components.exporters.diagnostics import diagnostics
 from colonnade.components.exporters.etcd import ETCD, etcd_resources
+from colonnade.components.shared.caching import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import either
 from colonnade.components.shared.rendering import render
@@ -25,6 +26,7 @@ from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, host_port
 from colonnade.model.textfile import FOLDER
+from colonnade.model.vault import Login
 
 CLIENTS = trusted_path(Authority.MONITORING)
 DROP_IN = "/etc/systemd/system/exporter.service.d/50-colonnade.conf"
@@ -71,19 +73,23 @@ def valkey_passwords(layout: Layout, server: Server) -> File:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    # node-exporter asks systemd over it.
-    yield Package("dbus")
-    yield Directory(ROOT)
-    yield Directory(FOLDER)
-    yield Task("time of the last patch", MARK_FIRST)
-    yield File(WEB, web(layout))
+    yield from _common_resources(layout)
     if server.has(Role.CACHE):
         yield valkey_passwords(layout, server)
     for exporter in on(server):
         yield from etcd_resources(layout, server) if exporter is ETCD else _exporter(layout, server, exporter)
 
 
-@lru_cache(maxsize=16)
+@cached_resources
+def _common_resources(layout: Layout) -> Iterable[Resource]:
+    # node-exporter asks systemd over it.
+    yield Package("dbus")
+    yield Directory(ROOT)
+    yield Directory(FOLDER)
+    yield Task("time of the last patch", MARK_FIRST)
+    yield File(WEB, web(layout))
+
+
 def web(layout: Layout) -> str:
     """The same on every server."""
     return render("exporters", WEB, tls=layout.certificate("exporters", layout.site.servers[0]), clients=CLIENTS)
@@ -102,10 +108,20 @@ def _exporter(layout: Layout, server: Server, exporter: Exporter) -> Iterable[Re
         clients=CLIENTS,
         password=layout.vault.password,
         valkey={"user": METRICS, "passwords": VALKEY_PASSWORDS},
-        pgbouncer=layout.vault.login("metrics", "pgbouncer/metrics"),
+        pgbouncer=_pgbouncer_login(layout),
     )
-    yield Package(exporter.package)
     yield File(exporter.defaults, text, mode=0o600 if exporter.secret else 0o644, secret=exporter.secret)
+    yield from _service(exporter)
+
+
+@lru_cache(maxsize=16)
+def _pgbouncer_login(layout: Layout) -> Login:
+    return layout.vault.login("metrics", "pgbouncer/metrics")
+
+
+@cached_resources
+def _service(exporter: Exporter) -> Iterable[Resource]:
+    yield Package(exporter.package)
     yield File(exporter.drop_in, render("exporters", DROP_IN, exporter=exporter))
     # A renewed certificate is read at the next handshake.
     yield Unit(

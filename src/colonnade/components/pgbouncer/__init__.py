@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from functools import lru_cache
 
 from colonnade.components.pgbouncer.alerts import alerts
 from colonnade.components.pgbouncer.pool_size import pool_size
 from colonnade.components.pgbouncer.programs import end_revoked
+from colonnade.components.shared.caching import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.programs import program
@@ -50,7 +50,6 @@ def metrics(layout: Layout) -> tuple[Login, ...]:
     return layout.vault.logins("metrics", "pgbouncer/metrics")
 
 
-@lru_cache(maxsize=16)
 def config(layout: Layout, path: str) -> str:
     """The same on every app server, as are the users."""
     site = layout.site
@@ -68,7 +67,6 @@ def config(layout: Layout, path: str) -> str:
     )
 
 
-@lru_cache(maxsize=16)
 def users(layout: Layout) -> str:
     vault = layout.vault
 
@@ -83,7 +81,11 @@ def users(layout: Layout) -> str:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    certificate = layout.certificate("pgbouncer", server)
+    return common_resources(layout, layout.certificate("pgbouncer", server).paths)
+
+
+@cached_resources
+def common_resources(layout: Layout, certificate_paths: tuple[str, ...]) -> Iterable[Resource]:
     yield Package("pgbouncer")
     yield Package("python3-psycopg2")
     yield User(USER)
@@ -96,7 +98,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit(
         "pgbouncer.service",
         restart_on=(DROP_IN,),
-        reload_on=(CONFIG, USERS, HBA, *certificate.paths),
+        reload_on=(CONFIG, USERS, HBA, *certificate_paths),
         effect="queries are cut once",
     )
     yield Task("connections of revoked logins", f"runuser -u {USER} -- {END_REVOKED}", on=(USERS,))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import cache
 
 SUFFIXES = ("", "b")
 """Of an instance's name, by generation."""
@@ -29,6 +30,7 @@ def worker_name(name: str) -> str:
     return name.removesuffix(PLAIN).removesuffix(SUFFIXES[1])
 
 
+@cache
 def either(unit: str) -> str:
     """A regular expression for both instances of a worker's unit, without `.service`; for others it is their name."""
     return re.sub(r"(@\d+)$", r"\1b?", unit.removesuffix(".service"))
