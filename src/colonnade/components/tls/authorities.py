@@ -52,6 +52,7 @@ def signer(vault: Vault, authority: Authority) -> Signer:
     return _signer(vault.ca_key, vault.ca_cert, Authority.SITE if vault.shared_ca else authority)
 
 
+@lru_cache(maxsize=64)
 def trusted(vault: Vault, *authorities: Authority) -> str:
     """Certificates of these CAs in one PEM text; while secrets are rotated, those of before and after."""
     signers = [signer(root, authority) for root in (vault, vault.also) if root for authority in sorted(authorities)]

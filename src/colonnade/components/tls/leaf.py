@@ -16,8 +16,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from colonnade.components.shared.private_keys import private_key
-from colonnade.components.tls.authorities import Signer, signer
+from colonnade.components.shared.private_keys import as_pem, private_key
+from colonnade.components.tls.authorities import signer
 from colonnade.model.authority import Authority
 from colonnade.model.layout import Certificate
 from colonnade.model.vault import Vault
@@ -47,35 +47,32 @@ def issue(vault: Vault, request: Certificate) -> Leaf:
     purpose = f"{ca.identifier}/{request.component}@{request.server}"
     key = private_key(vault.derive(f"tls/{purpose}", 48))
     serial = int.from_bytes(vault.derive(f"serial/{purpose}/{request.names}", 16), "big") >> 1 | 1
-    authority = _authority(ca)
-    builder = authority.blank.subject_name(_subject(request.common_name)).public_key(key.public_key())
-    builder = builder.serial_number(serial)
-    for extension, critical in _extensions(request, key.public_key(), authority, purposes(vault, request.authority)):
-        builder = builder.add_extension(extension, critical)
-    certificate = builder.sign(authority.key, hashes.SHA256(), ecdsa_deterministic=True)
-    return Leaf(
-        certificate.public_bytes(serialization.Encoding.PEM).decode(),
-        key.private_bytes(
-            serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
-        ).decode(),
-    )
+    builder = _builder(_issuer(vault, request.authority), request, key.public_key(), serial)
+    certificate = builder.sign(ca.key, hashes.SHA256(), ecdsa_deterministic=True)
+    return Leaf(certificate.public_bytes(serialization.Encoding.PEM).decode(), as_pem(key))
 
 
 @dataclass(frozen=True)
-class _Authority:
-    """A CA's key, what points to it from a leaf, and the beginning of every leaf."""
+class _Issuer:
+    """What all leaves of a CA have in common."""
 
-    key: ec.EllipticCurvePrivateKey
-    identifier: x509.AuthorityKeyIdentifier
-    blank: x509.CertificateBuilder
+    name: x509.Name
+    start: datetime
+    end: datetime
+    extensions: tuple[x509.Extension[x509.ExtensionType], ...]
 
 
 @lru_cache(maxsize=32)
-def _authority(ca: Signer) -> _Authority:
+def _issuer(vault: Vault, authority: Authority) -> _Issuer:
+    ca = signer(vault, authority)
+    extensions = (
+        _extension(x509.BasicConstraints(ca=False, path_length=None), critical=True),
+        _extension(USAGE, critical=True),
+        _extension(purposes(vault, authority)),
+        _extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca.key.public_key())),
+    )
     own = ca.certificate
-    blank = x509.CertificateBuilder().issuer_name(own.subject)
-    blank = blank.not_valid_before(own.not_valid_before_utc).not_valid_after(own.not_valid_after_utc)
-    return _Authority(ca.key, x509.AuthorityKeyIdentifier.from_issuer_public_key(ca.key.public_key()), blank)
+    return _Issuer(own.subject, own.not_valid_before_utc, own.not_valid_after_utc, extensions)
 
 
 def purposes(vault: Vault, authority: Authority) -> x509.ExtendedKeyUsage:
@@ -85,17 +82,21 @@ def purposes(vault: Vault, authority: Authority) -> x509.ExtendedKeyUsage:
     return x509.ExtendedKeyUsage([SERVER] * serving + [CLIENT] * connecting)
 
 
-def _extensions(
-    certificate: Certificate, public: ec.EllipticCurvePublicKey, authority: _Authority, usage: x509.ExtendedKeyUsage
-) -> list[tuple[x509.ExtensionType, bool]]:
-    return [
-        (x509.SubjectAlternativeName([_name(n) for n in certificate.names]), False),
-        (x509.BasicConstraints(ca=False, path_length=None), True),
-        (USAGE, True),
-        (usage, False),
-        (authority.identifier, False),
-        (x509.SubjectKeyIdentifier.from_public_key(public), False),
+def _builder(
+    issuer: _Issuer, request: Certificate, public: ec.EllipticCurvePublicKey, serial: int
+) -> x509.CertificateBuilder:
+    """In one call: each of the builder's methods would copy it."""
+    extensions = [
+        _extension(x509.SubjectAlternativeName([_name(name) for name in request.names])),
+        *issuer.extensions,
+        _extension(x509.SubjectKeyIdentifier.from_public_key(public)),
     ]
+    subject = _subject(request.common_name)
+    return x509.CertificateBuilder(issuer.name, subject, public, serial, issuer.start, issuer.end, extensions)
+
+
+def _extension(value: x509.ExtensionType, *, critical: bool = False) -> x509.Extension[x509.ExtensionType]:
+    return x509.Extension(value.oid, critical, value)
 
 
 # Certificates of one server share their subject and most of their names.
