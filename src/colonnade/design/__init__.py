@@ -18,7 +18,7 @@ from colonnade.model.design import Design, ServerDesign
 from colonnade.model.layout import Certificate, Facts, Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, Unit, User
 from colonnade.model.rules import Rule
-from colonnade.model.site import Server, Site
+from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 
 Kind = TypeVar("Kind", Listener, Certificate, OutboundPort)
@@ -74,15 +74,17 @@ def design(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Design:
     layout = lay_out(site, vault, facts)
     order = phases(discover())
     ranked = [discover()[name] for phase in order for name in phase]
-    servers = {server.name: _server(layout, server, ranked) for server in site.servers}
-    return Design(layout, servers, order, plan_notes(site, vault))
+    return Design(layout, _servers(layout, ranked), order, plan_notes(site, vault))
 
 
-def _server(layout: Layout, server: Server, ranked: Iterable[Component]) -> ServerDesign:
-    return ServerDesign(
-        server,
-        tuple((c.name, _sorted(c.resources(layout, server))) for c in ranked if c.on(server)),
-    )
+def _servers(layout: Layout, ranked: Iterable[Component]) -> dict[str, ServerDesign]:
+    servers = layout.site.servers
+    parts: dict[str, list[tuple[str, tuple[Resource, ...]]]] = {server.name: [] for server in servers}
+    # One component at a time is faster than one server at a time: the same code runs again and again.
+    for component in ranked:
+        for server in filter(component.on, servers):
+            parts[server.name].append((component.name, _sorted(component.resources(layout, server))))
+    return {server.name: ServerDesign(server, tuple(parts[server.name])) for server in servers}
 
 
 def _sorted(resources: Iterable[Resource]) -> tuple[Resource, ...]:
@@ -92,10 +94,10 @@ def _sorted(resources: Iterable[Resource]) -> tuple[Resource, ...]:
 
 def _rank(resource: Resource) -> tuple[int, str]:
     match resource:
+        case File() | Directory() | Program():
+            name = resource.path
         case Unit() | Task():
             name = ""
-        case Directory() | File() | Program():
-            name = resource.path
         case _:
             name = resource.name
     return RANKS[type(resource)], name
