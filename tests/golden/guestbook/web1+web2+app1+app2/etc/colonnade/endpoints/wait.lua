@@ -106,7 +106,8 @@ local function is_silent()
         if stats["status"] == "UP" then
             return false
         end
-        silent = silent or stats["check_status"]:find("TOUT") ~= nil
+        -- A server that is not checked at the moment has no result.
+        silent = silent or (stats["check_status"] or ""):find("TOUT") ~= nil
     end
     return silent
 end
