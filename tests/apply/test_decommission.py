@@ -92,7 +92,8 @@ def test_a_leave_in_order() -> None:
     stopped = [change.target for change in removal.stops]
     # Who only watches goes first, the firewall last.
     exporters = ["prometheus-nginx-exporter.service", "prometheus-node-exporter.service"]
-    assert stopped == [*exporters, "nginx.service", "colonnade-endpoints.service", "nftables.service"]
+    web = ["colonnade-access-log.timer", "nginx.service", "colonnade-endpoints.service"]
+    assert stopped == [*exporters, *web, "nftables.service"]
     assert [change.step["op"] for change in removal.last] == ["retire"]
     # What a plain server needs goes on: the operator's way in, its clock.
     assert not {"ssh.service", "chrony.service"} & set(stopped)
