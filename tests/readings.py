@@ -40,7 +40,7 @@ def _said(site: Site, server: Server, component: str, name: str) -> tuple[str, M
     return {
         "keepalived": (f"holds {', '.join(held)}" if held else "stands by", {"addresses": " ".join(held)}),
         "app": ("release r1", {"release": "r1"}),
-        "tls": ("certificates end in 80 days", {"certificate_days": "80"}),
+        "tls": ("certificates expire in 80 days", {"certificate_days": "80"}),
     }.get(component, ("", {}))
 
 

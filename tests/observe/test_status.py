@@ -53,8 +53,8 @@ DEGRADING: dict[str, tuple[tuple[str, str, Status, str, dict[str, str]], tuple[s
     ),
     "a full disk": (("app1", "base", DOWN, "disk 97 % full", {}), ("app1: disk: disk 97 % full",)),
     "an old certificate": (
-        ("app2", "tls", DEGRADED, "certificates end in 9 days", {"certificate_days": "9"}),
-        ("app2: certificates: certificates end in 9 days",),
+        ("app2", "tls", DEGRADED, "certificates expire in 9 days", {"certificate_days": "9"}),
+        ("app2: certificates: certificates expire in 9 days",),
     ),
     "an address held by nobody": (
         ("lb2", "keepalived", OK, "stands by", {"addresses": ""}),

@@ -40,7 +40,7 @@ guestbook is serving
 
   database primary db1; replication lag db2 10 B, db3 10 B
   release r1 on app1, app2
-  internal certificates end in 80 days"""
+  internal certificates expire in 80 days"""
 
 SICK = """\
 guestbook is down
@@ -76,7 +76,7 @@ guestbook is down
 
   database primary db1; replication lag db2 10 B
   release r1 on app1, app2
-  internal certificates end in 80 days"""
+  internal certificates expire in 80 days"""
 
 
 def test_the_words_of_a_site_that_is_healthy() -> None:

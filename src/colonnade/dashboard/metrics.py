@@ -105,7 +105,7 @@ def _days(name: str, answers: Answers) -> Iterable[Reading]:
         days = int(sample.value // 86400)
         status = Status.OK if days > STARTUP_SECONDS else Status.DEGRADED if days > 0 else Status.DOWN
         facts = {"certificate_days": str(days)}
-        yield Reading("tls", "certificates", status, f"certificates end in {days} days", facts)
+        yield Reading("tls", "certificates", status, f"certificates expire in {days} days", facts)
 
 
 def _public_certificates(name: str, answers: Answers) -> Iterable[Reading]:

@@ -45,9 +45,9 @@ def _of(tiers: Iterable[str]) -> str:
 
 def _alive(layout: Layout, component: Component) -> str:
     """How many servers have every unit of the component running, as systemd on them says."""
-    having = [server for server in layout.site.servers if component.on(server)]
-    units = {unit: None for server in having for unit in units_of(layout, component, server)}
-    names, servers = "|".join(map(either, units)), "|".join(server.name for server in having)
+    members = [server for server in layout.site.servers if component.on(server)]
+    units = {unit: None for server in members for unit in units_of(layout, component, server)}
+    names, servers = "|".join(map(either, units)), "|".join(server.name for server in members)
     state = active(f',name=~"({names})[.]service",server=~"{servers}"')
     return f"(sum(min by (server) ({state})) or vector(0))"
 

@@ -129,7 +129,9 @@ class Remote:
             await process.wait_closed()
             return -1 if process.exit_status is None else process.exit_status, output, error
 
-    async def save(self, words: str, target: Path, got: Callable[[int], None], stdin: bytes = b"") -> tuple[int, bytes]:
+    async def save(
+        self, words: str, target: Path, on_progress: Callable[[int], None], stdin: bytes = b""
+    ) -> tuple[int, bytes]:
         """Writes a command's standard output to a local file; its status and errors."""
         async with self.connection.create_process(self.command(words), encoding=None) as process:
             process.stdin.write(stdin)
@@ -137,7 +139,7 @@ class Remote:
             with target.open("wb") as file:
                 while piece := await process.stdout.read(PIECE):
                     file.write(piece)
-                    got(len(piece))
+                    on_progress(len(piece))
             error = await process.stderr.read()
             await process.wait_closed()
             return -1 if process.exit_status is None else process.exit_status, error

@@ -72,7 +72,7 @@ def _footer(status: SiteStatus) -> Iterable[str]:
     if lacks_recovery_sheet(status.servers):
         yield "  recovery sheet: not confirmed: colonnade backup sheet"
     days = certificate_days(status.servers)
-    yield "  internal certificates: unknown" if days is None else f"  internal certificates end in {days} days"
+    yield "  internal certificates: unknown" if days is None else f"  internal certificates expire in {days} days"
 
 
 def _verified(status: SiteStatus) -> str:

@@ -9,7 +9,7 @@ from colonnade.model.rules import AlertRule, Rule, Severity
 
 METRIC = "colonnade_certificate_end_timestamp_seconds"
 SUMMARY = "a certificate of {{ $labels.server }} ends soon"
-TEXT = "The certificate of {{ $labels.daemon }} there ends in {{ $value | humanizeDuration }}."
+TEXT = "The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}."
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:

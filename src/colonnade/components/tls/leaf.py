@@ -71,8 +71,8 @@ def _issuer(vault: Vault, authority: Authority) -> _Issuer:
         _extension(purposes(vault, authority)),
         _extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca.key.public_key())),
     )
-    own = ca.certificate
-    return _Issuer(own.subject, own.not_valid_before_utc, own.not_valid_after_utc, extensions)
+    root = ca.certificate
+    return _Issuer(root.subject, root.not_valid_before_utc, root.not_valid_after_utc, extensions)
 
 
 def purposes(vault: Vault, authority: Authority) -> x509.ExtendedKeyUsage:

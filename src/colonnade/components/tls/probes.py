@@ -25,7 +25,7 @@ def read_expiry(output: Output) -> tuple[Status, str, dict[str, str]]:
         return Status.UNKNOWN, "no certificate could be read", {}
     days = (first - datetime.now(UTC)).days
     status = Status.DOWN if days < 0 else Status.DEGRADED if days < RENEW_BELOW else Status.OK
-    return status, f"certificates end in {days} days", {"certificate_days": str(days)}
+    return status, f"certificates expire in {days} days", {"certificate_days": str(days)}
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

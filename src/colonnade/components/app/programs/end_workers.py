@@ -87,8 +87,8 @@ def close(ports: list[int], clients: list[int]) -> None:
 
 
 def ss(*words: str, ports: list[int], more: str = "") -> str:
-    own = " or ".join(f"sport = :{port}" for port in ports)
-    command = ["ss", *words, *f"( {own} ) {more}".split()]
+    port_filter = " or ".join(f"sport = :{port}" for port in ports)
+    command = ["ss", *words, *f"( {port_filter} ) {more}".split()]
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
 
 

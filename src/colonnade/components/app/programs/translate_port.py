@@ -32,12 +32,12 @@ def main(port: str) -> None:
         bpf(ATTACH, struct.pack("=IIII", group, load(code, kind), kind, 0))
 
 
-def instructions(asked: int, given: int) -> bytes:
-    """if (address->user_port == asked) address->user_port = given; return 1;"""
+def instructions(requested: int, given: int) -> bytes:
+    """if (address->user_port == requested) address->user_port = given; return 1;"""
     return b"".join(
         (
             instruction(0x61, target=2, source=1, offset=USER_PORT),
-            instruction(0x55, target=2, offset=2, value=socket.htons(asked)),
+            instruction(0x55, target=2, offset=2, value=socket.htons(requested)),
             instruction(0xB7, target=2, value=socket.htons(given)),
             instruction(0x63, target=1, source=2, offset=USER_PORT),
             instruction(0xB7, target=0, value=1),
@@ -72,8 +72,8 @@ def control_group() -> str:
     """The unit's own: systemd runs what comes before its program below it."""
     with open("/proc/self/mounts") as mounts, open("/proc/self/cgroup") as groups:
         root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
-        own = re.search(r"^0::(.*?)(?:/\.control)?$", groups.read(), re.MULTILINE)
-    return f"{root}{own[1] if own else ''}"
+        match = re.search(r"^0::(.*?)(?:/\.control)?$", groups.read(), re.MULTILINE)
+    return f"{root}{match[1] if match else ''}"
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ class Metadata:
             return str(answer.read().decode())
 
 
-def interface(instance: Instance, own: str, number: int) -> tuple[str, str]:
+def interface(instance: Instance, primary: str, number: int) -> tuple[str, str]:
     """The network interface with this balancer's address, and its private address for the elastic IP of that number.
 
     With the first one the balancer's own public address would be lost, so each elastic IP has a secondary one if any.
@@ -81,19 +81,19 @@ def interface(instance: Instance, own: str, number: int) -> tuple[str, str]:
     for mac in instance.get("network/interfaces/macs/").split():
         folder = f"network/interfaces/macs/{mac.rstrip('/')}"
         addresses = instance.get(f"{folder}/local-ipv4s").split()
-        if own in addresses:
-            secondary = [address for address in addresses if address != own]
-            return instance.get(f"{folder}/interface-id"), (*secondary, *[own] * (number + 1))[number]
-    raise ValueError(f"no network interface of this instance has {own}")
+        if primary in addresses:
+            secondary = [address for address in addresses if address != primary]
+            return instance.get(f"{folder}/interface-id"), (*secondary, *[primary] * (number + 1))[number]
+    raise ValueError(f"no network interface of this instance has {primary}")
 
 
-def ensure_address(private: str, own: str) -> None:
+def ensure_address(private: str, primary: str) -> None:
     """Not every image sets secondary addresses."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as test:
         try:
             test.bind((private, 0))
         except OSError:
-            shown = subprocess.run(["ip", "-j", "address", "show", "to", own], check=True, stdout=subprocess.PIPE)
+            shown = subprocess.run(["ip", "-j", "address", "show", "to", primary], check=True, stdout=subprocess.PIPE)
             card = json.loads(shown.stdout)[0]["ifname"]
             subprocess.run(["ip", "address", "replace", f"{private}/32", "dev", card], check=True)
 

@@ -60,13 +60,13 @@ def main() -> None:
 
 
 def numbers(backups: list, archived: dict, gap: bool) -> dict:
-    found = {"colonnade_backup_storage_up": 1, "colonnade_backup_gap": int(gap)}
+    gauges = {"colonnade_backup_storage_up": 1, "colonnade_backup_gap": int(gap)}
     if backups:
-        found["colonnade_backup_oldest_timestamp_seconds"] = continuous_since(backups, archived)
-        found["colonnade_backup_newest_timestamp_seconds"] = ended(backups[-1])
+        gauges["colonnade_backup_oldest_timestamp_seconds"] = continuous_since(backups, archived)
+        gauges["colonnade_backup_newest_timestamp_seconds"] = ended(backups[-1])
     if archived:
-        found["colonnade_backup_archived_timestamp_seconds"] = max(archived.values())
-    return found
+        gauges["colonnade_backup_archived_timestamp_seconds"] = max(archived.values())
+    return gauges
 
 
 def continuous_since(backups: list, archived: dict) -> int:
@@ -112,11 +112,11 @@ class Backups:
 
     def backups(self) -> list:
         """The oldest first."""
-        (found,) = json.loads(self.ask("info", "--output=json"))
+        (stanza,) = json.loads(self.ask("info", "--output=json"))
         # 0: well; 2: no backup yet.
-        if found["status"]["code"] not in (0, 2):
-            raise ValueError(found["status"]["message"])
-        return [backup for backup in found["backup"] if not backup["error"]]
+        if stanza["status"]["code"] not in (0, 2):
+            raise ValueError(stanza["status"]["message"])
+        return [backup for backup in stanza["backup"] if not backup["error"]]
 
     def archived(self) -> dict:
         """Unix time of each WAL segment, by its number."""

@@ -52,8 +52,8 @@ def main() -> int:
         failures = known.get("failures", 0)
         state = {"error": reason(error), "failures": failures, "retry_at": 0}
         if was_reached(error):
-            asked = max((int(value) for value in retry_after if value.isdecimal()), default=0)
-            wait = max(asked, min(HOUR * 2**failures, DAY))
+            requested = max((int(value) for value in retry_after if value.isdecimal()), default=0)
+            wait = max(requested, min(HOUR * 2**failures, DAY))
             state |= {"failures": failures + 1, "retry_at": time.time() + wait}
         print(f"{name}: no certificate: {reason(error)}", file=sys.stderr)
         with open(memory, "w") as file:
@@ -104,16 +104,16 @@ def connect(settings: dict[str, Any], retry_after: list[str]) -> ClientV2:
 
 def register(client: ClientV2, key: JWKEC, settings: dict[str, Any]) -> None:
     """The first load balancer registers the account; the others find it by its key."""
-    wanted: dict[str, Any] = {"terms_of_service_agreed": True}
+    registration: dict[str, Any] = {"terms_of_service_agreed": True}
     if settings["email"]:
-        wanted["email"] = settings["email"]
+        registration["email"] = settings["email"]
     if settings["eab"]:
         secret = read_credential("eab").decode().strip()
-        wanted["external_account_binding"] = messages.ExternalAccountBinding.from_data(
+        registration["external_account_binding"] = messages.ExternalAccountBinding.from_data(
             key.public_key(), settings["eab"], secret, client.directory
         )
     try:
-        client.new_account(messages.NewRegistration.from_data(**wanted))
+        client.new_account(messages.NewRegistration.from_data(**registration))
     except errors.ConflictError as known:
         client.net.account = messages.RegistrationResource(uri=known.location, body=messages.Registration())
 
@@ -155,11 +155,11 @@ def reason(error: Exception) -> str:
     """The CA's own words."""
     if isinstance(error, errors.ValidationError):
         failed = [challenge.error for resource in error.failed_authzrs for challenge in resource.body.challenges]
-        return "; ".join(reason(each) for each in failed if each)
+        return "; ".join(reason(problem) for problem in failed if problem)
     if isinstance(error, errors.TimeoutError):
         return f"the CA did not answer within {PATIENCE.seconds} s"
     if isinstance(error, messages.Error):
-        details = [error.detail, *(each.detail for each in error.subproblems or ())]
+        details = [error.detail, *(problem.detail for problem in error.subproblems or ())]
         return "; ".join(detail for detail in details if detail) or str(error.typ)
     return str(error)
 
