@@ -8,7 +8,8 @@ from dataclasses import replace
 import pytest
 
 from colonnade.apply.drain.plan import drains_of
-from colonnade.apply.drain.status import require_tier_survives, status_script
+from colonnade.apply.drain.preconditions import require_tier_survives
+from colonnade.apply.drain.status import status_script
 from colonnade.errors import UserError
 from tests.readings import all_well, lost
 from tests.sites import designed, example

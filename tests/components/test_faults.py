@@ -10,7 +10,7 @@ from functools import cache
 
 import pytest
 
-from colonnade.components.base import partitions
+from colonnade.components.base import network_faults
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.result import identity
@@ -150,5 +150,5 @@ def test_an_operator_who_comes_through_a_balancer_can_end_a_cut() -> None:
     via = replace(site, access=replace(site.access, via=site.with_role(Role.LB)))
     layout, server = design_of(via).layout, via.with_role(Role.DB)[0]
     for name in ("cut-peers", "cut-databases"):
-        (cut,) = (fault for fault in partitions.faults(layout, server) if fault.name == name)
+        (cut,) = (fault for fault in network_faults.faults(layout, server) if fault.name == name)
         assert cut.inject.index("tcp dport 22 accept") < cut.inject.index("drop")

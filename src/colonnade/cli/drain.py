@@ -9,7 +9,8 @@ import typer
 
 from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle
 from colonnade.apply.drain.plan import drains_of
-from colonnade.apply.drain.status import read_drained, require_tier_survives
+from colonnade.apply.drain.preconditions import require_tier_survives
+from colonnade.apply.drain.status import read_drained
 from colonnade.apply.handover import close_app_connections, wait_until_stoppable
 from colonnade.apply.lock import site_lock
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption

@@ -17,7 +17,7 @@ from colonnade.apply.patch.order import selected_servers
 from colonnade.apply.patch.plan import plan_turns
 from colonnade.apply.patch.preconditions import require_healthy_site, require_upgradable
 from colonnade.apply.patch.read import read_updates
-from colonnade.apply.patch.report import send_report
+from colonnade.apply.patch.report import STOPPED, SUCCEEDED, send_report
 from colonnade.apply.patch.run import PatchOutcome, PatchRun
 from colonnade.apply.patch.server_updates import ServerUpdates
 from colonnade.apply.run_metrics import recorded_run
@@ -84,11 +84,11 @@ async def _patch_and_report(
     try:
         text = await _patch(session, design, servers, watch, output)
     except UserError as error:
-        await _report(design, "patch stopped", str(error))
+        await _report(design, STOPPED, str(error))
         raise
     if output == "text":
         print(text)
-    await _report(design, "patch succeeded", text)
+    await _report(design, SUCCEEDED, text)
 
 
 async def _report(design: Design, subject: str, text: str) -> None:

@@ -20,7 +20,7 @@ from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
 from colonnade.release.build.bundle import Bundle
 from colonnade.release.build.cache import default_cache
-from colonnade.release.collection import Collection
+from colonnade.release.collect_static import Collection
 from colonnade.release.fleet_state import AppState, Intent, irreversible_since, last_live, previous
 from colonnade.release.health_gate import HealthGate
 from colonnade.release.migration import Migration

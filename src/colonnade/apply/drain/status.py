@@ -1,21 +1,18 @@
-"""Which servers an operator has taken out of rotation, and whether one more may go."""
+"""Which servers an operator has taken out of rotation."""
 
 from __future__ import annotations
 
 import asyncio
 import shlex
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 
 from colonnade.apply.drain.lease import drained_by_operator
 from colonnade.apply.drain.plan import drains_of
-from colonnade.components import discover
 from colonnade.components.haproxy.maintenance import FILE
-from colonnade.errors import UserError
-from colonnade.model.component import healthy_servers
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
-from colonnade.model.probe import PlannedOutage, Readings, Status
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.probe import PlannedOutage
+from colonnade.model.site import Role
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
@@ -66,17 +63,3 @@ def status_script(drains: Iterable[tuple[tuple[str, str], list[Drain]]]) -> str:
         out = " || ".join(f"{{ {drained_by_operator(drain)}; }}" for drain in component_drains)
         lines.append(f"if {out}; then echo {component} {server}; fi")
     return "\n".join(lines)
-
-
-def require_tier_survives(
-    site: Site, readings: Readings, out: Out, server: Server, components: Collection[str]
-) -> None:
-    """UserError when the server is the last one of a tier that is healthy and in rotation."""
-    for name in sorted(components):
-        survives = discover()[name].survives
-        healthy = healthy_servers(name, readings, server, (Status.OK, Status.DEGRADED))
-        left = healthy - {other for component, other in out if component == name} - {server.name}
-        tier = survives(site, left) if survives else None
-        if tier is not None and not tier.serving:
-            problem = f"nothing would be left of the {tier.name} servers: {tier.alive} of {tier.total} others take work"
-            raise UserError(server.name, problem, "bring another one back first; see colonnade status")

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle
 from colonnade.apply.drain.plan import drains_before_stop
-from colonnade.apply.drain.status import read_drained, require_tier_survives
+from colonnade.apply.drain.preconditions import require_tier_survives
+from colonnade.apply.drain.status import read_drained
 from colonnade.apply.execute import DRAIN_SECONDS, Report
 from colonnade.apply.handover import app_connections_closed, close_app_connections, wait_until_stoppable
 from colonnade.apply.patch.connections import BOOT_SECONDS

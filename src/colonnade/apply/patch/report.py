@@ -16,6 +16,9 @@ from colonnade.model.site import Role
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 
+# Subjects.
+SUCCEEDED, STOPPED = "patch succeeded", "patch stopped"
+
 
 async def send_report(layout: Layout, subject: str, text: str) -> None:
     """By the first monitor that takes it: the others would send it too. UserError if none does."""

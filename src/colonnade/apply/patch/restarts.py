@@ -9,6 +9,9 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import File, Unit
 
+# What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
+REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")
+KERNEL = "linux-image-"
 # A restart would end sessions or the network, or cut others off from the bus. All of systemd runs OpenSSL's library,
 # whose updates are no reason to reboot: these wait for the next one.
 LEFT_ALONE = (
@@ -23,6 +26,10 @@ LEFT_ALONE = (
     "user@",
     "wpa_supplicant",
 )
+
+
+def needs_reboot(package: str) -> bool:
+    return package in REBOOT_AFTER or package.startswith(KERNEL)
 
 
 def packages_of_units(design: ServerDesign) -> dict[str, tuple[str, ...]]:

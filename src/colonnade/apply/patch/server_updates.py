@@ -6,9 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-# What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
-REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")
-KERNEL = "linux-image-"
+from colonnade.apply.patch.restarts import needs_reboot
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,10 +46,6 @@ class ServerUpdates:
         """Why it has to reboot once its updates are installed; empty when restarts are enough."""
         packages = (update.package for update in self.updates if needs_reboot(update.package))
         return self.reboot or next(packages, "")
-
-
-def needs_reboot(package: str) -> bool:
-    return package in REBOOT_AFTER or package.startswith(KERNEL)
 
 
 def from_answers(updates: Mapping[str, Any], restarts: Mapping[str, Any]) -> ServerUpdates:

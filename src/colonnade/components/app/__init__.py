@@ -13,7 +13,7 @@ from colonnade.components.app.probes import probes
 from colonnade.components.app.sandbox import RELEASES, WORKERS, account, environment_path, restrict_code, root
 from colonnade.components.app.unit_file import TRANSLATE_PORT, Program, unit_file
 from colonnade.components.app.workers import instances, link_workers, port, serves, unit
-from colonnade.components.shared.caching import cached_resources
+from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES, instance
 from colonnade.components.shared.journals import restarts_journal

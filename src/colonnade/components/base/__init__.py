@@ -11,7 +11,7 @@ from colonnade.components.base.faults import faults
 from colonnade.components.base.nights import update_days
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
-from colonnade.components.shared.caching import cached_resources
+from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component

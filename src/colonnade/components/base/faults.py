@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from shlex import quote
 
-from colonnade.components.base import partitions as cuts
+from colonnade.components.base import network_faults
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
@@ -64,7 +64,7 @@ if os.path.exists("{CLOCK}"):
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
-    yield from cuts.faults(layout, server)
+    yield from network_faults.faults(layout, server)
     yield Fault(
         "base",
         "fill-disk",

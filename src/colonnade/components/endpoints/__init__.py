@@ -10,7 +10,7 @@ from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members
-from colonnade.components.shared.caching import cached_resources
+from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member

@@ -11,7 +11,7 @@ from colonnade.components.exporters.alerts import alerts
 from colonnade.components.exporters.daemons import EXPORTERS, ROOT, VALKEY_PASSWORDS, WEB, Exporter
 from colonnade.components.exporters.diagnostics import diagnostics
 from colonnade.components.exporters.etcd import ETCD, etcd_resources
-from colonnade.components.shared.caching import cached_resources
+from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import either
 from colonnade.components.shared.rendering import render

@@ -8,7 +8,7 @@ from dataclasses import replace
 from colonnade.components.pgbouncer.alerts import alerts
 from colonnade.components.pgbouncer.pool_size import pool_size
 from colonnade.components.pgbouncer.programs import end_revoked
-from colonnade.components.shared.caching import cached_resources
+from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.programs import program

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hmac
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cached_property, lru_cache
 
 from cryptography import x509
@@ -28,6 +28,12 @@ SIGNS_ONLY = x509.KeyUsage(
     encipher_only=False,
     decipher_only=False,
 )
+
+LIFE = timedelta(days=30 * 365.25)
+"""Longer than any server lives: with its end every connection inside the site ends."""
+
+SKEW = timedelta(hours=1)
+"""Valid from a little before now, for servers whose clock is behind."""
 
 
 @dataclass(frozen=True, eq=False)

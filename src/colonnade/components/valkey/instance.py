@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from functools import partial
 
 from colonnade.components.shared.rendering import render
-from colonnade.components.valkey.memory import shares, size, text
+from colonnade.components.valkey.memory import memory, text
 from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.model import cache
 from colonnade.model.app import App
@@ -33,12 +33,6 @@ def unit(app: App) -> str:
 def hashes(layout: Layout, purpose: str) -> str:
     """SHA-256 of every password that is accepted, as ACL rules: they need no plain text."""
     return " ".join(f"#{hashlib.sha256(password.encode()).hexdigest()}" for password in layout.vault.passwords(purpose))
-
-
-def memory(layout: Layout, server: Server) -> dict[str, int]:
-    """Bytes for each app's Valkey. All of them have a quarter of the server unless set: it may hold a database too."""
-    limit = layout.site.option(ValkeyOptions).max_memory
-    return shares(size(limit) if limit else layout.size(server).memory // 4, layout.site.apps)
 
 
 def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.site import Server
 
 UNITS = {"kb": 1 << 10, "mb": 1 << 20, "gb": 1 << 30}
 # An empty Valkey uses 1 MB, and its clients some more.
@@ -14,6 +17,12 @@ LEAST = 8 << 20
 def size(text: str) -> int:
     """Bytes of `256mb`, as Valkey counts them."""
     return int(text[:-2]) * UNITS[text[-2:]]
+
+
+def memory(layout: Layout, server: Server) -> dict[str, int]:
+    """Bytes for each app's Valkey. All of them have a quarter of the server unless set: it may hold a database too."""
+    limit = layout.site.option(ValkeyOptions).max_memory
+    return shares(size(limit) if limit else layout.size(server).memory // 4, layout.site.apps)
 
 
 def shares(total: int, apps: Iterable[App]) -> dict[str, int]:

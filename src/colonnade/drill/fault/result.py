@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from colonnade.model.fault import Fault
 
-# Beyond the time that a fault is meant to last: who lives undoes it himself and need not hurry.
+# Seconds after its planned end until a fault reverts itself. Normally the drill has reverted it before.
 GRACE = 20.0
 
 

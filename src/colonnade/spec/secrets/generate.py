@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 import secrets
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from colonnade.components.tls.authorities import ca_certificate
-
-LIFE = timedelta(days=30 * 365.25)
-"""Longer than any server lives: with its end every connection inside the site ends."""
-
-SKEW = timedelta(hours=1)
-"""Valid from a little before now, for servers whose clock is behind."""
+from colonnade.components.tls.authorities import LIFE, SKEW, ca_certificate
 
 
 def create_site_key() -> bytes:

@@ -402,7 +402,7 @@ groups:
       tier: server
     annotations:
       summary: a certificate of {{ $labels.server }} ends soon
-      description: The certificate of {{ $labels.daemon }} there ends in {{ $value | humanizeDuration }}.
+      description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
       runbook_url: docs/runbooks/CertificateEnds.md
   - alert: CertificateEnds
     expr: colonnade_certificate_end_timestamp_seconds - time() < 1209600
@@ -412,7 +412,7 @@ groups:
       tier: server
     annotations:
       summary: a certificate of {{ $labels.server }} ends soon
-      description: The certificate of {{ $labels.daemon }} there ends in {{ $value | humanizeDuration }}.
+      description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
       runbook_url: docs/runbooks/CertificateEnds.md
 - name: web
   rules:

@@ -11,7 +11,7 @@ import pytest
 from colonnade.components.app.environment import placeholders
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.release import collection
+from colonnade.release import collect_static
 from tests.release.bench import Bench
 
 pytestmark = pytest.mark.slow
@@ -94,7 +94,7 @@ def test_files_of_the_static_folder_that_are_in_the_release_stay(collecting: Ben
 def test_what_fails_changes_nothing(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, command: str, problem: str, hint: str
 ) -> None:
-    monkeypatch.setattr(collection, "MOST", 2000)
+    monkeypatch.setattr(collect_static, "MOST", 2000)
     live = bench.deploy()
     bench.app = replace(bench.app, static="out", collect=command)
     with pytest.raises(UserError) as caught:
