@@ -39,6 +39,11 @@ def test_the_loss_of_an_app_server_fails_no_request(site: LabSite) -> None:
     assert set(statuses) == {200}
 
 
+def test_a_full_disk_fails_no_request(site: LabSite) -> None:
+    site.await_verdict()
+    assert "none failed" in site.run("drill", "run", "disk-full", "-e", "lab", "--seed", "7").stdout
+
+
 def test_drills_that_take_a_server(site: LabSite) -> None:
     done = site.run("drill", "run", "web-lost", "app-lost", "-e", "lab", "--seed", "7", "-o", "json", check=False)
     drills = json.loads(done.stdout)["drills"]

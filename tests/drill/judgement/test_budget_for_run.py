@@ -94,3 +94,10 @@ def test_with_fast_failover_a_lost_primary_is_replaced_sooner() -> None:
     fast = replace(TRIO, options=(PatroniOptions(fast_failover=True),))
     assert limits("primary-lost", fast, "a")[1] == 8
     assert limits("primary-lost", TRIO, "a")[1] == 26
+
+
+def test_a_full_disk_does_not_get_the_limits_of_a_lost_primary() -> None:
+    (crash,) = lost(GUESTBOOK, "db1")
+    full = replace(crash, fault=replace(crash.fault, component="base", name="fill-disk"))
+    budget = budget_for_run(DRILLS["disk-full"], GUESTBOOK, [full], all_well(GUESTBOOK))
+    assert (budget.write_gap, budget.may_fail) == (1, MayFail.NOTHING)

@@ -20,9 +20,14 @@ def budget_for_run(drill: Drill, site: Site, planned: Iterable[Planned], reading
 
     `readings` are from just before the fault: they tell what a server was.
     """
-    taken = [step.fault for step in planned if step.fault.component in WHOLE_SERVER]
+    taken = [step.fault for step in planned if _takes_server(step.fault)]
     parts = [part for fault in taken for part in _parts(fault, readings[fault.server])]
     return loosest([_on(site, name) for name in (drill.budget, *parts)])
+
+
+def _takes_server(fault: Fault) -> bool:
+    """A server with a full disk must go on serving."""
+    return fault.component in WHOLE_SERVER and fault.name != "fill-disk"
 
 
 def _parts(fault: Fault, readings: Sequence[Reading]) -> Iterator[str]:
