@@ -121,10 +121,12 @@ def test_files_of_a_component_are_one_change() -> None:
 def test_what_never_ran_disturbs_nobody() -> None:
     """A component that is new on a server that serves: its changes are `first`, those of the others are not."""
     world, design = applied("guestbook")
-    world["web1"].manifest["units"].pop("nginx.service")
+    new = ("nginx.service", "colonnade-access-log.timer")
+    for unit in new:
+        world["web1"].manifest["units"].pop(unit)
     turn(world["web1"], "colonnade-endpoints.service", active="failed")
     marks = {change.target: change.first for change in make_plan(design, read(world)).changes}
-    assert marks == {"nginx.service": True, "colonnade-endpoints.service": False}
+    assert marks == dict.fromkeys(new, True) | {"colonnade-endpoints.service": False}
 
 
 def test_a_restart_says_what_it_does_to_the_service() -> None:
