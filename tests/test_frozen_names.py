@@ -28,6 +28,7 @@ UNITS = {
         valkey-server.service valkey-server@web.service""",
     "The old one is stopped last: until then the new one finds its port taken and the apply fails.": """
         haproxy.service keepalived.service nginx.service pgbouncer.service colonnade-endpoints.service
+        colonnade-reconnect.socket
         colonnade-etcd-metrics.service colonnade-backup-server.service colonnade-uploaded-files.service
         prometheus-nginx-exporter.service prometheus-node-exporter.service prometheus-pgbouncer-exporter.service
         prometheus-postgres-exporter.service prometheus-redis-exporter.service""",

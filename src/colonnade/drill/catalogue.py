@@ -137,7 +137,7 @@ CATALOGUE = (
         "replica-slow",
         "a replica's server is starved of CPU",
         (FaultStep("patroni", "slow", TargetRule.STANDBY, DETECTED),),
-        "slow-server",
+        "slow-replica",
     ),
     Drill(
         "balancer-slow",

@@ -17,6 +17,7 @@ from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, 
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.open_connections import LONGEST_SILENCE
 from colonnade.components.shared.rendering import render
+from colonnade.components.shared.replica_changes import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
 from colonnade.model.app import App
 from colonnade.model.authority import Authority, trusted_path
@@ -34,12 +35,14 @@ CONFIG = f"{ROOT}/haproxy.cfg"
 LUA = f"{ROOT}/wait.lua"
 CHECKS_LUA = f"{ROOT}/checks.lua"
 ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
+REPLICAS_LUA = f"{ROOT}/replicas.lua"
+SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA)
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
 NAME = "colonnade-endpoints.service"
-USER = "colonnade-endpoints"
+USER = ENDPOINTS_USER
 SOCKET = "/run/colonnade-endpoints/admin.sock"
 DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
@@ -119,6 +122,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         lua=LUA,
         checks_lua=CHECKS_LUA,
         one_primary_lua=ONE_PRIMARY_LUA,
+        replicas_lua=REPLICAS_LUA,
         longest=LONGEST_SILENCE,
         socket=SOCKET,
         drained=DRAINED,
@@ -144,9 +148,8 @@ def common_resources(configuration: str, certificate_paths: tuple[str, ...]) -> 
     yield User(USER)
     yield Directory(ROOT)
     yield Directory(FOLDER)
-    yield File(LUA, render("endpoints", LUA, patience=QUEUE_SECONDS))
-    yield File(CHECKS_LUA, render("endpoints", CHECKS_LUA))
-    yield File(ONE_PRIMARY_LUA, render("endpoints", ONE_PRIMARY_LUA))
+    for script in SCRIPTS:
+        yield File(script, render("endpoints", script, patience=QUEUE_SECONDS, reconnect_socket=RECONNECT_SOCKET))
     yield File(
         CONFIG,
         configuration,
@@ -159,7 +162,7 @@ def common_resources(configuration: str, certificate_paths: tuple[str, ...]) -> 
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, LUA, CHECKS_LUA, ONE_PRIMARY_LUA, trusted_path(*MONITORS), *certificate_paths),
+        reload_on=(CONFIG, *SCRIPTS, trusted_path(*MONITORS), *certificate_paths),
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
@@ -194,7 +197,7 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
     if server.has(Role.DB):
         replica = Backend("replicas", (Member(server.name, 5432, 1, tls=False),), SOCKET, DRAINED)
         for app_server in layout.with_role(Role.APP):
-            # PgBouncer keeps its connections until they are 10 minutes old.
+            # PgBouncer closes each of its connections when its transaction has ended.
             yield Drain("patroni", server.name, app_server.name, *replica.commands, keeps_idle_connections=True)
 
 

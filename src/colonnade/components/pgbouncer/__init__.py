@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
 from colonnade.components.pgbouncer.pool_size import pool_size
 from colonnade.components.pgbouncer.programs import end_revoked
@@ -101,6 +102,7 @@ def common_resources(layout: Layout, certificate_paths: tuple[str, ...]) -> Iter
         reload_on=(CONFIG, USERS, HBA, *certificate_paths),
         effect="queries are interrupted once",
     )
+    yield from reconnect.resources(layout.site)
     yield Task("connections of revoked logins", f"runuser -u {USER} -- {END_REVOKED}", on=(USERS,))
 
 

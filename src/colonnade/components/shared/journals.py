@@ -13,6 +13,7 @@ RESTARTS = (
 )
 HAPROXY = (
     (r"Server (\S+) is (UP|DOWN)[^.]*?(?:, reason: ([^,]+))?(?:,|\.|$)", r"\1 \2"),
+    (r"Server (\S+ is (?:slow|back in rotation))", r"\1"),
     (r"backend (\S+) has no server available", r"\1 has no server"),
 )
 

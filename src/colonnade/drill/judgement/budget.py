@@ -54,7 +54,9 @@ BUDGETS = (
     Budget("app-cut", 1, 1, MayFail.ANY, 2),
     # The same for a server that answers too slowly to be of use.
     Budget("slow", 1, 1, MayFail.ANY, 4, late=10),
-    # Slow is not lost: a balancer keeps its addresses, and PgBouncer its connections to a replica.
+    # While it stays in rotation, 12 % of the reads are late.
+    Budget("slow-replica", 2, 2, MayFail.NOTHING, 4, late=5),
+    # Slow is not lost: a balancer keeps its addresses.
     Budget("slow-server", 2, 2, MayFail.NOTHING),
     Budget("balancer-killed", 0.5, 0.5, MayFail.ANY, 0.5),
     # A connection that lay idle when its balancer lost power is found dead by its next request: a POST each 0.6 s here.

@@ -1,0 +1,24 @@
+"""Replaces PgBouncer's connections to replicas when the endpoints ask for it. They get no access to its console."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.pgbouncer.programs.end_revoked import ADMINISTRATOR, PORT, SOCKETS
+from colonnade.components.shared.programs import program
+from colonnade.components.shared.rendering import render
+from colonnade.components.shared.replica_changes import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.model.resources import File, Resource, Unit
+from colonnade.model.site import Site
+
+PROGRAM = "/etc/colonnade/pgbouncer/reconnect"
+SOCKET = "/etc/systemd/system/colonnade-reconnect.socket"
+SERVICE = "/etc/systemd/system/colonnade-reconnect@.service"
+
+
+def resources(site: Site) -> Iterable[Resource]:
+    service = render("pgbouncer", SERVICE, program=PROGRAM, user=ADMINISTRATOR, host=SOCKETS, port=PORT, apps=site.apps)
+    yield File(PROGRAM, program("pgbouncer", "reconnect.py"), mode=0o755)
+    yield File(SERVICE, service)
+    yield File(SOCKET, render("pgbouncer", SOCKET, address=RECONNECT_SOCKET, client=ENDPOINTS_USER))
+    yield Unit("colonnade-reconnect.socket", restart_on=(SOCKET,), interrupts=False)

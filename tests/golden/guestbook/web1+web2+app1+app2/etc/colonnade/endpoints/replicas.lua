@@ -1,0 +1,77 @@
+-- managed by colonnade: change colonnade.toml and apply, not this file
+-- Takes slow replicas out of rotation, and tells PgBouncer when the rotation has changed: HAProxy only places new
+-- connections, and PgBouncer keeps its own for ten minutes.
+
+-- A health check is a TLS handshake and a query: about 10 ms.
+local SLOW_MILLISECONDS = 100
+-- A replica is slow from its second slow check within 5 s, until 10 s after its last one.
+local REPEAT_SECONDS, RECOVERY_SECONDS = 5, 10
+local POLL_MILLISECONDS = 250
+-- A token bucket. On an overloaded site replicas flap, and each new connection is one more process of PostgreSQL.
+local RECONNECT_BURST, RECONNECT_INTERVAL_MILLISECONDS = 4, 10000
+
+local function is_slow(replica, duration)
+    local now = core.now().sec
+    -- HAProxy does not count checks: a new duration is a new check.
+    if duration > SLOW_MILLISECONDS and duration ~= replica.duration then
+        if now - replica.last_slow_check <= REPEAT_SECONDS then
+            replica.slow_until = now + RECOVERY_SECONDS
+        end
+        replica.last_slow_check = now
+    end
+    replica.duration = duration
+    return now < replica.slow_until
+end
+
+-- Sets the weights, and returns the names of the replicas in rotation as one text.
+local function update_rotation(replicas)
+    local healthy, slow_count = {}, 0
+    for _, replica in ipairs(replicas) do
+        local stats = replica.server:get_stats()
+        if stats["status"]:find("^UP") then
+            replica.is_slow = is_slow(replica, stats["check_duration"] or 0)
+            slow_count = slow_count + (replica.is_slow and 1 or 0)
+            table.insert(healthy, replica)
+        end
+    end
+    local rotation = ""
+    for _, replica in ipairs(healthy) do
+        -- If most replicas are slow, they have too much to do, and fewer would be slower still.
+        local weight = (replica.is_slow and 2 * slow_count <= #healthy) and 0 or 1
+        if weight ~= replica.server:get_weight() then
+            replica.server:set_weight(tostring(weight))
+            core.Warning("Server replicas/" .. replica.name .. (weight == 0 and " is slow" or " is back in rotation"))
+        end
+        rotation = weight > 0 and rotation .. " " .. replica.name or rotation
+    end
+    return rotation
+end
+
+local function reconnect_pgbouncer()
+    local socket = core.tcp()
+    socket:settimeout(2)
+    if socket:connect("unix@/run/colonnade-reconnect.sock") then
+        socket:receive("*a")
+    end
+    socket:close()
+end
+
+core.register_task(function()
+    local replicas, announced, tokens = {}, nil, RECONNECT_BURST
+    for name, server in pairs(core.backends["replicas"].servers) do
+        table.insert(replicas, { name = name, server = server, last_slow_check = 0, slow_until = 0 })
+    end
+    -- After a start or a reload all servers count as healthy until their first check.
+    core.sleep(3)
+    while true do
+        local rotation = update_rotation(replicas)
+        -- With neither a replica nor a primary, the open connections are the only ones that may work.
+        local has_server = rotation ~= "" or core.backends["primary"]:get_srv_act() > 0
+        if rotation ~= announced and has_server and tokens >= 1 then
+            announced, tokens = rotation, tokens - 1
+            reconnect_pgbouncer()
+        end
+        tokens = math.min(RECONNECT_BURST, tokens + POLL_MILLISECONDS / RECONNECT_INTERVAL_MILLISECONDS)
+        core.msleep(POLL_MILLISECONDS)
+    end
+end)

@@ -1,0 +1,86 @@
+"""Reads follow the replicas in rotation, also those through connections that PgBouncer has open."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from colonnade.components.endpoints import SOCKET
+from colonnade.components.shared.daemon_faults import Daemon, slowed
+from colonnade.components.shared.replica_changes import RECONNECT_SOCKET
+from tests.lab.browser import Browser
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+# The process that replays WAL. Patroni would undo pg_wal_replay_pause().
+WAL_REPLAY = "-u postgres -f '^postgres: .*startup'"
+
+
+@pytest.fixture
+def servers(guestbook: LabSite) -> Iterator[dict[str, str]]:
+    """Names of the database servers by their addresses. The site is healthy before and after."""
+    guestbook.await_verdict()
+    yield {guestbook.address_of(name): name for name in ("db1", "db2", "db3")}
+    guestbook.await_verdict()
+
+
+def readers(site: LabSite, servers: dict[str, str]) -> set[str]:
+    """The database servers that answer some reads. No read may fail."""
+    browser = Browser(site)
+    return {servers[json.loads(browser.get(f"{url}whoami")[1])["replica"]] for url in site.addresses * 6}
+
+
+def sql(site: LabSite, server: str, statement: str) -> None:
+    on(site, server, f'runuser -u postgres -- psql -c "{statement}"')
+
+
+def weight(site: LabSite, replica: str) -> int:
+    return int(on(site, "app1", f"echo get weight replicas/{replica} | socat stdio {SOCKET}").split()[0])
+
+
+@contextmanager
+def slow(site: LabSite, server: str) -> Iterator[None]:
+    fault = slowed(Daemon("patroni", "patroni.service", server))
+    on(site, server, fault.inject)
+    try:
+        yield
+    finally:
+        on(site, server, fault.undo)
+
+
+def test_reads_leave_replicas_that_lag_and_return(guestbook: LabSite, servers: dict[str, str]) -> None:
+    primary = guestbook.primary("patroni")
+    replicas = set(servers.values()) - {primary}
+    until(lambda: readers(guestbook, servers) <= replicas, "replicas should answer reads", 45)
+    try:
+        for replica in replicas:
+            on(guestbook, replica, f"pkill -STOP {WAL_REPLAY}")
+        sql(guestbook, primary, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 3000000))")
+        until(lambda: readers(guestbook, servers) == {primary}, "replicas that lag still answer reads", 45)
+    finally:
+        for replica in replicas:
+            on(guestbook, replica, f"pkill -CONT {WAL_REPLAY}")
+    until(lambda: readers(guestbook, servers) <= replicas, "reads stay on the primary", 45)
+
+
+def test_a_slow_replica_leaves_the_rotation_unless_all_are_slow(guestbook: LabSite, servers: dict[str, str]) -> None:
+    replicas = set(servers.values()) - {guestbook.primary("patroni")}
+    until(lambda: readers(guestbook, servers) <= replicas, "replicas should answer reads", 45)
+    used = min(readers(guestbook, servers))
+    (other,) = replicas - {used}
+    with slow(guestbook, used):
+        until(lambda: weight(guestbook, used) == 0, "the slow replica stays in rotation", 45)
+        until(lambda: readers(guestbook, servers) == {other}, "the slow replica still answers reads", 45)
+        with slow(guestbook, other):
+            until(lambda: weight(guestbook, used) == 1, "one slow replica gets all reads", 45)
+    until(lambda: all(weight(guestbook, name) == 1 for name in replicas), "a replica stays out of rotation", 60)
+
+
+def test_other_users_cannot_make_pgbouncer_reconnect(guestbook: LabSite) -> None:
+    output = on(guestbook, "app1", f"runuser -u nobody -- socat /dev/null UNIX-CONNECT:{RECONNECT_SOCKET} 2>&1 || true")
+    assert "Permission denied" in output
