@@ -16,7 +16,7 @@ from colonnade.cli.output.status import as_text
 from colonnade.errors import Exit
 from colonnade.observe.dns_lookup import dns_problems
 from colonnade.observe.external_check import check_from_outside
-from colonnade.observe.run_probes import run_probes
+from colonnade.observe.run_probes import run_probes, run_probes_in_batches
 from colonnade.observe.status import DEGRADED, SERVING, SiteStatus, judge
 from colonnade.observe.status_json import as_document
 from colonnade.remote.fleet import Fleet, open_fleet
@@ -24,6 +24,8 @@ from colonnade.spec.environments import LAB
 
 # A person reads about one screen in this time.
 REFRESH_SECONDS = 2.0
+# Lab machines share one computer. With thirty at once on two cores, probes timed out and a healthy site looked down.
+LARGE_LAB, LAB_BATCH = 16, 2
 
 WatchOption = Annotated[bool, typer.Option("--watch", "-w", help="repeat every two seconds until Ctrl-C")]
 
@@ -57,8 +59,9 @@ async def _once(session: Session, output: str) -> SiteStatus:
 async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
     """One look at every server and, as a user would, at every virtual address."""
     layout = session.layout()
+    is_large_lab = session.loaded.environment == LAB and len(session.site.servers) >= LARGE_LAB
     readings, outside, planned = await asyncio.gather(
-        run_probes(layout, fleet),
+        run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
         check_from_outside(session.site, session.visitor_cas),
         read_planned_outage(layout, fleet),
     )

@@ -43,6 +43,14 @@ async def run_probes(layout: Layout, fleet: Fleet, names: Collection[str] | None
     }
 
 
+async def run_probes_in_batches(layout: Layout, fleet: Fleet, size: int) -> Readings:
+    """The same for servers that share their processors: so many at a time."""
+    names, results = list(layout.site.by_name), Readings()
+    for start in range(0, len(names), size):
+        results |= await run_probes(layout, fleet, names[start : start + size])
+    return results
+
+
 async def readings(remote: Remote, probes: tuple[Probe, ...]) -> tuple[Reading, ...]:
     commands = [probe.command for probe in probes]
     try:
