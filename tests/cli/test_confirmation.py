@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import pty
-import signal
 import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
+
+from tests.cli.interrupt import interrupt
 
 ASK = """
 import asyncio
@@ -51,5 +52,5 @@ def test_an_answer(answer: str, said: str) -> None:
 
 def test_ctrl_c_ends_the_question_at_once() -> None:
     with asked() as (_, process):
-        process.send_signal(signal.SIGINT)
+        interrupt(process)
         assert process.wait(60) != 0

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
 import subprocess
 import sys
 from importlib.metadata import version
@@ -16,6 +15,7 @@ from colonnade.cli import main
 from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import Exit
+from tests.cli.interrupt import interrupt
 
 
 def test_it_says_which_version_it_is() -> None:
@@ -43,7 +43,7 @@ def test_ctrl_c_while_a_verb_works_says_how_to_go_on(tmp_path: Path) -> None:
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     # Opens as soon as the verb reads its spec, which then never ends.
     with process, spec.open("w"):
-        process.send_signal(signal.SIGINT)
+        interrupt(process)
         out, err = process.communicate(timeout=60)
     assert (process.returncode, out, err) == (130, "", "interrupted: run the same command again to finish\n")
 

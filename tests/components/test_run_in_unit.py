@@ -14,6 +14,11 @@ from tests.lab.waiting import until
 PROGRAM = str(run_in_unit.__file__)
 
 
+def handles_sigterm(pid: int) -> bool:
+    caught = Path(f"/proc/{pid}/status").read_text().partition("SigCgt:")[2].split()[0]
+    return bool(int(caught, 16) & 1 << (signal.SIGTERM - 1))
+
+
 def test_a_stop_reaches_the_unit(tmp_path: Path) -> None:
     systemctl = tmp_path / "systemctl"
     systemctl.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/calls\nkill $(cat {tmp_path}/pid)\n')
@@ -23,6 +28,7 @@ def test_a_stop_reaches_the_unit(tmp_path: Path) -> None:
     command = [sys.executable, PROGRAM, "shop-run.service", "/bin/sh", "-c", program]
     with subprocess.Popen(command, env=environment) as process:
         until((tmp_path / "pid").exists, "it did not start")
+        until(lambda: handles_sigterm(process.pid), "it has no handler for SIGTERM")
         process.send_signal(signal.SIGTERM)
         assert process.wait(10) == 128 + signal.SIGTERM
     assert (tmp_path / "calls").read_text() == "stop --no-block shop-run.service\n"
