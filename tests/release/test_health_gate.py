@@ -62,6 +62,8 @@ def passes(monkeypatch: pytest.MonkeyPatch, statuses: list[int], hold: float = 0
         return ""
 
     monkeypatch.setattr(module, "get", get)
+    # Each request takes 10 ms, however busy this computer is.
+    monkeypatch.setattr(module, "monotonic", lambda: len(asked) / 100)
     monkeypatch.setattr(module, "BETWEEN", 0.01)
     monkeypatch.setattr(module, "SOON", 0.01)
     gate = HealthGate(LAYOUT, APP, ssl.create_default_context())

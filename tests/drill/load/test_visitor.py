@@ -11,7 +11,7 @@ import pytest
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.load.load import Request, Visitors
 from colonnade.drill.load.visitor import Jar
-from tests.drill.load.server import Asked, load_for, made, made_until, serving
+from tests.drill.load.server import Asked, load_for, made_until, serving
 
 VISIT = Request(kind="session.write", path="/visits.json", capture="json.visits", changes=True)
 
@@ -76,7 +76,7 @@ def test_an_unanswered_visit_may_have_counted() -> None:
     async def run() -> list[Operation]:
         async with serving(silence) as port:
             visitors = Visitors(steps=(Request(kind="session.write", changes=True, timeout=2),), count=2)
-            return (await made(load_for(port, visitors=(visitors,))))[0]
+            return (await made_until(bool, load_for(port, visitors=(visitors,))))[0]
 
     assert {(operation.result, operation.detail) for operation in asyncio.run(run())} == {
         (Result.UNKNOWN, "no answer in 2 s")
