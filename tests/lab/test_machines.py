@@ -15,7 +15,7 @@ import pytest
 
 from colonnade import lab
 from colonnade.errors import UserError
-from colonnade.lab import network, processes
+from colonnade.lab import cgroups, network, processes
 from tests.lab.machines_fixture import make_spec, pair, ssh, unreachable
 
 __all__ = ["pair"]
@@ -117,6 +117,11 @@ def test_a_cut_machine_runs_on_unseen(pair: lab.LabSpec) -> None:
 
 
 def test_a_paused_machine_stands_still_and_goes_on(pair: lab.LabSpec) -> None:
+    if cgroups.unified(pair.named("two")) is None:
+        with pytest.raises(UserError, match="only control groups of version 2"):
+            lab.pause(pair, "two")
+        assert states(pair) == ["running", "running"]
+        pytest.skip("this computer has no control groups of version 2")
     clock = "systemd-run -q --unit clock sh -c 'while sleep 0.1; do date +%s.%N; done > /run/times'"
     ssh(pair, "two", f"{clock}; until [ -s /run/times ]; do sleep 0.1; done")
     lab.pause(pair, "two")

@@ -15,6 +15,8 @@ from typing import Any
 
 import pytest
 
+from colonnade.components.app.ending import CLOSING_UNITS
+from colonnade.components.endpoints import SOCKET
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.machines import on
@@ -22,6 +24,7 @@ from tests.lab.releases import rewritten
 from tests.lab.sites import LabSite, renamed
 from tests.lab.stranger import Stranger, network_of, stranger
 from tests.lab.visits import visits
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 HERE = Path(__file__).parent
@@ -187,11 +190,14 @@ def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
         await_one_process(streams, server)
     words = ("socket", f"https://{OTHER}/socket", "40")
     # b goes: a is the only web server. If b holds the address, it gives it to a for good, which ends its connections.
-    (holder,) = next(iter(streams.await_verdict()["holders"].values()))
-    if holder == "b":
-        streams.run("drain", "b", "-e", "lab")
-        streams.run("undrain", "b", "-e", "lab")
-        streams.await_verdict()
+    streams.await_verdict()
+    streams.run("drain", "b", "-e", "lab")
+    streams.run("undrain", "b", "-e", "lab")
+    assert not on(streams, "b", f"systemctl list-units --no-legend --state=active '{CLOSING_UNITS}'")
+    streams.await_verdict()
+    # The drain has restarted its worker.
+    stats = f"echo show stat app-other 4 -1 | socat stdio {SOCKET}"
+    until(lambda: on(streams, "a", stats).count(",UP,") == 2, "the workers of both servers should be in rotation")
     with stranger(streams) as client, holding(streams, client, *words, seconds="60") as said:
         streams.run("drain", "b", "-e", "lab")
         streams.run("undrain", "b", "-e", "lab")

@@ -81,6 +81,25 @@ def test_a_rollback_takes_the_old_workers_back_while_they_still_run(bench: Bench
     assert {name: machine.starts for name, machine in bench.world.machines.items()} == starts
 
 
+def test_a_rollback_starts_old_workers_that_have_ended_since_it_looked(
+    bench: Bench, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    good = bench.deploy()
+    machine = bench.world.machines["app2"]
+    machine.streams = True
+    bench.write(main="2")
+    bench.deploy()
+
+    def step(what: str) -> None:
+        if what == "app2: turn" and machine.streams:
+            machine.streams = False
+            machine.systemd(["systemd-run", "--unit=colonnade-end-web-1.service", "1", "2"])
+
+    monkeypatch.setattr(bench.world, "step", step)
+    assert bench.rollback() == good
+    assert bench.world.serving(good)
+
+
 def test_a_third_release_ends_what_the_first_still_holds(bench: Bench) -> None:
     bench.deploy()
     bench.world.machines["app1"].streams = True

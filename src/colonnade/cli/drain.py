@@ -11,7 +11,7 @@ from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_u
 from colonnade.apply.drain.plan import drains_of
 from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import read_drained
-from colonnade.apply.handover import close_app_connections, wait_until_stoppable
+from colonnade.apply.handover import app_connections_closed, close_app_connections, wait_until_stoppable
 from colonnade.apply.lock import site_lock
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
@@ -85,8 +85,17 @@ async def _switch_over(state: SiteState, server: Server) -> None:
 
 async def _undrain(session: Session, server: Server) -> None:
     async with read_site_state(session) as state, site_lock(session.site, session.vault, state.fleet, "undrain"):
+        await _wait_for_end_of_drain(state, server)
         await undrain_servers(state.fleet, _drains(state, server))
     print(f"{server.name} is in rotation")
+
+
+async def _wait_for_end_of_drain(state: SiteState, server: Server) -> None:
+    """Until then it would also close the connections of new requests."""
+    if server.name in state.fleet.remotes and not await app_connections_closed(state.fleet, server, 0):
+        within = max((app.drain for app in state.design.layout.site.apps), default=0)
+        log(f"{server.name}: waiting up to {within} s until the drain has closed its last connections")
+        await app_connections_closed(state.fleet, server, within)
 
 
 def _drains(state: SiteState, server: Server) -> tuple[Drain, ...]:

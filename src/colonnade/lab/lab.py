@@ -93,8 +93,9 @@ def pause(spec: LabSpec, name: str) -> None:
     machine = _named(spec, name)
     with locks.machine_lock(machine):
         _require_link(machine)
-        network.disconnect(machine)
+        # First, because it can be refused.
         cgroups.freeze(machine)
+        network.disconnect(machine)
 
 
 def start(spec: LabSpec, name: str) -> None:

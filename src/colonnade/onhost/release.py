@@ -132,7 +132,8 @@ def begin(root: str, request: dict) -> None:
 def prepare(root: str, names: list, release: str, fresh: bool) -> None:
     app = os.path.basename(root)
     run(["systemctl", "stop", ending(app, names)])
-    if fresh:
+    # Retired workers may have ended since the survey.
+    if fresh or not all(pointed(root, f"workers/{name}") for name in names):
         kill(units(app, names))
         forget(root, names)
         for name in names if release else ():
