@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import json
 import subprocess
 from pathlib import Path
@@ -13,7 +14,7 @@ import pytest
 from colonnade.onhost import fault_undo as undoing
 from colonnade.onhost import lock, manifest, packages
 from colonnade.onhost import shared as host
-from colonnade.remote.agent import COMMAND, MODULES, payload
+from colonnade.remote.agent import COMMAND, MODULES, last_request, payload
 from colonnade.version import VERSION
 
 PYTHON = Path("/usr/bin/python3")
@@ -59,6 +60,14 @@ def test_the_manifest_names_the_colonnade_that_wrote_it(tmp_path: Path) -> None:
 def test_no_verb_names_its_request_in_a_command_line(verb: str) -> None:
     assert b"s3cret" in payload(verb, {"text": "s3cret"})
     assert "s3cret" not in COMMAND
+
+
+def test_sources_lose_only_comments_on_their_way() -> None:
+    sources = dict(module for verb in MODULES for module in json.loads(last_request(verb, {}))["modules"])
+    for name, source in sources.items():
+        original = Path(host.__file__).with_stem(name).read_text()
+        assert ast.dump(ast.parse(source)) == ast.dump(ast.parse(original)), name
+        assert source.count("\n") == original.count("\n")
 
 
 def test_the_lock_names_its_holder(tmp_path: Path) -> None:

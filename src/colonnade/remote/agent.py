@@ -76,7 +76,8 @@ CAUSES = (
 
 @cache
 def _source(name: str) -> str:
-    return resources.files("colonnade.onhost").joinpath(f"{name}.py").read_text()
+    """Comment lines are sent empty: the agent is most of what the deploy of a changed line sends."""
+    return re.sub(r"(?m)^ *# .*", "", resources.files("colonnade.onhost").joinpath(f"{name}.py").read_text())
 
 
 def payload(verb: str, request: Mapping[str, Any]) -> bytes:
