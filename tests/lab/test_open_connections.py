@@ -196,7 +196,7 @@ def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
     assert not on(streams, "b", f"systemctl list-units --no-legend --state=active '{CLOSING_UNITS}'")
     streams.await_verdict()
     # The drain has restarted its worker.
-    stats = f"echo show stat app-other 4 -1 | socat stdio {SOCKET}"
+    stats = f"echo show stat -1 4 -1 | socat stdio {SOCKET} | grep ^app-other,"
     until(lambda: on(streams, "a", stats).count(",UP,") == 2, "the workers of both servers should be in rotation")
     with stranger(streams) as client, holding(streams, client, *words, seconds="60") as said:
         streams.run("drain", "b", "-e", "lab")
