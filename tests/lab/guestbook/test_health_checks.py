@@ -45,7 +45,7 @@ def test_health_checks_keep_a_connection_until_the_server_is_drained(guestbook: 
         """Connections of visitors are closed when nobody has used them for some seconds."""
         return sorted(client.rpartition(":")[0] for client in worker_clients(guestbook, "app1")) == webs
 
-    until(only_checks, "each web server should have one connection for its health checks", 120)
+    until(only_checks, "each web server should have one connection for its health checks", 60)
     kept = worker_clients(guestbook, "app1")
     guestbook.run("drain", "app1", "-e", "lab")
     try:

@@ -197,7 +197,7 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
     if server.has(Role.DB):
         replica = Backend("replicas", (Member(server.name, 5432, 1, tls=False),), SOCKET, DRAINED)
         for app_server in layout.with_role(Role.APP):
-            # PgBouncer closes each of its connections when its transaction has ended.
+            # PgBouncer keeps its connections until replicas.lua makes it reconnect, which can be delayed.
             yield Drain("patroni", server.name, app_server.name, *replica.commands, keeps_idle_connections=True)
 
 
