@@ -191,7 +191,7 @@ def test_empty_counts_only_its_own_requests(
     shell: Shell, backend: Backend, tmp_path: Path, current: str, status: int
 ) -> None:
     rows = f"# pxname,svname,qcur,qmax,scur\napp-web,app1-1,0,0,0\napp-web,app1-2,0,0,{current}\napp-web,app2-1,0,0,9\n"
-    (tmp_path / "answer").write_text(rows)
+    (tmp_path / "answer").write_text(f"{rows}app-other,app1-1,0,0,7\n")
     assert shell(backend.is_idle) == status
 
 

@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 from time import monotonic, sleep
@@ -204,3 +205,23 @@ def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
     # Those of b ended, which were about half of them.
     assert set(said[-1]["ends"]) == {"code 1012"}
     assert 15 <= 40 - said[-1]["open"] <= 25
+
+
+def test_a_drain_waits_for_requests_in_flight(streams: LabSite) -> None:
+    def in_flight() -> int:
+        rows = on(streams, "a", f"echo show stat -1 4 -1 | socat stdio {SOCKET} | grep ^app-web,b-")
+        return sum(int(row.split(",")[4]) for row in rows.splitlines())
+
+    def poll_reaches_b() -> bool:
+        polls.append(pool.submit(asked, streams, WEB, "/poll?seconds=15"))
+        return in_flight() > 0
+
+    streams.await_verdict()
+    polls: list[Future[Any]] = []
+    with ThreadPoolExecutor(100) as pool:
+        until(poll_reaches_b, "b should get a request")
+        streams.run("drain", "b", "-e", "lab")
+        left = in_flight()
+        streams.run("undrain", "b", "-e", "lab")
+    assert left == 0
+    assert {poll.result()[0] for poll in polls} == {200}

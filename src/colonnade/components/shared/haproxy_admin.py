@@ -65,7 +65,8 @@ class Backend:
     def is_idle(self) -> str:
         """`scur` counts requests, not idle connections."""
         is_member = " || ".join(f'$2 == "{m.name}"' for m in self.members)
-        return nothing_in_flight(self.socket, f"{self.name} 4 -1", is_member)
+        # Of all proxies: asked by name, HAProxy takes a frontend of that name, which has no servers.
+        return nothing_in_flight(self.socket, "-1 4 -1", f'$1 == "{self.name}" && ({is_member})')
 
     @property
     def is_drained(self) -> str:
