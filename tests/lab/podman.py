@@ -30,22 +30,22 @@ LIMITS = {"nofile": (resource.RLIMIT_NOFILE, 1 << 20), "nproc": (resource.RLIMIT
 """podman's own, which are more than some containers may have."""
 
 
-def settings() -> str:
+def settings(mounted: tuple[str, ...]) -> str:
     """As in containers.conf."""
     hard = {name: resource.getrlimit(limit)[1] for name, (limit, _) in LIMITS.items()}
     allowed = {name: most if hard[name] == -1 else min(most, hard[name]) for name, (_, most) in LIMITS.items()}
     limits = [f"{name}={value}:{value}" for name, value in allowed.items()]
-    mounts = [f"{path}:{path}:ro" for path in CLIENTS if Path(path).is_file()]
+    mounts = [f"{path}:{path}:ro" for path in mounted if Path(path).is_file()]
     return f"[containers]\ndefault_ulimits = {json.dumps(limits)}\nvolumes = {json.dumps(mounts)}\n"
 
 
 @contextmanager
-def podman(folder: Path) -> Iterator[None]:
+def podman(folder: Path, mounted: tuple[str, ...] = CLIENTS) -> Iterator[None]:
     """Builds work from here on: each RUN in a chroot, since a container may not start others."""
     for program in ("podman", "busybox"):
         if not shutil.which(program):
             pytest.fail(f"{program} is missing: scripts/setup lab tests")
-    (folder / "containers.conf").write_text(settings())
+    (folder / "containers.conf").write_text(settings(mounted))
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("CONTAINERS_CONF", str(folder / "containers.conf"))
         patch.setenv("BUILDAH_ISOLATION", "chroot")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import platform
 import re
 import shutil
@@ -26,6 +27,8 @@ EMULATORS = "/proc/sys/fs/binfmt_misc"
 """Of Linux, which runs programs for other processors with them."""
 STEP = re.compile(r"^(?:(?i:step) \d+/\d+ ?: |#\d+ \[[^\]]*\d+/\d+\] )(.*)")
 """A line of podman or docker that begins a step of the Dockerfile."""
+BUILDKIT_SINCE = 23
+"""An earlier docker, as Debian 12 has it, uses BuildKit only when asked. Build secrets and `RUN --mount` need it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +45,7 @@ class Engine:
         lines = list[str]()
         with subprocess.Popen(
             (self.program, *words),
+            env={**self._default_variables(), **os.environ},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -59,6 +63,11 @@ class Engine:
                 hint_for("".join(lines), self.program, words[0]),
                 detail=shown(lines),
             )
+
+    def _default_variables(self) -> dict[str, str]:
+        """A later docker is not asked for BuildKit: without its plugin buildx it would build nothing then."""
+        version = re.search(r"\d+", self.ask("--version") or "") if self.program == "docker" else None
+        return {"DOCKER_BUILDKIT": "1"} if version and int(version[0]) < BUILDKIT_SINCE else {}
 
     def describe(self, image: str) -> dict[str, Any] | None:
         """Its id, processor and configuration; None where this engine does not have it."""
@@ -90,6 +99,8 @@ def hint_for(output: str, program: str, verb: str) -> str:
         return emulator_hint()
     if "error running container" in output:
         return "if this computer is a container itself, as in CI, run export BUILDAH_ISOLATION=chroot first"
+    if "requires BuildKit" in output or "unknown flag: --secret" in output:
+        return "this Dockerfile needs BuildKit: apt install docker-buildx, and do not set DOCKER_BUILDKIT=0"
     if "Cannot connect to the Docker daemon" in output:
         return "start docker, or install podman, which needs no daemon"
     return (
