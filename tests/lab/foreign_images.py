@@ -1,4 +1,4 @@
-"""Applications that others wrote, each as its registry has it, and the table of `colonnade.toml` that runs it."""
+"""Applications that others wrote, each as its registry has it, and the spec that runs them."""
 
 from __future__ import annotations
 
@@ -25,11 +25,20 @@ FROM scratch
 COPY --from=download /tmp/package /
 """
 ALPINE = re.compile(r'apk update.*?update-ca-certificates|"[^"]*/harden.sh"', re.DOTALL)
-SPEC = """
+SPEC = """\
+name = "foreign"
+domain = "caddy.example.com"
+vip = "203.0.113.20"
+
+[servers]
+lb = { a = "203.0.113.11" }                 # a single one, as behind a provider's own
+web = { a = "203.0.113.11" }
+db = { a = "203.0.113.11", b = "203.0.113.12", c = "203.0.113.13" }
+app = { d = "203.0.113.14", e = "203.0.113.15" }
+
 [apps.caddy]
 path = "../caddy"
 dockerfile = "Dockerfile"
-host = "caddy.example.com"
 health = "/"
 
 [apps.wiki]

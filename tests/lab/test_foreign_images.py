@@ -3,17 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import ExitStack
 
 import pytest
 
+from colonnade.model.container_image import ENTER
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.foreign_images import SPEC, write_foreign
+from tests.lab.machines import on
 from tests.lab.podman import podman
-from tests.lab.sites import LabSite, copied
+from tests.lab.releases import rewritten
+from tests.lab.sites import LabSite, renamed
 from tests.lab.visits import visits
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
+PAGES = {
+    "caddy": ("caddy", "/", "caddy serves"),
+    "wiki": ("dokuwiki", "/dokuwiki/doku.php", "DokuWiki"),
+    "music": ("supysonic", "/user/login", "Supysonic"),
+    "redis": ("redis-commander", "/", "Redis Commander"),
+}
+"""By app: its folder, a page, and words on it."""
 
 
 @pytest.fixture(scope="module")
@@ -21,33 +33,49 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     folder = tmp_path_factory.mktemp("foreign")
     with podman(folder):
         write_foreign(folder)
-        with standing(copied("trio", folder, SPEC)) as site:
+        spec = folder / "site/colonnade.toml"
+        spec.parent.mkdir()
+        spec.write_text(SPEC)
+        renamed(spec)
+        with standing(LabSite(spec)) as site:
             yield site
 
 
-@pytest.mark.parametrize(
-    ("host", "path", "text"),
-    [
-        ("caddy.example.com", "/", "caddy serves"),
-        ("wiki.example.com", "/dokuwiki/doku.php", "DokuWiki"),
-        ("music.example.com", "/user/login", "Supysonic"),
-        ("redis.example.com", "/", "Redis Commander"),
-    ],
-)
-def test_each_serves_its_page(site: LabSite, host: str, path: str, text: str) -> None:
-    status, _, body = asked(site, host, path)
+def runs_second_edition(site: LabSite, app: str) -> bool:
+    script = f"for pid in $(pgrep -u app-{app}); do grep -s EDITION=second /proc/$pid/root{ENTER}; done; true"
+    return bool(on(site, "d", script))
+
+
+@pytest.mark.parametrize("app", PAGES)
+def test_each_serves_its_page(site: LabSite, app: str) -> None:
+    _, path, text = PAGES[app]
+    status, _, body = asked(site, f"{app}.example.com", path)
     assert status == 200
     assert text in body
 
 
-def test_a_bad_release_and_a_rollback_fail_no_request(site: LabSite) -> None:
-    file = site.spec.parent.parent / "caddy/Caddyfile"
+@pytest.mark.parametrize("app", PAGES)
+def test_a_bad_release_a_deploy_and_a_rollback_fail_no_request(site: LabSite, app: str) -> None:
+    folder, path, _ = PAGES[app]
+    file, options = site.spec.parent.parent / folder / "Dockerfile", ("--app", app, "-e", "lab")
     good = file.read_text()
-    with visits(site, "caddy.example.com", "/") as statuses:
-        file.write_text(good.replace("respond", "no-such-directive"))
-        assert site.run("deploy", "--app", "caddy", "-e", "lab", check=False).returncode == 1
-        file.write_text(good.replace("serves", "serves again"))
-        site.run("deploy", "--app", "caddy", "-e", "lab")
-        assert asked(site, "caddy.example.com", "/")[2] == "caddy serves again"
-        site.run("rollback", "--app", "caddy", "-e", "lab")
+    with visits(site, f"{app}.example.com", path) as statuses:
+        with rewritten(file, f'{good}\nCMD ["/no-such-program"]\nENTRYPOINT []\n'):
+            failed = site.run("deploy", *options, check=False)
+        assert (failed.returncode, "keeps exiting" in failed.stderr) == (1, True), failed.stderr
+        with rewritten(file, f"{good}\nENV EDITION=second\n"):
+            site.run("deploy", *options)
+        assert runs_second_edition(site, app)
+        site.run("rollback", *options)
+        until(lambda: not runs_second_edition(site, app), "the workers of the new release should end")
     assert set(statuses) == {200}
+
+
+def test_the_loss_of_an_app_server_fails_no_request(site: LabSite) -> None:
+    with ExitStack() as stack:
+        statuses = {app: stack.enter_context(visits(site, f"{app}.example.com", PAGES[app][1])) for app in PAGES}
+        site.lab("stop", "d")
+        site.await_verdict("degraded")
+        site.lab("start", "d")
+        site.await_verdict()
+    assert {app: set(seen) for app, seen in statuses.items()} == {app: {200} for app in PAGES}

@@ -5,8 +5,12 @@ They need podman and busybox-static on this computer. The base of the second com
 
 from __future__ import annotations
 
+import os
+import pty
 import shutil
+import subprocess
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -177,6 +181,14 @@ def test_commands_by_hand_see_the_image(site: LabSite) -> None:
     assert run("for f in /www/x /etc/x /root/x; do (: >$f) 2>/dev/null && echo $f; done; : >spool/x && echo ok") == "ok"
     run("echo seen >media/note")
     assert run("busybox cat media/note", "b") == "seen"
+
+
+def test_a_command_in_the_image_gets_a_terminal(site: LabSite) -> None:
+    words = ("exec", "--app", "shop", "-e", "lab", "--", "/bin/busybox", "sh", "-c", "test -t 0 && test -t 1 && pwd")
+    with ExitStack() as stack:
+        main, side = (stack.enter_context(os.fdopen(end, "r+b", buffering=0)) for end in pty.openpty())
+        subprocess.run([site.command, *words], cwd=site.spec.parent, stdin=side, stdout=side, check=True, timeout=60)
+        assert b"/www" in main.read(4096)
 
 
 def test_a_job_runs_in_the_image_and_its_status_arrives(site: LabSite) -> None:
