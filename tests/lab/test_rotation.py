@@ -102,6 +102,18 @@ def test_a_killed_rotation_is_finished_by_a_rerun(trio: LabSite) -> None:
 
 
 @pytest.mark.long
+def test_no_rotation_begins_while_a_server_is_unreachable(trio: LabSite) -> None:
+    before = file_of(trio).read_bytes()
+    trio.lab("stop", "c")
+    done = trio.run("secrets", "rotate", "database", "-e", "lab", "--yes", check=False)
+    trio.lab("start", "c")
+    trio.await_verdict()
+    assert done.returncode == 4
+    assert "they would keep the old secrets" in done.stderr
+    assert file_of(trio).read_bytes() == before
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("secret", ["key", "cache"])
 def test_other_secrets_are_replaced_under_load(trio: LabSite, secret: str) -> None:
     rotate(trio, secret)

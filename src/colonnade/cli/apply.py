@@ -50,7 +50,7 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been reported."""
     started = perf_counter()
     async with read_site_state(session) as state:
-        require_all(state, reachable)
+        require_all(state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
         require_supported_debian(state.design, state.actual)
         await require_newest(session.site, session.vault, state.fleet)
         plan = state.plan()
@@ -75,22 +75,18 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
 async def converge_with(session: Session) -> None:
     """The same for a verb that has the site's lock and was agreed to."""
     async with read_site_state(session) as state:
-        require_all(state)
+        require_all(state, "bring them back")
         if (plan := state.plan()).changes:
             await execute(state, plan)
 
 
-def require_all(state: SiteState, reachable: bool = False) -> None:
+def require_all(state: SiteState, hint: str, reachable: bool = False) -> None:
     for error in state.failures.values():
         log(f"{'warning' if reachable else 'error'}: {error}")
     if not state.failures or (reachable and state.actual):
         return
-    raise UserError(
-        "",
-        f"{', '.join(state.failures)} cannot be reached; nothing was changed",
-        "bring them back, or continue without them: colonnade apply --reachable",
-        exit_code=Exit.UNREACHABLE,
-    )
+    problem = f"{', '.join(state.failures)} cannot be reached; nothing was changed"
+    raise UserError("", problem, hint, exit_code=Exit.UNREACHABLE)
 
 
 def _confirm(session: Session, state: SiteState, plan: Plan, seconds: float, yes: bool) -> None:

@@ -96,7 +96,7 @@ async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -
 async def _require_nothing_pending(session: Session) -> None:
     """A rotation changes secrets and nothing else."""
     async with read_site_state(session) as state:
-        require_all(state)
+        require_all(state, "bring them back or remove them from the site: they would keep the old secrets")
         if changes := state.plan().changes:
             problem = f"{len(changes)} other changes are pending"
             raise UserError(session.site.name, problem, "colonnade apply first", exit_code=Exit.CHANGES_PENDING)
