@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from bench import worker_start
 from bench.command import COLONNADE
 from bench.lab_site import why_not
 from bench.row import Row, at_most, skipped
@@ -88,12 +89,14 @@ def deployed(spec: Path, rate: int) -> Iterable[Row]:
     try:
         with copied(spec) as copy:
             session = open_session(copy, "lab")
+            app = session.site.apps[0]
+            yield from worker_start.compared(session.site)
             change(session)
-            yield from _without_load(copy, session.site.apps[0])
+            yield from _without_load(copy, app)
             change(session)
             for verb, limit in (("deploy", SECONDS), ("rollback", BACK)):
-                seen = asyncio.run(under_load(session, verb, copy, rate))
-                yield from _rows(_successful(seen), rate, limit)
+                seen = asyncio.run(under_load(session, f"{verb} --app {app.name}", copy, rate))
+                yield from _rows(_successful(replace(seen, verb=verb)), rate, limit)
     except UserError as error:
         yield skipped("deploy and rollback under load", f"{error.problem}; try: {error.hint}")
 
@@ -103,7 +106,7 @@ def _without_load(spec: Path, app: App) -> Iterator[Row]:
     kind = " of an image" if app.image else ""
     for verb, limit in (("deploy", IMAGE_SECONDS if app.image else IDLE_SECONDS), ("rollback", BACK)):
         seen, began = Seen(verb), time.monotonic()
-        seen.code, seen.output, seen.errors = asyncio.run(_verb(verb, spec))
+        seen.code, seen.output, seen.errors = asyncio.run(_verb(f"{verb} --app {app.name}", spec))
         whole = f"{time.monotonic() - began:.1f} s with the build" if verb == "deploy" else ""
         yield at_most(f"{verb}{kind} without load", _successful(seen).seconds, limit, "s", 1, whole)
 
