@@ -34,8 +34,11 @@ FENCE = "/run/colonnade-failover"
 FENCE_TABLE = "table inet colonnade_failover"
 ETCD_PORT, POSTGRES_PORT, PATRONI_PORT = 2379, 5432, 8008
 
-# Seconds between two checks.
-INTERVAL = 1
+# Seconds between two checks. A primary that is alone fences itself within this, two attempts and etcd's timeout of 1 s:
+# no later than its replicas can begin to vote.
+INTERVAL = 0.5
+# Seconds for an attempt to connect. Three attempts at each of two ports fill the silence.
+ATTEMPT = 0.3
 # Seconds without an answer after which a primary is lost.
 SILENCE = 2
 # Seconds for which a vote counts. The fence stays longer than that.
@@ -273,8 +276,8 @@ def remove_fence() -> None:
 
 
 def accepts(addresses: list[str], port: int) -> bool:
-    """Whether one of the addresses accepts a connection within 0.4 s. All are tried at once."""
-    deadline = time.monotonic() + 0.4
+    """Whether one of the addresses accepts a connection in time. All are tried at once."""
+    deadline = time.monotonic() + ATTEMPT
     attempts = [start_connection(address, port) for address in addresses]
     while attempts and (left := deadline - time.monotonic()) > 0:
         for attempt in select.select([], attempts, [], left)[1]:
