@@ -105,7 +105,7 @@ def test_a_killed_rotation_is_finished_by_a_rerun(trio: LabSite) -> None:
 def test_no_rotation_begins_while_a_server_is_unreachable(trio: LabSite) -> None:
     before = file_of(trio).read_bytes()
     trio.lab("stop", "c")
-    done = trio.run("secrets", "rotate", "database", "-e", "lab", "--yes", check=False)
+    done = trio.run("secrets", "rotate", "all", "-e", "lab", "--yes", check=False)
     trio.lab("start", "c")
     trio.await_verdict()
     assert done.returncode == 4

@@ -81,6 +81,17 @@ def test_a_slow_replica_leaves_the_rotation_unless_all_are_slow(guestbook: LabSi
     until(lambda: all(weight(guestbook, name) == 1 for name in replicas), "a replica stays out of rotation", 60)
 
 
+def test_reads_leave_a_drained_replica(guestbook: LabSite, servers: dict[str, str]) -> None:
+    replicas = set(servers.values()) - {guestbook.primary("patroni")}
+    until(lambda: readers(guestbook, servers) <= replicas, "replicas should answer reads", 45)
+    used = min(readers(guestbook, servers))
+    guestbook.run("drain", used, "-e", "lab")
+    try:
+        until(lambda: readers(guestbook, servers) == replicas - {used}, "the drained replica still answers reads", 45)
+    finally:
+        guestbook.run("undrain", used, "-e", "lab")
+
+
 def test_other_users_cannot_make_pgbouncer_reconnect(guestbook: LabSite) -> None:
     output = on(guestbook, "app1", f"runuser -u nobody -- socat /dev/null UNIX-CONNECT:{RECONNECT_SOCKET} 2>&1 || true")
     assert "Permission denied" in output
