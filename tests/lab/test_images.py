@@ -69,8 +69,10 @@ CMD ["/bin/busybox", "httpd", "-f", "-v", "-p", "3000", "-h", "/www"]
 NOTE_DOCKERFILE = """\
 FROM scratch
 COPY busybox /bin/busybox
+# As in Alpine, the shell and all other programs are links to busybox.
+RUN ["/bin/busybox", "--install", "-s", "/bin"]
 COPY index.html /www/
-CMD ["/bin/busybox", "sh", "-c", "exec busybox httpd -f -p $PORT -h /www"]
+CMD exec httpd -f -p $PORT -h /www
 """
 ASGI = """\
 async def app(scope, receive, send):
@@ -81,8 +83,10 @@ async def app(scope, receive, send):
 PHP_BASE = "localhost/colonnade-test-php"
 PHP_DOCKERFILE = f"""\
 FROM {PHP_BASE}
+RUN {INSTALL} gosu
 COPY log.conf /etc/apache2/conf-enabled/
 COPY index.php /var/www/html/
+ENTRYPOINT ["gosu", "www-data"]
 CMD ["/bin/sh", "-c", ". /etc/apache2/envvars && exec apache2 -D FOREGROUND"]
 """
 LOG = "ErrorLog /dev/stderr\nCustomLog /dev/stdout combined\n"

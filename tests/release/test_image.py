@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import platform
+import subprocess
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -16,6 +17,7 @@ from colonnade.model.app import App, Job, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.release.build.archive import Member
 from colonnade.release.build.bundle import Bundle, build
+from colonnade.release.build.container_engine import hint_for
 from colonnade.release.build.wheels import Target
 from tests.release.engine import FakeEngine
 
@@ -179,6 +181,30 @@ def test_a_migration_at_each_start_is_a_warning(
     assert not [text for text in lines if "migrates the database" in text]
 
 
+@pytest.mark.parametrize(
+    ("script", "warnings"),
+    [("chown -R app /data", 1), ('exec su app -c "$*"', 1), ('[ "$(id -u)" != 0 ] || chown app .', 0), ("# su -", 0)],
+)
+def test_an_entry_point_that_needs_root_is_a_warning(
+    engine: FakeEngine, make: Build, script: str, warnings: int
+) -> None:
+    engine.config["Entrypoint"] = ["entrypoint.sh"]
+    engine.files["usr/local/bin/entrypoint.sh*"] = f"#!/bin/sh\n{script}\n"
+    engine.write("1")
+    lines: list[str] = []
+    make(lines.append)
+    assert sum("needs root" in line and script in line for line in lines) == warnings
+
+
+def test_gosu_runs_its_command_as_the_user_that_it_is(engine: FakeEngine, make: Build) -> None:
+    engine.files |= {"usr/sbin/gosu*": "ELF", "usr/share/lintian/overrides/gosu": "text"}
+    engine.write("1")
+    files = root(make())
+    words = ["/bin/sh", "-s", "app:app", "/bin/echo", "two  words"]
+    assert subprocess.check_output(words, input=files["usr/sbin/gosu"].read()) == b"two  words\n"
+    assert files["usr/share/lintian/overrides/gosu"].read() == b"text"
+
+
 def test_options_of_the_build(engine: FakeEngine, make: Build) -> None:
     image = replace(BUILT, target="live", build_args=(("NODE_ENV", "production"),), build_secrets=("NPM_TOKEN",))
     make(image=image)
@@ -227,6 +253,10 @@ def test_without_podman_and_docker(make: Build, monkeypatch: pytest.MonkeyPatch)
     with pytest.raises(UserError, match="needs podman or docker") as caught:
         make()
     assert "apt install podman" in caught.value.hint
+
+
+def test_a_docker_without_buildkit_is_told_what_to_install() -> None:
+    assert "docker-buildx" in hint_for("the --mount option requires BuildKit. Refer to", "docker", "build")
 
 
 def test_docker_does_where_there_is_no_podman(engine: FakeEngine, make: Build) -> None:

@@ -22,6 +22,8 @@ from colonnade.release.build.static_files import served
 from colonnade.release.build.uploads import report_local_files
 
 ACCOUNTS = ("passwd", "group")
+USER_SWITCHERS = ("/gosu", "/su-exec")
+"""`gosu USER COMMAND` needs root. Programs already start as the app's user, so only the command is left to run."""
 
 
 def build_image(
@@ -53,6 +55,7 @@ def layers(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree
     if app.uploads:
         folder = tree.resolve_folder(config.absolute(app.uploads.path))
         tree.put(Member(folder, b"", target=uploads_mount(app)))
+    _replace_user_switchers(tree)
     _add_own(config, tree)
     yield layer(ROOT, tree.in_order())
 
@@ -82,6 +85,12 @@ def _make_writable(app: App, path: str, config: ImageConfig, tree: ImageTree) ->
     for member in content:
         moved = f"{INITIAL.strip('/')}/{member.name}"
         tree.members[moved] = Member(moved, member.content, member.executable, member.target, folder=member.folder)
+
+
+def _replace_user_switchers(tree: ImageTree) -> None:
+    for member in tuple(tree.members.values()):
+        if member.executable and f"/{member.name}".endswith(USER_SWITCHERS):
+            tree.put(Member(member.name, f'#!{SHELL}\nshift\nexec "$@"\n'.encode(), executable=True))
 
 
 def _add_own(config: ImageConfig, tree: ImageTree) -> None:

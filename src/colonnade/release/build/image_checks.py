@@ -8,7 +8,7 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.release.build.image_start import ImageConfig, small_text
+from colonnade.release.build.image_start import PATH, ImageConfig, small_text
 from colonnade.release.build.image_tree import ImageTree
 from colonnade.release.build.private_files import is_private_file, is_private_folder
 
@@ -22,6 +22,9 @@ S6 = ("etc/s6-overlay", "etc/s6")
 SUPERVISOR_USER = re.compile(rb"(?m)^\s*user\s*=")
 """In the settings of supervisord, which can change the user of a program only as root."""
 MIGRATES = re.compile(r"\bdb:(?:migrate|prepare)\b|\bmigrate\b|\b(?:alembic|db) upgrade\b|\bmigrations:migrate\b")
+NEEDS_ROOT = re.compile(r"(?:^|[;&|]\s*|\bexec\s+)(?:chown|usermod|groupmod|su|sudo|runuser|setpriv)\s")
+ASKS_FOR_USER = re.compile(r"\bid -u\b|\bwhoami\b|\$\{?EUID\b")
+"""Such a script leaves out what needs root, as those of Docker's official images do."""
 SHOWN = 5
 LARGE = 1_000_000_000
 """Bytes. Engines count all layers, with files that a later one deletes: an image of 0.7 GB had 1.1."""
@@ -63,13 +66,28 @@ def root_supervisor(app: App, config: ImageConfig, tree: ImageTree) -> str | Non
     return next((SUPERVISORS[name] for name in names if name in SUPERVISORS), None)
 
 
-def migration_at_start(app: App, config: ImageConfig, tree: ImageTree) -> str | None:
-    """The line that migrates the database whenever a worker starts, in the command itself or in its script."""
+def start_lines(app: App, config: ImageConfig, tree: ImageTree) -> list[str]:
+    """What runs whenever a worker starts: the command itself and the scripts that it names, without comments."""
     words = (*config.entrypoint, *(() if app.command else config.command))
-    members = (tree.members.get(tree.resolve(config.absolute(word))) for word in words)
-    texts = [*words, *(small_text(member).decode(errors="replace") for member in members if member)]
+    folders = (config.folder, *dict(config.env).get("PATH", PATH).split(":"))
+    paths = (config.absolute(str(PurePosixPath(folder, word))) for word in words for folder in folders)
+    files = (small_text(member) for path in paths if (member := tree.members.get(tree.resolve(path))))
+    texts = [*words, *(file.decode(errors="replace") for file in files if b"\0" not in file)]
     lines = (line.strip() for text in texts for line in text.splitlines())
-    return next((line for line in lines if MIGRATES.search(line) and not line.startswith("#")), None)
+    return [line for line in lines if not line.startswith("#")]
+
+
+def start_warnings(lines: list[str]) -> Iterator[str]:
+    if line := next(filter(MIGRATES.search, lines), None):
+        yield (
+            f"each start of a worker migrates the database, with {line!r}: name that command in migrate, which runs it "
+            'once for each release, and start without it, by entrypoint = "" or another command'
+        )
+    if (line := next(filter(NEEDS_ROOT.search, lines), None)) and not any(map(ASKS_FOR_USER.search, lines)):
+        yield (
+            f"the image starts with {line!r}, which needs root, and apps are not: start without it, by "
+            'entrypoint = "" or another command, and name the folders that the program changes in writable'
+        )
 
 
 def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
@@ -78,11 +96,7 @@ def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
         more = f" and {len(private) - SHOWN} more" if len(private) > SHOWN else ""
         lines = " and ".join(f'"{ignored_as(app.path, name)}"' for name in private[:SHOWN])
         yield f"the image has files that look private: {named}{more} (to leave them out, add {lines} to .dockerignore)"
-    if line := migration_at_start(app, config, tree):
-        yield (
-            f"each start of a worker migrates the database, with {line!r}: name that command in migrate, which runs it "
-            'once for each release, and start without it, by entrypoint = "" or another command'
-        )
+    yield from start_warnings(start_lines(app, config, tree))
     writable = app.image.writable if app.image else ()
     for volume in config.volumes:
         if volume not in writable and not (app.uploads and app.uploads.path == volume):
