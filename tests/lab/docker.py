@@ -30,7 +30,8 @@ def docker(folder: Path) -> Iterator[dict[str, str]]:
     def answers() -> bool:
         return subprocess.run(["docker", "version"], env=os.environ | variables, capture_output=True).returncode == 0
 
-    with subprocess.Popen(["unshare", "--net", "--mount", "sh", "-ec", script]) as daemon:
+    # It sets sysctls of its own network, and in a container the inherited /proc/sys is read-only.
+    with subprocess.Popen(["unshare", "--net", "--mount-proc", "sh", "-ec", script]) as daemon:
         try:
             until(answers, "dockerd should answer")
             yield variables
