@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import pytest
+
 from tests.lab.waiting import until
 
 PACKAGES = ("docker.io", "containerd", "runc", "tini")
@@ -19,6 +21,8 @@ WRITTEN = "/run /opt /etc/docker"
 @contextmanager
 def docker(folder: Path) -> Iterator[dict[str, str]]:
     """Variables with which docker is the only engine. Its builds have no network."""
+    if not any(os.access(f"/sys/fs/cgroup/{group}/cgroup.procs", os.W_OK) for group in (".", "cpuset")):
+        pytest.skip("docker runs no container where control groups are read-only")
     root = unpack(folder)
     programs = f"{root}/usr/bin:{root}/usr/sbin"
     variables = {"PATH": programs, "DOCKER_HOST": f"unix://{folder}/s", "DOCKER_CONFIG": f"{root}/usr/libexec/docker"}
