@@ -35,7 +35,7 @@ FENCE_TABLE = "table inet colonnade_failover"
 ETCD_PORT, POSTGRES_PORT, PATRONI_PORT = 2379, 5432, 8008
 
 # Seconds between two checks. A primary that is alone fences itself within this, two attempts and etcd's timeout of 1 s:
-# no later than its replicas can begin to vote.
+# about when its replicas begin to vote. The promotion comes after that.
 INTERVAL = 0.5
 # Seconds for an attempt to connect. Three attempts at each of two ports fill the silence.
 ATTEMPT = 0.3
