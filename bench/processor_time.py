@@ -5,10 +5,27 @@ from __future__ import annotations
 import os
 from collections import Counter
 from pathlib import Path
+from typing import NamedTuple
 
 from colonnade.errors import UserError
 from colonnade.lab import cgroups
 from colonnade.lab.spec import Machine
+
+
+class Ticks(NamedTuple):
+    """Of all processors of this computer, since it started."""
+
+    idle: int
+    total: int
+
+    def busy_since(self, before: Ticks) -> float:
+        """Percent."""
+        return 100 - 100 * (self.idle - before.idle) / (self.total - before.total)
+
+
+def computer_ticks() -> Ticks:
+    user, nice, system, idle, iowait, irq, softirq, steal = map(int, Path("/proc/stat").read_text().split()[1:9])
+    return Ticks(idle + iowait, user + nice + system + idle + iowait + irq + softirq + steal)
 
 
 def used_by(pid: int) -> float:

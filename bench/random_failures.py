@@ -1,12 +1,13 @@
-"""Drills that nobody chose: each number stands for one way to lose a primary, the same one every time."""
+"""Random drills: each number is one way to lose a primary, the same one every time."""
 
 from __future__ import annotations
 
+from math import exp, log
 from random import Random
 
 from colonnade.drill.catalogue import Drill, FaultStep, TargetRule
 
-# A server is gone, stands still, or is cut from some or all of the others.
+# The server crashes, is paused, or is partitioned from some or all of the others.
 LOSSES = (
     ("server", "lose"),
     ("server", "pause"),
@@ -16,7 +17,7 @@ LOSSES = (
     ("base", "cut-in"),
     ("base", "cut-out"),
 )
-# What works badly, or only a part of it.
+# The server works badly, or one of its daemons fails.
 PARTIAL = (
     ("base", "lose-packets"),
     ("patroni", "kill-all"),
@@ -28,23 +29,26 @@ PARTIAL = (
     ("etcd", "kill"),
     ("etcd", "freeze"),
 )
-# Seconds. Some end before Patroni's lease does (20 s), some after.
+# Seconds, on a logarithmic scale. Two of five faults end within 6 s, during the vote or the promotion, where the order
+# of events matters most. One of seven outlasts Patroni's lease of 20 s.
 SHORTEST, LONGEST = 2.0, 30.0
-# Every third time another database server fails as well, within ten seconds.
+# In a third of the runs another database server fails as well, within ten seconds.
 SECOND, WITHIN = 1 / 3, 10.0
+# Seconds of load before the fault. The series judges no response times, which would need more.
+BEFORE = 2.0
 
 
 def random_failure(number: int) -> Drill:
-    """Half of them lose the primary's server, the others hurt it. A second server fails only in part: etcd votes on."""
-    chance = Random(f"failover/{number}")  # noqa: S311  no secret follows from it
-    steps = [_step(chance, chance.choice((LOSSES, PARTIAL)), TargetRule.PRIMARY)]
-    if chance.random() < SECOND:
-        steps.append(_step(chance, PARTIAL[1:], TargetRule.STANDBY, chance.uniform(0, WITHIN)))
+    """In half of them the primary's server is lost. A second server fails only in part."""
+    random = Random(f"failover/{number}")  # noqa: S311  no secret follows from it
+    steps = [_step(random, random.choice((LOSSES, PARTIAL)), TargetRule.PRIMARY)]
+    if random.random() < SECOND:
+        steps.append(_step(random, PARTIAL[1:], TargetRule.STANDBY, random.uniform(0, WITHIN)))
     title = ", then ".join(f"{step.component} {step.fault} of the {step.where}" for step in steps)
-    return Drill(f"failover-{number}", title, tuple(steps), "primary-lost")
+    return Drill(f"failover-{number}", title, tuple(steps), "primary-lost", before=BEFORE, after=0)
 
 
-def _step(chance: Random, faults: tuple[tuple[str, str], ...], where: TargetRule, after: float = 0.0) -> FaultStep:
-    component, fault = chance.choice(faults)
-    duration = round(chance.uniform(SHORTEST, LONGEST), 1)
+def _step(random: Random, faults: tuple[tuple[str, str], ...], where: TargetRule, after: float = 0.0) -> FaultStep:
+    component, fault = random.choice(faults)
+    duration = round(exp(random.uniform(log(SHORTEST), log(LONGEST))), 1)
     return FaultStep(component, fault, where, duration, of="patroni", after=round(after, 1))

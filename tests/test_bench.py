@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import islice
 from pathlib import Path
 
 from bench.deploy import first_module
-from bench.failovers import Failover, append, read_table, summary
+from bench.failover_table import Failover, append, free_numbers, read_table, summary
+from bench.failovers import TABLE
 from bench.random_failures import random_failure
 
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
@@ -32,12 +34,32 @@ def test_a_number_stands_for_one_failure_that_the_guestbook_can_have() -> None:
     assert {(step.component, step.fault) for drill in drills for step in drill.steps} <= possible
 
 
+def row(number: int, faults: str = "server lose 9.0 s", outage: str = "4.81", wrong: str = "") -> Failover:
+    return Failover(str(number), "2026-12-24T21:00:00Z", "10", "50", faults, outage, "1" if wrong else "0", wrong)
+
+
 def test_failovers_are_summed_up_by_their_first_fault(tmp_path: Path) -> None:
     table = tmp_path / "failovers.csv"
-    append(table, Failover("1", "2026-12-24T21:00:00Z", "server lose 9.0 s", "4.81", "0", ""))
-    append(table, Failover("2", "2026-12-24T21:01:00Z", "server lose 3.0 s + etcd kill 2.0 s", "5.25", "1", "history"))
+    append(table, row(1))
+    append(table, row(2, "server lose 9.0 s + etcd kill 2.0 s", "5.25", "ledger"))
+    append(table, row(3, "server lose 2.0 s", "2.10"))
     text = list(summary(read_table(table)))
-    assert text[0] == "2 runs, 1 lost writes"
-    assert text[2].split() == ["server", "lose", "2", "5.03", "5.25", "5.25"]
-    assert text[3].split()[-4:] == ["1", "4.81", "4.81", "4.81"]
-    assert text[-1].endswith("etcd kill 2.0 s: history")
+    assert text[0] == "3 runs, 1 lost writes"
+    assert text[2].split() == ["server", "lose", "3", "4.81", "5.25", "5.25"]
+    # Neither the run with a second fault, nor the one whose server was back before a failover.
+    assert text[3].startswith("one of 10 servers") and text[3].split()[-4:] == ["1", "4.81", "4.81", "4.81"]
+    assert text[-1].endswith("etcd kill 2.0 s: ledger")
+
+
+def test_the_series_goes_on_with_the_numbers_that_have_no_row(tmp_path: Path) -> None:
+    table = tmp_path / "failovers.csv"
+    for number in (3, 1):
+        append(table, row(number))
+    assert list(islice(free_numbers(table), 3)) == [2, 4, 5]
+
+
+def test_the_table_has_what_its_numbers_stand_for() -> None:
+    """A change of the random failures would make its rows impossible to repeat."""
+    for failover in read_table(TABLE):
+        step = random_failure(int(failover.number)).steps[0]
+        assert failover.faults.startswith(f"{step.component} {step.fault} {step.duration} s")

@@ -14,7 +14,7 @@ from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed
 from colonnade.drill.judgement.budget import named
-from colonnade.drill.schedule import BEFORE, Planned, schedule
+from colonnade.drill.schedule import Planned, schedule
 from colonnade.errors import UserError
 from colonnade.model.app import Pages
 from colonnade.model.fault import Fault
@@ -78,7 +78,7 @@ def test_every_drill_applies_to_the_examples_but_for_two_of_three_servers(drill:
         return
     found = schedule(drill, site, faults(site), all_well(site), 7)
     assert found
-    assert all(planned.at >= BEFORE and planned.hold > 0 for planned in found)
+    assert all(planned.at >= drill.before and planned.hold > 0 for planned in found)
 
 
 @settings(deadline=None)

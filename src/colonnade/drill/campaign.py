@@ -92,7 +92,7 @@ async def run_all(
             log(f"  {text}")
 
         began = perf_counter()
-        outcome = await _run_drill(target, run, inner, require, first=number == 1)
+        outcome = await run_with_retries(target, run, inner, require, first=number == 1)
         done(outcome)
         log(f"  {outcome.verdict}")
         await _sum_up(target, outcome, perf_counter() - began)
@@ -105,7 +105,7 @@ async def _sum_up(target: DrillTarget, outcome: Outcome, seconds: float) -> None
         await write_metrics(target.site, fleet, f"drill-{outcome.drill}", samples)
 
 
-async def _run_drill(
+async def run_with_retries(
     target: DrillTarget, drill: Run, log: Log, require: Callable[[SiteStatus], None], *, first: bool
 ) -> Outcome:
     """Begins again where nothing was broken: what an earlier drill has left may need time, and so may the computer."""

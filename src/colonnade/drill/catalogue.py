@@ -68,6 +68,10 @@ class Drill:
     """Name of the limits in budget.py; promise.py has what else holds where a whole server is lost."""
     holds_connections: bool = False
     """WebSockets and event streams are open all the while."""
+    before: float = 5.0
+    """Seconds of load before the first fault: enough for a p99, at some ten requests per second."""
+    after: float = 3.0
+    """Seconds of load after the site has recovered."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""

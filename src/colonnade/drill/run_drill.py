@@ -23,7 +23,7 @@ from colonnade.drill.load.headroom import headroom, require_headroom
 from colonnade.drill.load.process import running
 from colonnade.drill.preconditions import require_no_failures
 from colonnade.drill.recorder import Recorder
-from colonnade.drill.schedule import BEFORE, Planned
+from colonnade.drill.schedule import Planned
 from colonnade.drill.site_load import load
 from colonnade.drill.sql.routes import Routes, open_routes
 from colonnade.drill.status_watch import fully_redundant, has_recovered
@@ -37,8 +37,6 @@ from colonnade.drill.workload.schema import prepare, remove
 from colonnade.errors import UserError
 from colonnade.remote.fleet import open_fleet
 
-# Of what came after, as much as of what was before.
-AFTER = 3.0
 # A lost replica that has to be copied anew needs minutes with a large database; in the lab it is seconds.
 HEALING = 180.0
 # Clients and operations per second of each SQL workload: enough for the checkers, little beside the visitors.
@@ -108,7 +106,7 @@ class DrillRun:
                     written_files(self.target, clock, self.recorder.operation) as files,
                 ):
                     begun = clock.now()
-                    await asyncio.sleep(BEFORE)
+                    await asyncio.sleep(self.drill.before)
                     require_headroom(process.summary)
                     require_no_failures(self.recorder.operations)
                     await self._watch_error_budget(self._inject_all(begun, routes))
@@ -145,7 +143,7 @@ class DrillRun:
                 group.create_task(self._inject(planned, begun, routes))
         self.log("waiting for full redundancy")
         if await fully_redundant(self.target, self.recorder, self.recorder.clock.now(), HEALING, self.known_reasons):
-            await asyncio.sleep(AFTER)
+            await asyncio.sleep(self.drill.after)
 
     def _require_healthy(self) -> None:
         """Only after the copies have been read: those that are there tell what was lost."""

@@ -14,8 +14,6 @@ from colonnade.model.fault import Fault
 from colonnade.model.probe import Reading, Readings
 from colonnade.model.site import Role, Site
 
-# Long enough for a p99 of what was before, at some ten requests per second.
-BEFORE = 5.0
 # Between two servers of a rolling loss: the one before must be back and caught up.
 APART = 25.0
 
@@ -45,7 +43,7 @@ def schedule(drill: Drill, site: Site, offered: Iterable[Fault], readings: Readi
         taken = {planned_fault.fault.server for planned_fault in planned}
         faults = _chosen(drill, step, site, offered_faults, readings, rng, taken)
         apart = APART + step.duration if step.where is TargetRule.TIERS else 0.0
-        first = BEFORE + step.after
+        first = drill.before + step.after
         planned += [Planned(first + apart * rank, fault, step.duration) for rank, fault in enumerate(faults)]
     return tuple(planned)
 
@@ -83,12 +81,13 @@ def _servers(step: FaultStep, site: Site, able: list[str], readings: Readings, r
     subject = [name for name in able if _has(readings, name, step.subject)]
     if step.where is TargetRule.MAJORITY:
         return sorted(rng.sample(subject, len(subject) // 2 + 1)) if len(subject) > 1 else []
-    fitting = [name for name in subject if _fits(step, readings[name])]
+    fitting = [name for name in subject if _fits(step, readings.get(name, ()))]
     return [rng.choice(fitting)] if fitting else []
 
 
 def _has(readings: Readings, server: str, component: str) -> bool:
-    return component in ("server", "operator", "base") or any(r.component == component for r in readings[server])
+    components = (reading.component for reading in readings.get(server, ()))
+    return component in ("server", "operator", "base", *components)
 
 
 def _fits(step: FaultStep, readings: tuple[Reading, ...]) -> bool:

@@ -8,7 +8,6 @@ from collections.abc import Collection
 from colonnade.drill.history import StatusSample
 from colonnade.drill.recorder import Recorder
 from colonnade.drill.target import DrillTarget
-from colonnade.drill.waiting import pause
 from colonnade.model.site import Server
 from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.run_probes import Readings, run_probes
@@ -18,12 +17,11 @@ from colonnade.remote.fleet import LOGINS_AT_ONCE, open_fleet
 # A look costs each server 0.1 s of processor. In a lab they share the cores of one computer with the load: ten at once
 # left visitors without an answer for half a second.
 AT_ONCE_IN_LAB = 2
-POLL_SECONDS = 2.0
 
 
 async def check_status(target: DrillTarget) -> SiteStatus:
     readings, outside = await asyncio.gather(_readings(target), check_from_outside(target.site, target.ca_cert))
-    return judge(target.site, readings, outside)
+    return judge(target.watched_site, readings, outside)
 
 
 async def _readings(target: DrillTarget) -> Readings:
@@ -34,14 +32,8 @@ async def _readings(target: DrillTarget) -> Readings:
         async with gate, open_fleet((server,), target.site.access) as fleet:
             return await run_probes(target.layout, fleet, (server.name,))
 
-    results = await asyncio.gather(*(probe_server(server) for server in target.site.servers))
+    results = await asyncio.gather(*(probe_server(server) for server in target.watched_site.servers))
     return {name: readings for result in results for name, readings in result.items()}
-
-
-async def watch_status(target: DrillTarget, record: Recorder, until: asyncio.Event) -> None:
-    """A look every few seconds, until the event is set."""
-    while await pause(POLL_SECONDS, until):
-        record.status_samples.append(await timed(target, record))
 
 
 async def timed(target: DrillTarget, record: Recorder) -> StatusSample:
@@ -70,5 +62,5 @@ async def fully_redundant(
         good = good + 1 if has_recovered(sample, known_reasons) else 0
         if good == 2:
             return True
-        await asyncio.sleep(POLL_SECONDS)
+        await asyncio.sleep(target.poll_seconds)
     return False

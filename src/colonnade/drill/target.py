@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from colonnade.lab.spec import LabSpec
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.site import Site
+from colonnade.model.site import Role, Site
 from colonnade.observe.visitor_cas import visitor_cas
 
 
@@ -23,10 +23,20 @@ class DrillTarget:
     """Options by which any verb of the command finds this site."""
     lab: LabSpec | None = None
     """The machines of this computer, where a server can be lost; None on a site in production."""
+    watched_role: Role | None = None
+    """Only servers with this role are probed before and after a fault; None: all servers."""
+    poll_seconds: float = 2.0
+    """Between two status checks while the site recovers."""
 
     @property
     def site(self) -> Site:
         return self.layout.site
+
+    @property
+    def watched_site(self) -> Site:
+        if self.watched_role is None:
+            return self.site
+        return replace(self.site, servers=self.site.with_role(self.watched_role), vips=())
 
     @property
     def ca_cert(self) -> str:
