@@ -5,8 +5,10 @@ from __future__ import annotations
 import json
 import os
 import re
+import socket
 import subprocess
 import sys
+import time
 from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from types import ModuleType, SimpleNamespace
@@ -15,7 +17,7 @@ from typing import Any
 import pytest
 
 from colonnade.components.patroni.journals import JOURNALS
-from colonnade.components.patroni.programs.failover import can_commit_nothing, voters_for
+from colonnade.components.patroni.programs.failover import accepts, can_commit_nothing, voters_for
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
@@ -163,6 +165,28 @@ def test_withdraws_the_vote_before_it_removes_the_fence(etcd: Etcd, tmp_path: Pa
     etcd.reachable = True
     member.review_fence_later()
     assert not member.has_fence and f"{VOTES}db2" not in etcd.keys
+
+
+def test_a_clock_that_is_set_back_keeps_no_fence(etcd: Etcd, tmp_path: Path) -> None:
+    member = Member("db2", etcd, tmp_path, follows="db1")
+    member.replace_if_lost("db1")
+    in_an_hour = time.time() + 3600
+    os.utime(member.folder / "fence", (in_an_hour, in_an_hour))
+    member.program.review_fence(member.cluster)
+    assert not member.has_fence and f"{VOTES}db2" not in etcd.keys
+
+
+def test_a_check_does_not_wake_the_server() -> None:
+    """PostgreSQL would start a process for each connection that it accepts."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = server.getsockname()[1]
+        # The kernel completes a handshake after 0.2 s anyway: a busy computer may let that happen to one check.
+        assert all(accepts(["127.0.0.1"], port) for _ in range(10))
+        server.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            for _ in range(5):
+                server.accept()[0].close()
+    assert not accepts(["127.0.0.1"], port)
 
 
 def test_after_a_boot_no_vote_is_left(etcd: Etcd, tmp_path: Path) -> None:

@@ -80,11 +80,13 @@ def next_call(run: Run, members: tuple[str, ...]) -> Call | None:
 class Outside:
     """What the program has around it on a server."""
 
+    fence_age = 10.0 * failover.VOTE
+    """Seconds by the server's clock. A review may come at any moment, as if the clock had jumped ahead."""
+
     def __init__(self, run: Run, answers: Iterator[str]) -> None:
         self.run, self.given, self.slept = run, answers, 0.0
         clock = SimpleNamespace(monotonic=self.now, time=self.now, sleep=self.sleep)
-        # A fence that is reviewed is old enough: how long that takes must not matter.
-        paths = SimpleNamespace(getmtime=lambda path: -10.0 * failover.VOTE)
+        paths = SimpleNamespace(getmtime=lambda path: -self.fence_age)
         self.functions = {
             "time": clock,
             "os": SimpleNamespace(path=paths),

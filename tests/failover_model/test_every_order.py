@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.failover_model.cluster import Budget, Cluster, cluster_of_three, events, next_call_of
-from tests.failover_model.program import Outside, failover
+from tests.failover_model.program import Outside, Run, failover
 
 ALONE = (("db1", "db2"), ("db1", "db3"))
 """The primary goes on: etcd answers it."""
@@ -43,10 +43,17 @@ def test_a_primary_that_only_etcd_hears() -> None:
 
 @pytest.fixture
 def changed(monkeypatch: pytest.MonkeyPatch) -> Iterator[pytest.MonkeyPatch]:
-    """For a program with a mistake."""
+    """For a changed program or model."""
     next_call_of.cache_clear()
     yield monkeypatch
     next_call_of.cache_clear()
+
+
+def test_clocks_that_were_set_back(changed: pytest.MonkeyPatch) -> None:
+    """Every fence is from the future. It is reviewed all the same, and nothing is lost."""
+    changed.setattr(Outside, "fence_age", -3600.0)
+    assert next_call_of(Run("db2", fenced="db1", follows="db1"))
+    assert way_to_a_loss(cluster_of_three(Budget(), ALONE)) == []
 
 
 def test_it_finds_what_a_fence_is_for(changed: pytest.MonkeyPatch) -> None:

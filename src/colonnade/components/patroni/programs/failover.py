@@ -23,10 +23,12 @@ import os
 import re
 import select
 import socket
+import struct
 import subprocess
 import sys
 import time
 from binascii import a2b_base64
+from contextlib import ExitStack
 
 SETTINGS = f"{__file__}.json"
 # Exists while there is a fence, and contains the name of the fenced server.
@@ -119,7 +121,8 @@ def review_fence(cluster: Cluster) -> None:
             return
     else:
         age = time.time() - os.path.getmtime(FENCE)
-        if age < VOTE:
+        # A negative age means that the clock was set back. Safety does not depend on the age.
+        if 0 <= age < VOTE:
             return
         # If etcd does not answer, the vote may still count, and the fence stays.
         cluster.withdraw_vote()
@@ -192,7 +195,6 @@ class Cluster:
     def answers(self, *names: str) -> bool:
         """Whether PostgreSQL or Patroni of one of these members accepts a connection."""
         addresses = [self.members[name] for name in names]
-        # Patroni second: it logs each connection without a request.
         return accepts(addresses, POSTGRES_PORT) or accepts(addresses, PATRONI_PORT)
 
     def has_etcd(self) -> bool:
@@ -278,18 +280,22 @@ def remove_fence() -> None:
 def accepts(addresses: list[str], port: int) -> bool:
     """Whether one of the addresses accepts a connection in time. All are tried at once."""
     deadline = time.monotonic() + ATTEMPT
-    attempts = [start_connection(address, port) for address in addresses]
-    while attempts and (left := deadline - time.monotonic()) > 0:
-        for attempt in select.select([], attempts, [], left)[1]:
-            if attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0:
-                return True
-            attempts.remove(attempt)
+    with ExitStack() as sockets:
+        attempts = [sockets.enter_context(start_connection(address, port)) for address in addresses]
+        while attempts and (left := deadline - time.monotonic()) > 0:
+            for attempt in select.select([], attempts, [], left)[1]:
+                if attempt.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0:
+                    return True
+                attempts.remove(attempt)
     return False
 
 
 def start_connection(address: str, port: int) -> socket.socket:
     attempt = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
     attempt.setblocking(False)
+    # Ends the handshake with a reset instead of its last packet: otherwise PostgreSQL starts a process for each check.
+    attempt.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 0)
+    attempt.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     attempt.connect_ex((address, port))
     return attempt
 
