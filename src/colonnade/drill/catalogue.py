@@ -147,7 +147,7 @@ CATALOGUE = (
         "balancer-slow",
         "HAProxy is starved of CPU on a balancer that holds an address",
         (FaultStep("haproxy", "slow", TargetRule.HOLDER, DETECTED),),
-        "slow-server",
+        "slow-balancer",
     ),
     Drill(
         "haproxy-killed",

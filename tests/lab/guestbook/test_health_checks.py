@@ -11,6 +11,8 @@ from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+# srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
+DOWN_UNCHECKED, UP_CHECKED = (0, 0), (2, 4)
 
 
 @pytest.mark.parametrize(
@@ -60,14 +62,14 @@ def test_health_checks_keep_a_connection_until_the_server_is_drained(guestbook: 
 @pytest.mark.parametrize("backend", ["primary", "cache-web"])
 def test_a_healthy_primary_is_the_only_server_that_is_checked(guestbook: LabSite, backend: str) -> None:
     guestbook.await_verdict()
+    problem = "replicas should not be asked whether they are the primary"
+    until(lambda: check_states(guestbook, backend) == [DOWN_UNCHECKED, DOWN_UNCHECKED, UP_CHECKED], problem, 10)
 
-    def is_checked_alone() -> bool:
-        command = f"echo show servers state {backend} | socat stdio {ENDPOINTS}"
-        rows = [row.split() for row in on(guestbook, "app1", command).splitlines() if f" {backend} " in row]
-        # srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
-        return sorted((int(row[5]), int(row[13]) & 4) for row in rows) == [(0, 0), (0, 0), (2, 4)]
 
-    until(is_checked_alone, "replicas should not be asked whether they are the primary", 10)
+def test_the_primary_is_not_checked_among_the_replicas(guestbook: LabSite) -> None:
+    guestbook.await_verdict()
+    problem = "the primary should not be asked whether it is a replica"
+    until(lambda: check_states(guestbook, "replicas") == [DOWN_UNCHECKED, UP_CHECKED, UP_CHECKED], problem, 10)
 
 
 def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook: LabSite) -> None:
@@ -80,6 +82,12 @@ def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook
         tell_each(guestbook, "app1", ENDPOINTS, "primary", "enable health {0}; set server {0} health down")
     assert status.strip() == "200"
     guestbook.await_verdict()
+
+
+def check_states(site: LabSite, backend: str) -> list[tuple[int, int]]:
+    command = f"echo show servers state {backend} | socat stdio {ENDPOINTS}"
+    rows = [row.split() for row in on(site, "app1", command).splitlines() if f" {backend} " in row]
+    return sorted((int(row[5]), int(row[13]) & 4) for row in rows)
 
 
 def worker_clients(site: LabSite, server: str) -> set[str]:

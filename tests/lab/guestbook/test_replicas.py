@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from contextlib import contextmanager
 
 import pytest
 
 from colonnade.components.endpoints import SOCKET
-from colonnade.components.shared.daemon_faults import Daemon, slowed
 from colonnade.components.shared.replica_changes import RECONNECT_SOCKET
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
+from tests.lab.slow_daemons import slow
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
@@ -43,16 +42,6 @@ def weight(site: LabSite, replica: str) -> int:
     return int(on(site, "app1", f"echo get weight replicas/{replica} | socat stdio {SOCKET}").split()[0])
 
 
-@contextmanager
-def slow(site: LabSite, server: str) -> Iterator[None]:
-    fault = slowed(Daemon("patroni", "patroni.service", server))
-    on(site, server, fault.inject)
-    try:
-        yield
-    finally:
-        on(site, server, fault.undo)
-
-
 def test_reads_leave_replicas_that_lag_and_return(guestbook: LabSite, servers: dict[str, str]) -> None:
     primary = guestbook.primary("patroni")
     replicas = set(servers.values()) - {primary}
@@ -73,10 +62,10 @@ def test_a_slow_replica_leaves_the_rotation_unless_all_are_slow(guestbook: LabSi
     until(lambda: readers(guestbook, servers) <= replicas, "replicas should answer reads", 45)
     used = min(readers(guestbook, servers))
     (other,) = replicas - {used}
-    with slow(guestbook, used):
+    with slow(guestbook, used, "patroni"):
         until(lambda: weight(guestbook, used) == 0, "the slow replica stays in rotation", 45)
         until(lambda: readers(guestbook, servers) == {other}, "the slow replica still answers reads", 45)
-        with slow(guestbook, other):
+        with slow(guestbook, other, "patroni"):
             until(lambda: weight(guestbook, used) == 1, "one slow replica gets all reads", 45)
     until(lambda: all(weight(guestbook, name) == 1 for name in replicas), "a replica stays out of rotation", 60)
 

@@ -14,6 +14,7 @@ from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.probes import probes
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
 from colonnade.components.shared import latency_buckets as latency
+from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.bought_certificates import chain_and_key
 from colonnade.components.shared.certificate_options import CertificateOptions
@@ -51,10 +52,6 @@ DRAINED = f"{FOLDER}/edge"
 RING = "requests"
 # Prints the lines of the latest requests; a reload of HAProxy begins anew.
 RECENT = f"echo show events {RING} | timeout 2 socat stdio {BALANCER}"
-# Loopback only: whether this HAProxy itself is healthy, for keepalived, the probe and `ready`.
-ALIVE_PORT = 8405
-# 1 while it has ended; the same name is used in keepalived, which watches it.
-ENDED = "/run/colonnade-haproxy-ended"
 METRICS_PORT = 9101
 LATENCY_PORT = 9103
 # What concerns a visitor; HAProxy counts as much again about itself.

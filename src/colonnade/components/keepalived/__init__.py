@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.keepalived import haproxy_watch, mover
+from colonnade.components.keepalived import haproxy_watch, latency_watch, mover
 from colonnade.components.keepalived.alerts import alerts
+from colonnade.components.keepalived.latency_watch import is_latency_watched
 from colonnade.components.keepalived.mover import is_moved_by_provider
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.probes import probes
+from colonnade.components.shared.balancer_state import ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, MASTER, nothing_in_flight_anywhere
@@ -30,8 +32,6 @@ CHECK = f"{PROGRAMS}/haproxy-alive"
 ANNOUNCE = f"{PROGRAMS}/announce"
 DROP_IN = "/etc/systemd/system/keepalived.service.d/50-colonnade.conf"
 HANDED_OVER = f"{FOLDER}/balancer"
-# Written by HAProxy's unit.
-ENDED = "/run/colonnade-haproxy-ended"
 # So many are asked whether they are there. Of fewer than two, one loss would make this balancer give up as well.
 FEWEST, ENOUGH = 2, 8
 # Rows of `show stat`: of all proxies (-1) the backends (2), of each the sum of its servers (-1).
@@ -42,8 +42,12 @@ LEAVE = "for n in $(seq 100); do if {moved}; then systemctl reload haproxy && sl
 JOURNAL = Journal(
     "keepalived",
     "keepalived",
-    ("keepalived.service",),
-    ((r"\((\w+)\) Entering (\w+) STATE", r"\1 enters \2"),),
+    ("keepalived.service", latency_watch.SERVICE),
+    (
+        (r"\((\w+)\) Entering (\w+) STATE", r"\1 enters \2"),
+        (r"^HAProxy is slow", "gives up its addresses: HAProxy is slow"),
+        (r"^taking virtual addresses again: (.*)", r"takes addresses again: \1"),
+    ),
 )
 
 ONE_WAY_PARTITIONS = ("cut-in", "cut-peers", "cut-databases")
@@ -55,6 +59,8 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         yield Listener("keepalived", "vrrp", server.name, 0, allow=(Role.LB,), protocol="vrrp")
     if is_moved_by_provider(site):
         yield mover.listener(server)
+    if is_latency_watched(site):
+        yield latency_watch.listener(server)
 
 
 def priority(site: Site, vip: VirtualAddress, server: Server) -> int:
@@ -86,6 +92,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         peers=peers,
         lost=haproxy_watch.LOST,
         ended=ENDED,
+        slow=latency_watch.SLOW if is_latency_watched(site) else None,
         released=f"{PROGRAMS}/{released}",
         by_provider=is_moved_by_provider(site),
     )
@@ -101,6 +108,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "MARK": MARK,
         "TABLE": TABLE,
         "LOST": haproxy_watch.LOST,
+        "SLOW": latency_watch.SLOW,
         "RELEASED": f"{PROGRAMS}/{released}",
         "ADDRESSES": " ".join(vip.address for vip in site.vips),
     }
@@ -108,6 +116,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from shell_programs("keepalived", PROGRAMS, *names, **settings)
     if peers:
         yield from haproxy_watch.resources()
+    if is_latency_watched(site):
+        yield from latency_watch.resources(site, server)
     yield File(CONFIG, text, check="keepalived -t -f {path}")
     yield File(DROP_IN, render("keepalived", DROP_IN))
     yield Unit("keepalived.service", restart_on=(DROP_IN,), reload_on=(CONFIG,), effect="its addresses move")

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterable
 from functools import partial
 
+from colonnade.components.keepalived.latency_watch import SLOW
 from colonnade.components.keepalived.mover import SERVICE, is_moved_by_provider
 from colonnade.components.keepalived.programs.mover import HERE, STATE, YIELDED
 from colonnade.model.layout import Layout
@@ -14,11 +15,13 @@ from colonnade.model.site import Server
 
 
 def read_addresses(addresses: frozenset[str], output: Output) -> tuple[Status, str, dict[str, str]]:
-    """Which virtual addresses this balancer holds, from `ip -o addr`."""
+    """Which virtual addresses this balancer holds, from `ip -o addr`; `slow` follows if it has given them up."""
     if not output.text.startswith("active"):
         return Status.DOWN, "keepalived is not running", {}
     present = {word.partition("/")[0] for word in output.text.split()}
     held = sorted(addresses & present)
+    if output.text.rstrip().endswith("\nslow"):
+        return Status.DEGRADED, "HAProxy is slow: it has given up its addresses", {"addresses": " ".join(held)}
     return Status.OK, f"holds {', '.join(held)}" if held else "stands by", {"addresses": " ".join(held)}
 
 
@@ -35,6 +38,7 @@ def read_state(output: Output) -> tuple[Status, str, dict[str, str]]:
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     addresses = frozenset(vip.address for vip in layout.site.vips)
     command = "systemctl is-active keepalived.service && ip -o addr show scope global"
+    command += f" && if grep -qs 1 {SLOW}; then echo slow; fi"
     if addresses:
         yield Probe("keepalived", "keepalived.service", command, partial(read_addresses, addresses))
     if is_moved_by_provider(layout.site):

@@ -56,8 +56,8 @@ BUDGETS = (
     Budget("slow", 1, 1, MayFail.ANY, 4, late=10),
     # While it stays in rotation, 12 % of the reads are late.
     Budget("slow-replica", 2, 2, MayFail.NOTHING, 4, late=5),
-    # Slow is not lost: a balancer keeps its addresses.
-    Budget("slow-server", 2, 2, MayFail.NOTHING),
+    # It gives up its addresses within 2 s; its clients need 2 s more for new connections. Otherwise 25 % are late.
+    Budget("slow-balancer", 2, 2, MayFail.NOTHING, 4, late=5),
     Budget("balancer-killed", 0.5, 0.5, MayFail.ANY, 0.5),
     # A connection that lay idle when its balancer lost power is found dead by its next request: a POST each 0.6 s here.
     Budget("balancer-lost", 0.5, 0.5, MayFail.ANY, 1),

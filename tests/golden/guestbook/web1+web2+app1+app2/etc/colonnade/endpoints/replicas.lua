@@ -4,17 +4,29 @@
 
 -- A health check is a TLS handshake and a query: about 10 ms.
 local SLOW_MILLISECONDS = 100
--- A replica is slow from its second slow check within 5 s, until 10 s after its last one.
+-- A replica is slow after a slow check if PostgreSQL is slow too, or if it is the second within 5 s. It stays so for 10 s.
 local REPEAT_SECONDS, RECOVERY_SECONDS = 5, 10
 local POLL_MILLISECONDS = 250
 -- A token bucket. On an overloaded site replicas flap, and each new connection is one more process of PostgreSQL.
 local RECONNECT_BURST, RECONNECT_INTERVAL_MILLISECONDS = 4, 10000
 
+-- The first message of a client. PostgreSQL answers with one byte.
+local SSL_REQUEST = string.pack(">I4I4", 8, 80877103)
+
+local function postgres_is_slow(server)
+    local host, port = server:get_addr():match("^(.*):(%d+)$")
+    local socket = core.tcp()
+    socket:settimeout(SLOW_MILLISECONDS / 1000)
+    local answer = socket:connect(host, tonumber(port)) and socket:send(SSL_REQUEST) and socket:receive(1)
+    socket:close()
+    return not answer
+end
+
 local function is_slow(replica, duration)
     local now = core.now().sec
     -- HAProxy does not count checks: a new duration is a new check.
     if duration > SLOW_MILLISECONDS and duration ~= replica.duration then
-        if now - replica.last_slow_check <= REPEAT_SECONDS then
+        if now - replica.last_slow_check <= REPEAT_SECONDS or postgres_is_slow(replica.server) then
             replica.slow_until = now + RECOVERY_SECONDS
         end
         replica.last_slow_check = now

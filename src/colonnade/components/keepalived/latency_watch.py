@@ -1,0 +1,47 @@
+"""A load balancer whose HAProxy answers slowly gives its virtual addresses to one that does not: record 61."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.keepalived.haproxy_watch import LOST
+from colonnade.components.keepalived.mover import is_moved_by_provider
+from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
+from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.rendering import render
+from colonnade.model.layout import Listener
+from colonnade.model.resources import File, Resource, Unit
+from colonnade.model.site import Role, Server, Site
+
+PROGRAM = "/etc/keepalived/watch-latency"
+SERVICE = "colonnade-latency-watch.service"
+UNIT = f"/etc/systemd/system/{SERVICE}"
+PORT = 8407
+SLOW = "/run/colonnade-haproxy-slow"
+"""1 while it has given its addresses up."""
+
+
+def is_latency_watched(site: Site) -> bool:
+    """Not where a provider moves the addresses: that takes seconds and closes all connections."""
+    return bool(site.vips) and len(site.with_role(Role.LB)) > 1 and not is_moved_by_provider(site)
+
+
+def listener(server: Server) -> Listener:
+    """Open while this load balancer could take over. One bit, hence no TLS."""
+    return Listener("keepalived", "standby", server.name, PORT, allow=(Role.LB,))
+
+
+def resources(site: Site, server: Server) -> Iterable[Resource]:
+    settings = json_settings(
+        address=server.address,
+        port=PORT,
+        peers=[peer.address for peer in site.with_role(Role.LB) if peer != server],
+        virtual_addresses=[vip.address for vip in site.vips],
+        alive_port=ALIVE_PORT,
+        health_files=[LOST, ENDED],
+        slow_file=SLOW,
+    )
+    yield File(f"{PROGRAM}.json", settings)
+    yield File(PROGRAM, program("keepalived", "watch_latency.py"), mode=0o755)
+    yield File(UNIT, render("keepalived", UNIT, program=PROGRAM, slow=SLOW))
+    yield Unit(SERVICE, restart_on=(UNIT, PROGRAM, f"{PROGRAM}.json"), interrupts=False)
