@@ -32,7 +32,7 @@ class LoadBalancer(Balancer):
         for file in (self.lost, self.slow):
             file.write_text("0\n")
         peers = [peer for peer in ADDRESSES if peer != address]
-        files = {"health_files": [str(self.lost)], "slow_file": str(self.slow)}
+        files = {"lost_file": str(self.lost), "slow_file": str(self.slow)}
         super().__init__({"address": address, "port": port, "peers": peers, **files})
         self.seconds, self.are_held = FAST, True
         self.watcher = Watcher(self)
@@ -85,6 +85,13 @@ def test_only_late_answers_in_a_row_are_slow(times: tuple[float, ...], is_slow: 
     for seconds in times:
         latency.record(seconds, 1.0)
     assert (latency.slow_until > 1.0) is is_slow
+
+
+def test_a_single_late_answer_keeps_it_slow() -> None:
+    latency = Latency()
+    for now, seconds in enumerate((LATE, LATE, FAST, LATE)):
+        latency.record(seconds, now)
+    assert latency.slow_until == 3 + RECOVERY
 
 
 def test_gives_up_while_it_is_slow(pair: Pair, clock: SimpleNamespace, capsys: pytest.CaptureFixture[str]) -> None:

@@ -49,7 +49,7 @@ def test_a_slow_balancer_gives_up_its_address_and_its_clients(site: LabSite) -> 
         until(lambda: held(site, "lb2") == 2, "the slow load balancer keeps its address", 15)
         until(lambda: on(site, "lb1", "pgrep -n -u haproxy haproxy") != workers, "HAProxy was not reloaded", 30)
         assert [Browser(site).get(f"{url}healthz")[0] for url in site.addresses] == [200, 200]
-        assert any("HAProxy is slow" in reason for reason in site.status()["reasons"])
+        assert "HAProxy is slow" in str(site.status()["reasons"]), last_message(site, "lb1")
     until(lambda: held(site, "lb1") == 1, "the address does not return", 60)
 
 

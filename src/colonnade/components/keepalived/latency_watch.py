@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from colonnade.components.keepalived.haproxy_watch import LOST
 from colonnade.components.keepalived.mover import is_moved_by_provider
-from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
+from colonnade.components.shared.balancer_state import ALIVE_PORT
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Listener
@@ -38,7 +38,7 @@ def resources(site: Site, server: Server) -> Iterable[Resource]:
         peers=[peer.address for peer in site.with_role(Role.LB) if peer != server],
         virtual_addresses=[vip.address for vip in site.vips],
         alive_port=ALIVE_PORT,
-        health_files=[LOST, ENDED],
+        lost_file=LOST,
         slow_file=SLOW,
     )
     yield File(f"{PROGRAM}.json", settings)

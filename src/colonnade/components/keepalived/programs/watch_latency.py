@@ -23,7 +23,7 @@ SETTINGS = f"{__file__}.json"
 INTERVAL, RETRY = 0.5, 0.1
 # A healthy HAProxy answers within a millisecond.
 LATE = 0.1
-# It is slow after two or more late answers in a row that took this long together, and stays so for RECOVERY.
+# It is slow after two or more late answers in a row that took this long together, until RECOVERY after the last.
 SLOW, RECOVERY = 0.6, 5
 # For an answer of HAProxy, and of another server.
 TIMEOUT, PEER_TIMEOUT = 2, 0.5
@@ -49,7 +49,7 @@ class Latency:
             return
         self.late_answers += 1
         self.waited += seconds
-        if self.late_answers >= 2 and self.waited >= SLOW:
+        if now < self.slow_until or (self.late_answers >= 2 and self.waited >= SLOW):
             self.slow_until = now + RECOVERY
 
 
@@ -69,8 +69,8 @@ class Balancer:
         return time.monotonic() - began
 
     def is_healthy(self) -> bool:
-        """By the other files that keepalived watches."""
-        return all(read(path) == "0" for path in self.settings["health_files"])
+        """By watch-haproxy: not drained, not partitioned, and its HAProxy runs."""
+        return read(self.settings["lost_file"]) == "0"
 
     def offer_takeover(self) -> None:
         if self.listener is None:
