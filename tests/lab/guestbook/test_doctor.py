@@ -71,6 +71,14 @@ def test_a_healthy_site_is_silent(mirrored: LabSite) -> None:
     assert findings(mirrored, Exit.OK) == set()
 
 
+def test_one_failed_scrape_hides_no_disk(mirrored: LabSite) -> None:
+    unit = "prometheus-node-exporter.service"
+    with broken(mirrored, [Fault("lb2", f"systemctl stop {unit}", f"systemctl start {unit}", "")]):
+        # Prometheus scrapes every 10 s.
+        sleep(11)
+        assert findings(mirrored, Exit.OK) == set()
+
+
 def test_each_fault_of_a_server_is_a_finding(mirrored: LabSite) -> None:
     old = "/usr/local/bin/doctor-sleep"
     faults = [

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Sequence
 
 from colonnade.model.diagnostic import DAY, Answer, Problem
 
-FREE = "min by (server, mountpoint) (node_filesystem_avail_bytes)"
+# Without the range, one failed scrape would hide a server until the next good one.
+FREE = "min by (server, mountpoint) (last_over_time(node_filesystem_avail_bytes[5m]))"
 # Days. From one on there is a trend, and it is good for four times as long as it was measured: a new site fills its
 # disks with logs, metrics and backups until the first of them are deleted.
 SHORTEST, REACH = 1, 4
