@@ -58,9 +58,10 @@ Pair = tuple[LoadBalancer, LoadBalancer]
 
 @pytest.fixture
 def clock(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
-    clock = SimpleNamespace(now=1.0, monotonic=lambda: clock.now)
-    monkeypatch.setattr(watch_latency, "time", clock)
-    return clock
+    time = SimpleNamespace(now=1.0)
+    time.monotonic = lambda: time.now
+    monkeypatch.setattr(watch_latency, "time", time)
+    return time
 
 
 @pytest.fixture

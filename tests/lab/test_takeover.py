@@ -37,7 +37,7 @@ def test_the_site_of_the_last_release_is_taken_over_under_traffic(trio: LabSite)
         trio.run("apply", "-e", "lab", "--yes")
         running.await_writes(30)
     failures = [failure for _, failure in running.seen.failures]
-    assert all(failure.startswith("ClientOSError") for failure in failures), failures
+    assert all(failure.split()[1].startswith("ClientOSError") for failure in failures), failures
     assert len(failures) <= RESETS, failures
     trio.await_verdict()
     assert "nothing to do" in trio.run("plan", "-e", "lab", "--exit-code").stdout

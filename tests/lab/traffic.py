@@ -98,7 +98,7 @@ class Traffic:
         key = str(uuid.uuid4())
         entry = {"key": key, "name": "test", "message": "written while things break"}
         answer: list[Any] = []
-        if await self._ask(session.post(f"{address}entries.json", json=entry), answer) in (200, 201):
+        if await self._ask("POST", session.post(f"{address}entries.json", json=entry), answer) in (200, 201):
             self.seen.acknowledged.append(key)
             self.seen.newest = int(answer[0]["id"]), key
             self.seen.longest_gap = max(self.seen.longest_gap, monotonic() - self._last)
@@ -107,14 +107,14 @@ class Traffic:
     async def _read(self, session: aiohttp.ClientSession, address: str) -> None:
         before = self.seen.newest
         answer: list[Any] = []
-        if await self._ask(session.get(f"{address}entries.json?from=primary&limit={PAGE}"), answer) == 200:
+        if await self._ask("GET", session.get(f"{address}entries.json?from=primary&limit={PAGE}"), answer) == 200:
             self.seen.reads += 1
             self.seen.longest_read_gap = max(self.seen.longest_read_gap, monotonic() - self._last_read)
             self._last_read = monotonic()
             if before and lacks(answer[0], *before):
                 self.seen.wrong.append((self._now(), before[1]))
 
-    async def _ask(self, request: Any, into: list[Any] | None = None) -> int:
+    async def _ask(self, method: str, request: Any, into: list[Any] | None = None) -> int:
         """The status; 0 when there was no answer."""
         try:
             async with request as answer:
@@ -122,10 +122,10 @@ class Traffic:
                     into.append(await answer.json())
                 status = int(answer.status)
         except (aiohttp.ClientError, TimeoutError, OSError) as error:
-            self._fail(f"{type(error).__name__}: {error}")
+            self._fail(f"{method} {type(error).__name__}: {error}")
             return 0
         if status >= 400:
-            self._fail(f"{answer.method} {status}")
+            self._fail(f"{method} {status}")
         return status
 
     def _fail(self, what: str) -> None:
