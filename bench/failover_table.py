@@ -15,6 +15,9 @@ from colonnade.drill.judgement.measure import percentile
 from colonnade.drill.judgement.outcome import Outcome
 from colonnade.drill.judgement.verdict import Verdict
 
+# Seconds beyond the write outage after which a request counts as stuck.
+STUCK = 10
+
 
 @dataclass(frozen=True, slots=True)
 class Failover:
@@ -30,6 +33,8 @@ class Failover:
     """`base cut 12.5 s`, `patroni kill-all 3.0 s after 4.1 s`; with `+` in between."""
     write_gap: str
     """The write outage in seconds; empty where nothing was measured."""
+    slowest: str
+    """Seconds that the slowest request took. It shows an outage of a single app server."""
     lost: str
     """Acknowledged writes that are missing afterwards."""
     wrong: str
@@ -59,6 +64,7 @@ def as_row(outcome: Outcome, busy: float) -> Failover:
         busy=f"{busy:.0f}",
         faults=" + ".join(_faults(outcome)),
         write_gap="" if gap is None else f"{gap:.2f}",
+        slowest=f"{max((request.latency for request in outcome.history.of('http')), default=0):.2f}",
         lost="" if lost is None else f"{lost:.0f}",
         wrong="; ".join((*wrong, *outcome.inconclusive_reasons)).replace("\n", " "),
     )
@@ -104,7 +110,11 @@ def summary(failovers: Iterable[Failover]) -> Iterator[str]:
     losses = [row for row in rows if row.is_single_loss]
     for machines in sorted({row.machines for row in losses}, key=int):
         yield _spread(f"one of {machines} servers is lost", [row for row in losses if row.machines == machines])
-    yield from (f"{row.number}: {row.faults}: {row.wrong}" for row in rows if row.wrong)
+    for row in rows:
+        if row.wrong:
+            yield f"{row.number}: {row.faults}: {row.wrong}"
+        if float(row.slowest) > float(row.write_gap or 0) + STUCK:
+            yield f"{row.number}: {row.faults}: a request took {row.slowest} s"
 
 
 def _spread(name: str, rows: list[Failover]) -> str:

@@ -35,7 +35,7 @@ def test_a_number_stands_for_one_failure_that_the_guestbook_can_have() -> None:
 
 
 def row(number: int, faults: str = "server lose 9.0 s", outage: str = "4.81", wrong: str = "") -> Failover:
-    return Failover(str(number), "2026-12-24T21:00:00Z", "10", "50", faults, outage, "1" if wrong else "0", wrong)
+    return Failover(str(number), "2026-12-24T21:00:00Z", "10", "50", faults, outage, "5", "1" if wrong else "0", wrong)
 
 
 def test_failovers_are_summed_up_by_their_first_fault(tmp_path: Path) -> None:
@@ -49,6 +49,10 @@ def test_failovers_are_summed_up_by_their_first_fault(tmp_path: Path) -> None:
     # Neither the run with a second fault, nor the one whose server was back before a failover.
     assert text[3].startswith("one of 10 servers") and text[3].split()[-4:] == ["1", "4.81", "4.81", "4.81"]
     assert text[-1].endswith("etcd kill 2.0 s: ledger")
+
+
+def test_the_summary_names_a_request_that_waited_much_longer_than_the_others() -> None:
+    assert list(summary([replace(row(1), slowest="60.00")]))[-1] == "1: server lose 9.0 s: a request took 60.00 s"
 
 
 def test_the_series_goes_on_with_the_numbers_that_have_no_row(tmp_path: Path) -> None:

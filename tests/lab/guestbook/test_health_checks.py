@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import json
+import shlex
+from pathlib import Path
+
 import pytest
 
 from colonnade.components.endpoints import SOCKET as ENDPOINTS
@@ -82,6 +86,21 @@ def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook
         tell_each(guestbook, "app1", ENDPOINTS, "primary", "enable health {0}; set server {0} health down")
     assert status.strip() == "200"
     guestbook.await_verdict()
+
+
+def test_clients_of_a_primary_that_is_down_are_disconnected_at_once(guestbook: LabSite) -> None:
+    (seconds,) = disconnect_times(guestbook, clients=1)
+    assert seconds < 1
+
+
+def test_a_client_whose_connection_is_still_being_made_is_disconnected_too(guestbook: LabSite) -> None:
+    """With `on-marked-down shutdown-sessions` it would wait for an hour."""
+    assert max(disconnect_times(guestbook, clients=2)) < 3
+
+
+def disconnect_times(site: LabSite, clients: int) -> list[float]:
+    program = shlex.quote((Path(__file__).parent.parent / "marked_down.py").read_text())
+    return list(json.loads(on(site, "app1", f"python3 -c {program} {clients}")))
 
 
 def check_states(site: LabSite, backend: str) -> list[tuple[int, int]]:

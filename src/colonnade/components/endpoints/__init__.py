@@ -36,7 +36,8 @@ LUA = f"{ROOT}/wait.lua"
 CHECKS_LUA = f"{ROOT}/checks.lua"
 ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
 REPLICAS_LUA = f"{ROOT}/replicas.lua"
-SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA)
+SESSIONS_LUA = f"{ROOT}/sessions.lua"
+SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA)
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -123,6 +124,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         checks_lua=CHECKS_LUA,
         one_primary_lua=ONE_PRIMARY_LUA,
         replicas_lua=REPLICAS_LUA,
+        sessions_lua=SESSIONS_LUA,
         longest=LONGEST_SILENCE,
         socket=SOCKET,
         drained=DRAINED,

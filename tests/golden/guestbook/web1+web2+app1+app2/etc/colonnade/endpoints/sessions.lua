@@ -1,0 +1,63 @@
+-- managed by colonnade: change colonnade.toml and apply, not this file
+-- Closes the connections to a primary that is down, as `on-marked-down shutdown-sessions` would. But HAProxy 3.0 then
+-- leaves the client of a connection that is still being made without an answer, and PgBouncer makes no other for 60 s.
+-- So this waits until none is being made.
+
+-- An attempt ends after `timeout connect`, and no new one goes to a server that is down.
+local WAIT_MILLISECONDS, POLL_MILLISECONDS = 1100, 20
+-- Four attempts, with a second between them. One that failed is never reported.
+local LONGEST_CONNECT_SECONDS = 8
+
+-- Entries go with the streams that hold their keys.
+local connecting = setmetatable({}, { __mode = "k" })
+
+core.register_action("connecting", { "tcp-req" }, function(txn, backend)
+    local attempt = { backend = backend, since = core.now().sec }
+    connecting[attempt] = true
+    txn:set_priv(attempt)
+end, 1)
+
+core.register_action("connected", { "tcp-res" }, function(txn)
+    connecting[txn:get_priv()] = nil
+end)
+
+local function is_connecting(backend)
+    for attempt in pairs(connecting) do
+        if attempt.backend == backend and core.now().sec - attempt.since <= LONGEST_CONNECT_SECONDS then
+            return true
+        end
+    end
+    return false
+end
+
+local function watch(backend, server)
+    local changes = 0
+    server:event_sub({ "SERVER_UP", "SERVER_DOWN" }, function(event)
+        changes = changes + 1
+        if event == "SERVER_UP" then
+            return
+        end
+        local change = changes
+        core.register_task(function()
+            for _ = 1, WAIT_MILLISECONDS / POLL_MILLISECONDS do
+                if not is_connecting(backend) then
+                    break
+                end
+                core.msleep(POLL_MILLISECONDS)
+            end
+            if change == changes then
+                server:shut_sess()
+            end
+        end)
+    end)
+end
+
+core.register_init(function()
+    for name, backend in pairs(core.backends) do
+        if name == "primary" or name:find("^cache%-") then
+            for _, server in pairs(backend.servers) do
+                watch(name, server)
+            end
+        end
+    end
+end)
