@@ -1,6 +1,6 @@
 """Runs on an app server: a HAProxy with the site's sessions.lua, whose only server is marked down.
 
-Prints the seconds until each client is disconnected, as JSON. It ends with an error if one is still connected after 5 s.
+Prints the seconds until each client is disconnected, as JSON. It fails if one is still connected after 5 s.
 """
 
 import json
@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 CONFIG = """global
     stats socket {folder}/admin level admin
@@ -53,9 +54,9 @@ def disconnect_times(folder: str, count: int) -> list[float]:
 
 
 with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", 0), backlog=0) as server:
-    with open(f"{folder}/config", "w") as config:
-        config.write(CONFIG.format(folder=folder, port=server.getsockname()[1]))
-    haproxy = subprocess.Popen(["/usr/sbin/haproxy", "-q", "-db", "-f", config.name])
+    config = Path(folder, "config")
+    config.write_text(CONFIG.format(folder=folder, port=server.getsockname()[1]))
+    haproxy = subprocess.Popen(["/usr/sbin/haproxy", "-q", "-db", "-f", config])
     try:
         print(json.dumps(disconnect_times(folder, int(sys.argv[1]))))
     finally:
