@@ -16,6 +16,7 @@ import pytest
 from colonnade import lab
 from colonnade.errors import UserError
 from colonnade.lab import cgroups, network, processes
+from colonnade.lab.spec import Machine
 from tests.lab.machines_fixture import make_spec, pair, ssh, unreachable
 
 __all__ = ["pair"]
@@ -161,6 +162,7 @@ def test_a_slow_service_does_not_delay_ssh(pair: lab.LabSpec) -> None:
 
 @pytest.mark.parametrize("broken", ["nspawn", "init", "mount", "link", "bridge", "address", "known_hosts", "key"])
 def test_up_mends_what_is_half_there(pair: lab.LabSpec, broken: str) -> None:
+    lab.up(pair, print)
     ssh(pair, "one", "echo kept > /var/lib/proof; sync")
     machine = pair.named("one")
     harm: dict[str, Callable[[], object]] = {
@@ -178,6 +180,29 @@ def test_up_mends_what_is_half_there(pair: lab.LabSpec, broken: str) -> None:
     assert states(pair) == ["running", "running"]
     assert ssh(pair, "one", "cat /var/lib/proof") == "kept"
     assert ssh(pair, "two", "true") == ""
+
+
+@pytest.mark.parametrize("step", ["connect", "disconnect"])
+def test_up_mends_a_machine_that_ends_while_it_works(
+    pair: lab.LabSpec, step: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The kernel removes a machine and its link some time after a kill: here just before `up` uses the link."""
+    running, use_link = pids(pair, "one"), getattr(network, step)
+
+    def end_first(machine: Machine, *bridge: str) -> None:
+        if machine.name == "one":
+            processes.kill(running.init or 0, signal.SIGKILL)
+            network.forget_address(machine)
+        use_link(machine, *bridge)
+
+    if step == "disconnect":
+        # Only a machine that is half there is halted.
+        os.kill(running.nspawn or 0, signal.SIGKILL)
+        processes.wait_gone(running.nspawn or 0, 5)
+    monkeypatch.setattr(network, step, end_first)
+    lab.up(pair, print)
+    assert states(pair) == ["running", "running"]
+    assert pids(pair, "one").init != running.init
 
 
 def test_a_machine_out_of_the_spec_is_deleted_and_a_new_one_made(pair: lab.LabSpec) -> None:

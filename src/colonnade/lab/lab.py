@@ -160,13 +160,24 @@ def _settle(machine: Machine, operator: str, name_server: str | None) -> None:
 
 
 def _start(spec: LabSpec, machine: Machine, log: host.Log) -> None:
-    if _is_intact(machine):
-        cgroups.thaw(machine)
-        network.connect(machine, spec.bridge)
-        return nspawn.await_login(spec, machine)
+    if _is_intact(machine) and _resume(spec, machine):
+        return
     nspawn.halt(machine)
     nspawn.boot(spec, machine)
-    return log(f"{machine.name}: up at {machine.address}")
+    log(f"{machine.name}: up at {machine.address}")
+
+
+def _resume(spec: LabSpec, machine: Machine) -> bool:
+    """Lets it run and plugs it in; returns when it answers SSH. False when it has ended meanwhile."""
+    try:
+        cgroups.thaw(machine)
+        network.connect(machine, spec.bridge)
+        nspawn.await_login(spec, machine)
+    except UserError:
+        if _is_intact(machine):
+            raise
+        return False
+    return True
 
 
 def _is_intact(machine: Machine) -> bool:

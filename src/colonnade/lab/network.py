@@ -62,8 +62,13 @@ def connect(machine: Machine, bridge: str) -> None:
 
 
 def disconnect(machine: Machine) -> None:
-    """Pulls the machine's cable; nothing else happens to the machine."""
-    host.run("ip", "link", "set", machine.link, "down")
+    """Pulls the machine's cable, if it has one; nothing else happens to the machine."""
+    try:
+        host.run("ip", "link", "set", machine.link, "down")
+    except UserError:
+        # Asked afterwards: the kernel removes the link of a machine that has ended at any moment.
+        if exists(machine.link):
+            raise
 
 
 def forget_address(machine: Machine) -> None:

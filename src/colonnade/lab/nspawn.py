@@ -52,8 +52,7 @@ def await_login(spec: LabSpec, machine: Machine) -> None:
 
 def halt(machine: Machine) -> None:
     """As when a server loses its power: no process gets to say goodbye. Returns when machine and link are gone."""
-    if network.exists(machine.link):
-        network.disconnect(machine)
+    network.disconnect(machine)
     # A paused systemd-nspawn could not tidy up.
     cgroups.thaw(machine)
     _kill_init(machine)
