@@ -19,9 +19,11 @@ def server(tmp_path: Path) -> Path:
     """A primary whose PostgreSQL commits at once."""
     install_program(designed("guestbook"), "db1", CANARY, tmp_path)
     with (tmp_path / "settings").open("a") as settings:
-        settings.write(f"DATA={tmp_path}\nFROZEN_AFTER=0.2\n")
+        settings.write(f"DATA={tmp_path}\nBIN={tmp_path}\nFROZEN_AFTER=0.2\n")
     (tmp_path / "postmaster.pid").touch()
-    for command in ("setpriv", "systemctl", "etcdctl"):
+    # Only root may change the user.
+    stand_in(tmp_path, "setpriv", 'while [ "${1#--}" != "$1" ]; do shift; done; exec "$@"')
+    for command in ("psql", "systemctl"):
         stand_in(tmp_path, command, f'echo {command} "$@" >>{tmp_path}/ran')
     stand_in(tmp_path, "etcdctl", f"cat >>{tmp_path}/ran")
     return tmp_path
@@ -52,12 +54,12 @@ def test_does_nothing_on_a_replica(server: Path) -> None:
 
 
 def test_an_error_is_an_answer(server: Path) -> None:
-    stand_in(server, "setpriv", "exit 2")
+    stand_in(server, "psql", "exit 2")
     assert (run(server), ran(server)) == ("", "")
 
 
 def test_kills_a_frozen_primary_and_deletes_its_lease(server: Path) -> None:
-    stand_in(server, "setpriv", "exec sleep 20")
+    stand_in(server, "psql", "exec sleep 20")
     output = run(server)
     assert "kill --signal=KILL patroni.service" in ran(server)
     assert 'value("/service/guestbook/leader") = "db1"\n\ndel /service/guestbook/leader\n\n\n' in ran(server)

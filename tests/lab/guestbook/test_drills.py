@@ -33,6 +33,15 @@ def test_a_killed_worker_and_a_killed_primary_lose_nothing(guestbook: LabSite, t
     assert json.loads((tmp_path / "report.json").read_text()) == found
 
 
+def test_a_frozen_primary_is_replaced_while_it_is_frozen(guestbook: LabSite, tmp_path: Path) -> None:
+    """Patroni sees nothing wrong: this needs the canary, within the sandbox of its unit."""
+    ((run,),) = (drill["runs"] for drill in drilled(guestbook, tmp_path, "postgres-frozen")["drills"])
+    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
+    (freeze,) = run["injections"]
+    promotions = [event["at"] for event in run["events"] if event["text"] == "promoted itself"]
+    assert promotions and promotions[0] < freeze["healed"], run["events"]
+
+
 @pytest.mark.long
 def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, tmp_path: Path) -> None:
     """Reverted after 15 s, so that a shorter gap is its own doing."""

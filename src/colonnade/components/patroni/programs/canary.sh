@@ -13,7 +13,8 @@ is_primary() { [ -e "$DATA/postmaster.pid" ] && [ ! -e "$DATA/standby.signal" ];
 is_primary || exit 0
 # A local commit does not wait for replicas. Only a timeout counts: an error is an answer too.
 # The psql in PATH is a wrapper in Perl, which costs more than all the rest.
-timeout "$FROZEN_AFTER" setpriv --reuid=postgres --regid=postgres --clear-groups "$BIN/psql" -qAtX -h "$SOCKETS" \
+# timeout runs as postgres too: root without CAP_KILL may not signal another user's psql, and would wait for it for ever.
+setpriv --reuid=postgres --regid=postgres --clear-groups timeout "$FROZEN_AFTER" "$BIN/psql" -qAtX -h "$SOCKETS" \
     -c 'SET synchronous_commit = local' -c "SELECT pg_logical_emit_message(true, 'canary', '')" >/dev/null 2>&1
 [ $? = 124 ] && is_primary || exit 0
 # The report of a drill finds this message in the journal.
