@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
+import time
 from pathlib import Path
 
 import pytest
@@ -85,6 +86,19 @@ def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook
     finally:
         tell_each(guestbook, "app1", ENDPOINTS, "primary", "enable health {0}; set server {0} health down")
     assert status.strip() == "200"
+    guestbook.await_verdict()
+
+
+def test_app_servers_that_all_miss_patroni_do_not_all_leave_the_rotation(guestbook: LabSite) -> None:
+    """PostgreSQL still answers each of them. That must not make each believe that the other reaches the primary."""
+    guestbook.await_verdict()
+    since = time.time()
+    signal = "systemctl kill --kill-whom=main patroni.service --signal"
+    on(guestbook, guestbook.primary("patroni"), f"{signal} STOP; sleep 3; {signal} CONT")
+    journal = f"journalctl -u colonnade-endpoints --since @{since:.3f} -o cat"
+    assert "backend 'primary' has no server" in on(guestbook, "app1", journal)
+    for web in ("web1", "web2"):
+        assert "backend 'app-web' has no server" not in on(guestbook, web, journal)
     guestbook.await_verdict()
 
 

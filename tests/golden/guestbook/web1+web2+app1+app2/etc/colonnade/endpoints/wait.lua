@@ -115,9 +115,11 @@ end
 -- Together shorter than the health check of a worker.
 local ANSWER, ROUND = 0.3, 0.4
 
+-- A server that misses the primary itself vouches for nothing. Otherwise all would leave the rotation together when Patroni
+-- hangs and PostgreSQL still answers.
 core.register_action("reach_primary", { "http-req" }, function(txn)
     local since = now()
-    while now() - since < ANSWER do
+    while not is_silent() and now() - since < ANSWER do
         if ready("primary", takes_logins, since) then
             txn:set_var("txn.is_ready", true)
             return
