@@ -21,3 +21,12 @@ def drilled(site: LabSite, folder: Path, *words: str) -> dict[str, Any]:
     found: dict[str, Any] = json.loads(done.stdout)
     print(json.dumps([drill["reasons"] for drill in found["drills"]]))
     return found
+
+
+def recovered_run(site: LabSite, folder: Path, *words: str) -> dict[str, Any]:
+    """The single run of one drill, which has ended with a site that serves."""
+    (drill,) = drilled(site, folder, *words)["drills"]
+    run: dict[str, Any]
+    (run,) = drill["runs"]
+    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
+    return run

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import shlex
 import time
@@ -10,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.endpoints import SOCKET as ENDPOINTS
+from colonnade.drill.fault.inject import injected_fault
+from tests.lab.bench import bench, done, in_force
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -93,8 +96,7 @@ def test_app_servers_that_all_miss_patroni_do_not_all_leave_the_rotation(guestbo
     """PostgreSQL still answers each of them. That must not make each believe that the other reaches the primary."""
     guestbook.await_verdict()
     since = time.time()
-    signal = "systemctl kill --kill-whom=main patroni.service --signal"
-    on(guestbook, guestbook.primary("patroni"), f"{signal} STOP; sleep 3; {signal} CONT")
+    done(freeze_patroni(guestbook, guestbook.primary("patroni"), seconds=3))
     journal = f"journalctl -u colonnade-endpoints --since @{since:.3f} -o cat"
     assert "backend 'primary' has no server" in on(guestbook, "app1", journal)
     for web in ("web1", "web2"):
@@ -110,6 +112,14 @@ def test_clients_of_a_primary_that_is_down_are_disconnected_at_once(guestbook: L
 def test_a_client_whose_connection_is_still_being_made_is_disconnected_too(guestbook: LabSite) -> None:
     """With `on-marked-down shutdown-sessions` it would wait for an hour."""
     assert max(disconnect_times(guestbook, clients=2)) < 3
+
+
+async def freeze_patroni(site: LabSite, server: str, seconds: float) -> None:
+    async with bench(site) as own:
+        fault = own.fault("patroni", "freeze-patroni", server)
+        async with injected_fault(own.breaker, fault, seconds) as freeze:
+            in_force(freeze)
+            await asyncio.sleep(seconds)
 
 
 def disconnect_times(site: LabSite, clients: int) -> list[float]:
