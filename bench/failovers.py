@@ -16,7 +16,7 @@ from bench.random_failures import random_failure
 from bench.table import SPEC
 from colonnade.cli.common.session import log, open_session
 from colonnade.cli.drill import drill_target
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres_options import has_fast_failover
 from colonnade.drill.campaign import Run, run_with_retries
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.drill.report import recorded
@@ -30,8 +30,8 @@ TABLE = Path(__file__).with_name("failovers.csv")
 def run_failovers(spec: Path, numbers: Iterable[int]) -> Iterator[Failover]:
     """One row for each number. Raises UserError when the site lacks fast_failover, or a run cannot begin."""
     session = open_session(spec, LAB)
-    if not session.site.option(PatroniOptions).fast_failover:
-        raise UserError(str(spec), "fast_failover is off", "set `fast_failover = true` in [postgres], and apply it")
+    if not has_fast_failover(session.site):
+        raise UserError(str(spec), "fast_failover is off", "use a site with three database servers, and leave it on")
     # Only database servers fail. Probes of all servers would take a third of each run.
     target = replace(drill_target(session), watched_role=Role.DB, poll_seconds=0.5)
     histories = session.loaded.state / "drills" / "failovers"

@@ -38,7 +38,7 @@ UNITS = {
         colonnade-uploads-web.service""",
     "Both would act: move an address, order a certificate, back up or end a drain, each against the other.": """
         colonnade-mover.service colonnade-certificates-boot.service colonnade-certificates.timer
-        colonnade-haproxy-watch.service
+        colonnade-haproxy-watch.service colonnade-failover.service colonnade-failover-boot.service
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
         colonnade-canary.timer colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service""",

@@ -22,15 +22,14 @@ from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
 from tests.failover_model.etcd import Etcd
-from tests.sites import design_of, example, install_program, with_options
+from tests.sites import design_of, designed, example, install_program, with_options, without
 
 SCOPE, VOTES = "/service/guestbook/", "/colonnade/guestbook/shut-out/"
 PROGRAM = "/etc/colonnade/patroni/failover"
 
 
 def install(server: str, folder: Path) -> Path:
-    design = design_of(with_options(example("guestbook"), PatroniOptions.model_validate({"fast_failover": True})))
-    return install_program(design, server, PROGRAM, folder)
+    return install_program(designed("guestbook"), server, PROGRAM, folder)
 
 
 class Member:
@@ -211,6 +210,15 @@ def test_the_old_primary_stays_fenced_until_this_server_follows_the_new_one(etcd
     assert not second.has_fence
 
 
+def test_a_server_that_was_removed_from_the_site_stays_fenced_no_longer(etcd: Etcd, tmp_path: Path) -> None:
+    """A new server may get its address."""
+    member = Member("db2", etcd, tmp_path, follows="db1")
+    member.replace_if_lost("db1")
+    del member.cluster.members["db1"]
+    member.review_fence_later()
+    assert not member.has_fence
+
+
 def test_a_primary_that_is_alone_fences_itself_until_it_knows_its_role(etcd: Etcd, tmp_path: Path) -> None:
     member = Member("db1", etcd, tmp_path, follows=None)
     member.protect_readers()
@@ -280,7 +288,19 @@ def test_runs_with_the_standard_library_alone(tmp_path: Path) -> None:
     assert all(message.startswith("<5>") and "postgresql.conf" in message for message in messages)
 
 
-def test_is_installed_only_with_fast_failover() -> None:
-    files = [file.path for _, file in design_of(example("guestbook")).servers["db1"].all(File)]
-    assert "/etc/colonnade/patroni/failover" not in files
+@pytest.mark.parametrize(
+    ("options", "removed", "is_installed"),
+    [
+        (PatroniOptions(), (), True),
+        (PatroniOptions(durability="sync"), (), True),
+        (PatroniOptions(durability="none"), (), False),
+        (PatroniOptions(fast_failover=False), (), False),
+        (PatroniOptions(), ("db3",), False),
+    ],
+    ids=["default", "sync", "no durability", "turned off", "two database servers"],
+)
+def test_is_installed_where_it_is_safe(options: PatroniOptions, removed: tuple[str, ...], is_installed: bool) -> None:
+    site = with_options(without(example("guestbook"), *removed), options)
+    files = [file.path for _, file in design_of(site).servers["db1"].all(File)]
+    assert (PROGRAM in files) is is_installed
     assert "/etc/colonnade/patroni/canary" in files

@@ -38,7 +38,7 @@ def limits(name: str, site: Site, *servers: str) -> tuple[float, float, MayFail]
         ("web-lost", "web1", (1, 1, MayFail.POSTS)),
         ("cache-primary-lost", "db2", (5, 5, MayFail.NOTHING)),
         # The first database server has both primaries.
-        ("cache-primary-lost", "db1", (26, 26, MayFail.ANY)),
+        ("cache-primary-lost", "db1", (8, 8, MayFail.ANY)),
         ("replica-lost", "db3", (1, 1, MayFail.POSTS)),
     ],
 )
@@ -55,7 +55,7 @@ def test_a_provider_is_given_time_to_move_an_address() -> None:
 
 
 def test_a_server_with_every_part_has_the_loosest() -> None:
-    assert limits("balancer-lost", TRIO, "a") == (26, 26, MayFail.ANY)
+    assert limits("balancer-lost", TRIO, "a") == (8, 8, MayFail.ANY)
     # It holds the second address and no primary.
     assert limits("replica-lost", TRIO, "b") == (1, 1, MayFail.ANY)
     assert limits("replica-lost", TRIO, "c") == (1, 1, MayFail.POSTS)
@@ -68,11 +68,11 @@ def test_a_balancer_that_hears_nobody_is_given_the_time_to_notice(way: str, wind
         budget = budget_for_run(DRILLS[f"primary-cut-{way}"], site, [planned], all_well(site))
         return budget.gap, budget.window
 
-    assert cut(TRIO, "a") == (26, window)
+    assert cut(TRIO, "a") == (8, window)
     # It stands by, and claims what it does not hear of.
-    assert cut(TRIO, "c") == (26, window)
+    assert cut(TRIO, "c") == (8, window)
     # On a server of its own only the primary is cut off.
-    assert cut(GUESTBOOK, "db1") == (26, DETECTION_SECONDS)
+    assert cut(GUESTBOOK, "db1") == (8, DETECTION_SECONDS)
 
 
 def test_what_breaks_alone_takes_nothing_with_it() -> None:
@@ -83,17 +83,16 @@ def test_what_breaks_alone_takes_nothing_with_it() -> None:
 
 def test_a_rolling_loss_is_held_to_what_it_loses() -> None:
     assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db3") == (1, 1, MayFail.ANY)
-    assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db1")[1] == 26
+    assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db1")[1] == 8
     assert (
         budget_for_run(DRILLS["rolling"], GUESTBOOK, lost(GUESTBOOK, "web1"), all_well(GUESTBOOK)).window
         == DETECTION_SECONDS
     )
 
 
-def test_with_fast_failover_a_lost_primary_is_replaced_sooner() -> None:
-    fast = replace(TRIO, options=(PatroniOptions(fast_failover=True),))
-    assert limits("primary-lost", fast, "a")[1] == 8
-    assert limits("primary-lost", TRIO, "a")[1] == 26
+@pytest.mark.parametrize("options", [PatroniOptions(fast_failover=False), PatroniOptions(durability="none")])
+def test_without_fast_failover_a_lost_primary_may_cost_its_lease(options: PatroniOptions) -> None:
+    assert limits("primary-lost", with_options(TRIO, options), "a")[1] == 26
 
 
 def test_a_full_disk_does_not_get_the_limits_of_a_lost_primary() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.drilled import SEED, drilled
+from tests.lab.drilled import SEED, drilled, recovered_run
 from tests.lab.releases import applied
 from tests.lab.sites import COMMAND, LabSite
 
@@ -35,8 +35,7 @@ def test_a_killed_worker_and_a_killed_primary_lose_nothing(guestbook: LabSite, t
 
 def test_a_frozen_primary_is_replaced_while_it_is_frozen(guestbook: LabSite, tmp_path: Path) -> None:
     """Patroni sees nothing wrong: this needs the canary, within the sandbox of its unit."""
-    ((run,),) = (drill["runs"] for drill in drilled(guestbook, tmp_path, "postgres-frozen")["drills"])
-    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
+    run = recovered_run(guestbook, tmp_path, "postgres-frozen")
     (freeze,) = run["injections"]
     promotions = [event["at"] for event in run["events"] if event["text"] == "promoted itself"]
     assert promotions and promotions[0] < freeze["healed"], run["events"]
@@ -45,8 +44,7 @@ def test_a_frozen_primary_is_replaced_while_it_is_frozen(guestbook: LabSite, tmp
 @pytest.mark.long
 def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, tmp_path: Path) -> None:
     """Reverted after 15 s, so that a shorter gap is its own doing."""
-    ((run,),) = (drill["runs"] for drill in drilled(guestbook, tmp_path, "balancer-cut-in")["drills"])
-    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
+    run = recovered_run(guestbook, tmp_path, "balancer-cut-in")
     (gap,) = (measure for measure in run["measures"] if measure["name"] == "longest_address_gap")
     assert 1 < gap["value"] < 8
 
@@ -54,8 +52,7 @@ def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, 
 @pytest.mark.long
 def test_an_app_server_that_alone_misses_the_primary_leaves_the_rotation(guestbook: LabSite, tmp_path: Path) -> None:
     """Within 2 s: what is sent to it later would wait until the partition ends, and count as failed or late."""
-    ((run,),) = (drill["runs"] for drill in drilled(guestbook, tmp_path, "app-cut-from-databases")["drills"])
-    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
+    run = recovered_run(guestbook, tmp_path, "app-cut-from-databases")
     measures = {measure["name"]: measure for measure in run["measures"]}
     assert measures["failed_not_in_flight"]["value"] == 0
     assert measures["longest_write_gap"]["value"] < 1
@@ -70,18 +67,6 @@ def test_without_durability_a_primary_that_is_cut_off_loses_what_it_acknowledged
         ((run,),) = (drill["runs"] for drill in drilled(guestbook, tmp_path, "primary-cut-databases")["drills"])
     wrong = {finding["checker"] for finding in run["findings"] if finding["verdict"] == "fail"}
     assert {"ledger", "append"} <= wrong, run["findings"]
-
-
-@pytest.mark.long
-def test_a_primary_that_returns_before_its_lease_would_have_ended_is_a_replica(
-    guestbook: LabSite, tmp_path: Path
-) -> None:
-    """With `fast_failover` another one leads after seconds; cut off for 14 s, it is back before 20 are over."""
-    with applied(guestbook, "[postgres]\nfast_failover = true"):
-        drill = drilled(guestbook, tmp_path, "primary-cut", "--hold", "14")["drills"][0]
-    (run,) = drill["runs"]
-    assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
-    assert not [finding for finding in run["findings"] if finding["verdict"] == "fail"]
 
 
 def ended_by(number: signal.Signals, guestbook: LabSite, name: str) -> int:

@@ -16,6 +16,7 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
+from colonnade.apply.failover_default import failover_default_change
 from colonnade.apply.last_apply import last_apply
 from colonnade.apply.moved_workers import moved_workers
 from colonnade.apply.plan import make_plan
@@ -57,11 +58,13 @@ class SiteState:
 
 
 def log_warnings(session: Session, state: SiteState) -> None:
-    """What visitors would notice: certificates that browsers refuse, and apps that do not serve meanwhile."""
+    """Certificates that browsers refuse, apps that do not serve meanwhile, and defaults that change."""
     for problem in doubtful_certificates(session.loaded, session.vault):
         log(f"warning: {problem.error(session.loaded.positions)}")
     for text in moved_workers(state.design.layout, state.actual):
         log(f"warning: {text}")
+    if change := failover_default_change(session.site, state.actual):
+        log(f"warning: {change}")
 
 
 @asynccontextmanager

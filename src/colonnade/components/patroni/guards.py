@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from colonnade.components.patroni.configuration import ETCD_PORT
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres_paths import DATA
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
@@ -34,7 +34,7 @@ def guard_units(layout: Layout) -> tuple[str, ...]:
     """Units that run on every database server."""
     if len(layout.with_role(Role.DB)) < 2:
         return ()
-    return (CANARY_TIMER, FAILOVER_SERVICE) if layout.site.option(PatroniOptions).fast_failover else (CANARY_TIMER,)
+    return (CANARY_TIMER, FAILOVER_SERVICE) if has_fast_failover(layout.site) else (CANARY_TIMER,)
 
 
 def _canary(layout: Layout, server: Server) -> Iterable[Resource]:

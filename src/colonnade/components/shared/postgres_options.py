@@ -6,7 +6,12 @@ from typing import Literal, Self
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
+from colonnade.model.site import Role, Site
+
 Durability = Literal["none", "sync", "quorum"]
+
+FAST_FAILOVER_MEMBERS = 3
+"""Database servers that fast failover needs: two replicas have to agree that the primary is lost."""
 
 
 class PatroniOptions(BaseModel):
@@ -16,9 +21,12 @@ class PatroniOptions(BaseModel):
         default="quorum",
         description="none: a commit may be lost with its primary; sync: one named standby has it; quorum: any one",
     )
-    fast_failover: bool = Field(
-        default=False,
-        description="replace a primary whose server is lost within seconds, not when its lease of 20 s ends",
+    fast_failover: bool | None = Field(
+        default=None,
+        description=(
+            "replace a primary whose server is lost within seconds, not when its lease of 20 s ends; "
+            "if left out: on with three or more database servers, unless durability is none"
+        ),
     )
     frozen_after: int = Field(
         default=15,
@@ -35,3 +43,12 @@ class PatroniOptions(BaseModel):
         if self.fast_failover and self.durability == "none":
             raise ValueError('fast_failover needs durability "quorum" or "sync"')
         return self
+
+
+def has_fast_failover(site: Site) -> bool:
+    """As the spec says; otherwise wherever it is safe. Record 59 has the evidence for this default."""
+    options = site.option(PatroniOptions)
+    if options.fast_failover is not None:
+        return options.fast_failover
+    members = sum(server.has(Role.DB) for server in site.servers)
+    return members >= FAST_FAILOVER_MEMBERS and options.durability != "none"

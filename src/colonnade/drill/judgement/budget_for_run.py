@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from colonnade.components import discover
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres_options import has_fast_failover
 from colonnade.drill.catalogue import WHOLE_SERVER, Drill
 from colonnade.drill.judgement.budget import BUDGETS, Budget, loosest, named
 from colonnade.drill.schedule import Planned
@@ -44,4 +44,4 @@ def _on(site: Site, name: str) -> Budget:
         return named("address-moved")
     fast = f"{name}-fast"
     budget_names = {budget.name for budget in BUDGETS}
-    return named(fast if fast in budget_names and site.option(PatroniOptions).fast_failover else name)
+    return named(fast if fast in budget_names and has_fast_failover(site) else name)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from colonnade.components.shared.postgres_options import FAST_FAILOVER_MEMBERS
 from colonnade.model.site import Role, Server
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.servers import EVERY, PLACEABLE, ServerEntries, ServerEntry
@@ -30,10 +31,10 @@ def problems(entries: ServerEntries) -> Iterator[Problem]:
         yield Problem(("servers",), "fewer than three servers", "add one: with three, any one of them may be lost")
 
 
-def fast_failover(servers: Iterable[Server], enabled: bool) -> Iterator[Problem]:
-    """Two standbys have to agree that the primary is lost."""
+def fast_failover(servers: Iterable[Server], requested: bool | None) -> Iterator[Problem]:
+    """Only `fast_failover = true` is an error with too few servers: the default is then off."""
     members = sum(server.has(Role.DB) for server in servers)
-    if enabled and members < LEAST:
+    if requested and members < FAST_FAILOVER_MEMBERS:
         text = f"needs three database servers, there {'is' if members == 1 else 'are'} {_count(members)}"
         yield Problem(("postgres", "fast_failover"), text, "add one to db, or leave fast_failover out")
 

@@ -161,6 +161,8 @@ def can_commit_nothing(primary: str, sync: dict, fenced_by: set[str]) -> bool:
 
 def reason_to_keep_fence(cluster: Cluster, fenced: str) -> str:
     """Why this replica could still confirm a commit that the new primary lacks. Empty if it cannot."""
+    if fenced not in cluster.members:
+        return ""  # It was removed from the site, and the firewall blocks it.
     if cluster.followed_primary() != fenced:
         return open_connections(cluster.members[fenced])
     is_leader = cluster.read("leader")[0] == fenced

@@ -1,0 +1,31 @@
+"""Whether an apply turns `fast_failover` on or off on a running site whose spec does not set it. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from colonnade.components.patroni.guards import FAILOVER_SERVICE
+from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
+from colonnade.model.actual import Actual
+from colonnade.model.site import Role, Site
+
+TURNS_ON = (
+    "fast_failover will be turned on, the default with three database servers: a primary whose server is lost is "
+    "replaced after about 4 s instead of 22 s. To keep it off, set `fast_failover = false` in [postgres]"
+)
+TURNS_OFF = (
+    'fast_failover will be turned off, because it needs three database servers and durability "quorum" or "sync": '
+    "a primary whose server is lost is replaced after about 22 s instead of 4 s"
+)
+
+
+def failover_default_change(site: Site, actual: Mapping[str, Actual]) -> str | None:
+    """The default follows the version of colonnade, the servers and `durability`: no diff of the spec shows it."""
+    if site.option(PatroniOptions).fast_failover is not None:
+        return None
+    members = [server.name for server in site.servers if server.has(Role.DB) and server.name in actual]
+    units = [actual[name].manifest["units"] for name in members]
+    is_on = [FAILOVER_SERVICE in installed for installed in units if "patroni.service" in installed]
+    if has_fast_failover(site):
+        return None if all(is_on) else TURNS_ON
+    return TURNS_OFF if any(is_on) else None
