@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import http.client
 import ssl
 import uuid
 from collections.abc import Iterator
@@ -14,14 +13,13 @@ import aiohttp
 import pytest
 
 from tests.lab.machines import on
+from tests.lab.moved_addresses import SOON, ask, await_holder, connected
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
 
 APPS = ("app1", "app2")
-# Seconds from one step to the next; keepalived alone lets an owner wait ten before it takes its address back.
-SOON = 30.0
 
 
 def test_connections_outlive_the_move_of_their_address(guestbook: LabSite) -> None:
@@ -58,26 +56,6 @@ def waiting_visitors(site: LabSite, address: str, holder: str) -> Iterator[Futur
             signalled(site, "USR2")
 
 
-@contextmanager
-def connected(site: LabSite, address: str) -> Iterator[http.client.HTTPSConnection]:
-    """One connection that is kept for all requests."""
-    context = ssl.create_default_context(cafile=str(site.ca))
-    connection = http.client.HTTPSConnection(address, context=context, timeout=SOON)
-    connection.connect()
-    # A second connection would be an error here.
-    connection.auto_open = 0
-    assert ask(connection) == 200
-    yield connection
-    connection.close()
-
-
-def ask(connection: http.client.HTTPSConnection) -> int:
-    connection.request("GET", "/healthz")
-    answer = connection.getresponse()
-    answer.read()
-    return answer.status
-
-
 def signalled(site: LabSite, name: str) -> None:
     """PgBouncer pauses by USR1 and resumes by USR2."""
     for app in APPS:
@@ -108,7 +86,3 @@ async def status(request: aiohttp.client._RequestContextManager) -> int:
 def in_flight(site: LabSite, balancer: str) -> int:
     rows = on(site, balancer, "echo 'show stat web 2 -1' | socat stdio /run/haproxy/admin.sock").splitlines()
     return sum(int(row.split(",")[4]) for row in rows if row.startswith("web,"))
-
-
-def await_holder(site: LabSite, address: str, balancer: str) -> None:
-    until(lambda: f" {address}/" in on(site, balancer, "ip -o addr"), f"{balancer} did not get {address}", SOON)

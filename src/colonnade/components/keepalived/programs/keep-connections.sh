@@ -1,7 +1,7 @@
 #!/bin/sh
 # managed by colonnade: change colonnade.toml and apply, not this file
 # keep-connections ADDRESS: a virtual address has moved to another load balancer. Connections to it that are open here go on:
-# the firewall of the new holder sends their packets to the load balancer that has pinged the address in the last second.
+# the firewall of the new holder sends their packets to each load balancer that has pinged the address in the last second.
 # This program does so until the last of them has ended.
 . "${0%/*}/settings"
 ping -nq -i 0.1 -w 5 "$1" >/dev/null &

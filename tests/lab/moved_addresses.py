@@ -1,0 +1,39 @@
+"""Connections that stay open while their virtual address moves."""
+
+from __future__ import annotations
+
+import http.client
+import ssl
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
+from tests.lab.waiting import until
+
+# Seconds from one step to the next; keepalived alone lets an owner wait ten before it takes its address back.
+SOON = 30.0
+
+
+@contextmanager
+def connected(site: LabSite, address: str) -> Iterator[http.client.HTTPSConnection]:
+    """One connection that is kept for all requests."""
+    context = ssl.create_default_context(cafile=str(site.ca))
+    connection = http.client.HTTPSConnection(address, context=context, timeout=SOON)
+    connection.connect()
+    # A second connection would be an error here.
+    connection.auto_open = 0
+    assert ask(connection) == 200
+    yield connection
+    connection.close()
+
+
+def ask(connection: http.client.HTTPSConnection) -> int:
+    connection.request("GET", "/healthz")
+    answer = connection.getresponse()
+    answer.read()
+    return answer.status
+
+
+def await_holder(site: LabSite, address: str, balancer: str) -> None:
+    until(lambda: f" {address}/" in on(site, balancer, "ip -o addr"), f"{balancer} did not get {address}", SOON)
