@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import http.client
 import ssl
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
 from tests.lab.machines import on
@@ -35,5 +35,9 @@ def ask(connection: http.client.HTTPSConnection) -> int:
     return answer.status
 
 
+def holders(site: LabSite, address: str, balancers: Iterable[str]) -> list[str]:
+    return [balancer for balancer in balancers if f" {address}/" in on(site, balancer, "ip -o address show")]
+
+
 def await_holder(site: LabSite, address: str, balancer: str) -> None:
-    until(lambda: f" {address}/" in on(site, balancer, "ip -o addr"), f"{balancer} did not get {address}", SOON)
+    until(lambda: holders(site, address, [balancer]) == [balancer], f"{balancer} did not get {address}", SOON)

@@ -19,6 +19,7 @@ from tests.lab.intruder import certificates
 from tests.lab.intruder.attempt import Attempt
 from tests.lab.intruder.catalogue import ATTEMPTS
 from tests.lab.machines import on
+from tests.lab.moved_addresses import holders
 from tests.lab.sites import LabSite, copied
 from tests.lab.stranger import network_of, stranger
 from tests.sites import designed
@@ -97,15 +98,11 @@ def test_a_flood_of_silent_connections_costs_its_sender(pair: LabSite, addresses
         more = [f"{network.prefix}.{rank}" for rank in range(217, 216 + addresses)]
         for address in more:
             sender.ip("address", "add", f"{address}/24", "dev", "eth0")
-        before = holder(pair, virtual)
+        before = holders(pair, virtual, ("a", "b", "c"))
         with sender.flooding(virtual, 443, 10_300, *more):
             answers = [visitor.curl(pair, "https://pair.example.com/healthz") for _ in range(30)]
-            assert holder(pair, virtual) == before
+            assert holders(pair, virtual, ("a", "b", "c")) == before
     assert [answer.stderr for answer in answers if answer.stdout != "ok\n"] == []
-
-
-def holder(site: LabSite, address: str) -> list[str]:
-    return [server for server in ("a", "b", "c") if f" {address}/" in on(site, server, "ip -o address show")]
 
 
 @pytest.mark.parametrize(

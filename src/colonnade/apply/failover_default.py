@@ -23,8 +23,7 @@ def failover_default_change(site: Site, actual: Mapping[str, Actual]) -> str | N
     """The default follows the version of colonnade, the servers and `durability`: no diff of the spec shows it."""
     if site.option(PatroniOptions).fast_failover is not None:
         return None
-    members = [server.name for server in site.servers if server.has(Role.DB) and server.name in actual]
-    units = [actual[name].manifest["units"] for name in members]
+    units = [actual[server.name].manifest["units"] for server in site.with_role(Role.DB) if server.name in actual]
     is_on = [FAILOVER_SERVICE in installed for installed in units if "patroni.service" in installed]
     if has_fast_failover(site):
         return None if all(is_on) else TURNS_ON

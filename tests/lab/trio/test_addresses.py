@@ -6,7 +6,7 @@ import pytest
 
 from colonnade.components.keepalived import HANDED_OVER
 from tests.lab.machines import on
-from tests.lab.moved_addresses import SOON, ask, await_holder, connected
+from tests.lab.moved_addresses import SOON, ask, await_holder, connected, holders
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
@@ -33,10 +33,7 @@ def test_connections_at_two_former_holders_both_go_on(trio: LabSite) -> None:
 
 def hand_over(site: LabSite, address: str, holder: str) -> str:
     """Returns the next holder. Unlike a drain this does not ask clients to reconnect."""
-
-    def holders() -> list[str]:
-        return [name for name in BALANCERS - {holder} if on(site, name, f"ip -o addr show to {address}")]
-
+    others = BALANCERS - {holder}
     on(site, holder, f"install -D -m 644 /dev/null {HANDED_OVER}")
-    until(lambda: len(holders()) == 1, f"no load balancer took {address}", SOON)
-    return holders()[0]
+    until(lambda: len(holders(site, address, others)) == 1, f"no load balancer took {address}", SOON)
+    return holders(site, address, others)[0]

@@ -50,5 +50,4 @@ def has_fast_failover(site: Site) -> bool:
     options = site.option(PatroniOptions)
     if options.fast_failover is not None:
         return options.fast_failover
-    members = sum(server.has(Role.DB) for server in site.servers)
-    return members >= FAST_FAILOVER_MEMBERS and options.durability != "none"
+    return len(site.with_role(Role.DB)) >= FAST_FAILOVER_MEMBERS and options.durability != "none"
