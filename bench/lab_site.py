@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
 from time import monotonic, sleep
 from typing import Any
 
-from bench.command import best, colonnade
+from bench.command import best, colonnade, run
 from bench.row import Row, at_most, skipped
+from colonnade.spec import load
 
 PATIENCE = 300
 # Requests a second under which a deploy and a scaling are measured by default.
@@ -37,8 +39,19 @@ def running(spec: Path) -> Iterable[Row]:
             yield skipped(name, (done.errors or done.output).strip().split("\n")[0])
         else:
             yield at_most(name, done.seconds, 1, "s", remark=f"{done.cpu:.2f} s of processor")
+    yield _bare_logins(spec, machines)
     memory = sum(machine["memory"] or 0 for machine in machines) / 1e9
     yield at_most(f"memory of the idle site, {len(machines)} machines", memory, 2, "GB")
+
+
+def _bare_logins(spec: Path, machines: list[dict[str, Any]]) -> Row:
+    """In the lab the servers' part of each login takes this computer's processors, too."""
+    words = (sys.executable, "-m", "bench.bare_logins", str(load(spec, "lab").state))
+    done = best(partial(run, *words, *(machine["address"] for machine in machines)))
+    name = "  only logging in and starting Python"
+    if done.code:
+        return skipped(name, done.errors.strip().split("\n")[-1])
+    return Row(name, f"{done.seconds:.2f} s, {done.cpu:.2f} s of processor")
 
 
 def coming_up(spec: Path) -> Iterable[Row]:

@@ -92,7 +92,8 @@ def test_a_leave_in_order() -> None:
     stopped = [change.target for change in removal.stops]
     # Who only watches goes first, the firewall last.
     exporters = ["prometheus-nginx-exporter.service", "prometheus-node-exporter.service"]
-    web = ["colonnade-access-log.timer", "nginx.service", "colonnade-endpoints.service"]
+    access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
+    web = [*access_log, "nginx.service", "colonnade-endpoints.service"]
     assert stopped == [*exporters, *web, "nftables.service"]
     assert [change.step["op"] for change in removal.last] == ["retire"]
     # What a plain server needs goes on: the operator's way in, its clock.

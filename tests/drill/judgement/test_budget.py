@@ -131,3 +131,14 @@ def test_what_has_no_limit_is_only_told() -> None:
     measures = judged("primary-killed", history("http.get"))
     assert (measures["failed_requests"].value, measures["failed_requests"].limit) == (1, None)
     assert [measures[f"p50_{window}"].unit for window in ("before", "during", "after")] == ["ms"] * 3
+
+
+@pytest.mark.parametrize(("sent", "expected"), [(11.0, Verdict.PASS), (13.0, Verdict.FAIL)])
+def test_one_write_that_waits_for_the_end_of_a_partition_fails_the_drill(sent: float, expected: Verdict) -> None:
+    """Unless it was sent in the 2 s in which the app server leaves the rotation."""
+    waiting = replace(_operation("http.post", sent, Result.OK), ended=25.1)
+    run = History((*history().operations, waiting), (replace(BROKEN[0], healed=25.0),))
+    budget = named("app-cut")
+    assert (
+        worst(measure.verdict for measure in measures(budget, numbers(run, (LEDGER,), (), budget.window))) is expected
+    )

@@ -1,14 +1,21 @@
-"""nginx's access log on real machines: `logs` shows each request, also after a rotation."""
+"""Logs on real machines: `logs` shows each request, also after a rotation, and lines soon reach the disk."""
 
 from __future__ import annotations
 
 import json
+from pathlib import Path
+from statistics import median
+from time import monotonic, sleep
+from uuid import uuid4
 
 import pytest
 
 from colonnade.components.nginx.access_log import ACCESS_LOG, PROGRAMS
+from colonnade.lab.spec import machines_on_disk
+from colonnade.spec import load
 from tests.lab.browser import Browser
 from tests.lab.machines import on
+from tests.lab.page_cache import unwritten_pages
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
@@ -38,3 +45,36 @@ def test_no_request_is_lost_in_a_rotation(guestbook: LabSite) -> None:
     for server in WEB_SERVERS:
         assert "Permission denied" not in on(guestbook, server, "journalctl -u nginx --since=-2min")
         on(guestbook, server, f"test -s {ACCESS_LOG.path}.1")
+
+
+def files_of_web_servers(site: LabSite, pattern: str) -> list[Path]:
+    """Where this computer keeps them."""
+    machines = machines_on_disk(load(site.spec, "lab").site.name)
+    return [path for machine in machines if machine.name in WEB_SERVERS for path in machine.upper.glob(pattern[1:])]
+
+
+def seconds_until_on_disk(text: str, paths: list[Path]) -> float:
+    started = monotonic()
+    while not (holders := [path for path in paths if text.encode() in path.read_bytes()]):
+        assert monotonic() - started < 10, f"{text} is in none of {paths}"
+        sleep(0.05)
+    while unwritten_pages(holders[0]) and monotonic() - started < 10:
+        sleep(0.02)
+    return monotonic() - started
+
+
+def test_a_request_is_on_the_disk_within_a_second(guestbook: LabSite) -> None:
+    """The median: all lab machines share one disk. Left to the kernel, a line waits up to 35 s."""
+    paths, delays = files_of_web_servers(guestbook, ACCESS_LOG.path), []
+    for text in (uuid4().hex for _ in range(5)):
+        Browser(guestbook).get(f"{guestbook.addresses[0]}{text}")
+        delays.append(seconds_until_on_disk(text, paths))
+    assert median(delays) < 1, delays
+
+
+def test_a_line_of_the_journal_is_on_the_disk_within_a_second(guestbook: LabSite) -> None:
+    paths, delays = files_of_web_servers(guestbook, "/var/log/journal/*/system.journal"), []
+    for text in (uuid4().hex for _ in range(5)):
+        on(guestbook, "web1", f"logger {text}")
+        delays.append(seconds_until_on_disk(text, paths))
+    assert median(delays) < 1, delays

@@ -51,11 +51,12 @@ def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, 
 
 @pytest.mark.long
 def test_an_app_server_that_alone_misses_the_primary_leaves_the_rotation(guestbook: LabSite, tmp_path: Path) -> None:
-    """Within 2 s: what is sent to it later would wait until the partition ends, and count as failed or late."""
+    """Within 2 s: what is sent to it later would wait until the partition ends."""
     run = recovered_run(guestbook, tmp_path, "app-cut-from-databases")
     measures = {measure["name"]: measure for measure in run["measures"]}
     assert measures["failed_not_in_flight"]["value"] == 0
     assert measures["longest_write_gap"]["value"] < 1
+    assert measures["longest_wait"]["value"] < 2
 
 
 @pytest.mark.long

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -42,6 +43,17 @@ def weight(site: LabSite, replica: str) -> int:
     return int(on(site, "app1", f"echo get weight replicas/{replica} | socat stdio {SOCKET}").split()[0])
 
 
+def clients_of(site: LabSite, replica: str) -> list[str]:
+    """The app servers that have a connection to it."""
+    command = f"echo show stat | socat stdio {SOCKET} | grep ^replicas,{replica}, | cut -d, -f5"
+    return [server for server in ("app1", "app2") if int(on(site, server, command))]
+
+
+def logged_at(site: LabSite, server: str, unit: str, pattern: str) -> float:
+    """The time of the unit's last line that matches. All lab machines have the same clock."""
+    return float(on(site, server, f"journalctl -q -u {unit} -g '{pattern}' -n 1 -o short-unix").split()[0])
+
+
 def test_reads_leave_replicas_that_lag_and_return(guestbook: LabSite, servers: dict[str, str]) -> None:
     primary = guestbook.primary("patroni")
     replicas = set(servers.values()) - {primary}
@@ -62,12 +74,22 @@ def test_a_slow_replica_leaves_the_rotation_unless_all_are_slow(guestbook: LabSi
     until(lambda: readers(guestbook, servers) <= replicas, "replicas should answer reads", 45)
     used = min(readers(guestbook, servers))
     (other,) = replicas - {used}
+    client = clients_of(guestbook, used)[0]
     with slow(guestbook, used, "patroni"):
         until(lambda: weight(guestbook, used) == 0, "the slow replica stays in rotation", 45)
         until(lambda: readers(guestbook, servers) == {other}, "the slow replica still answers reads", 45)
+        slow_since = logged_at(guestbook, used, "colonnade-drill-slow-patroni", "^Started")
+        assert logged_at(guestbook, client, "colonnade-endpoints", f"{used} is slow") - slow_since < 2
         with slow(guestbook, other, "patroni"):
             until(lambda: weight(guestbook, used) == 1, "one slow replica gets all reads", 45)
     until(lambda: all(weight(guestbook, name) == 1 for name in replicas), "a replica stays out of rotation", 60)
+
+
+def test_probes_leave_no_line_in_the_journal_of_a_replica(guestbook: LabSite, servers: dict[str, str]) -> None:
+    replica = min(readers(guestbook, servers))
+    # Eight probes.
+    journal = on(guestbook, replica, "sleep 2; journalctl -q -u patroni -o cat --since=-2s")
+    assert not re.search("GSS|SSL|startup packet|from client", journal)
 
 
 def test_reads_leave_a_drained_replica(guestbook: LabSite, servers: dict[str, str]) -> None:

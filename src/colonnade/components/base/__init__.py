@@ -71,12 +71,20 @@ def sshd(layout: Layout, *, is_jump: bool) -> str:
     return render("base", SSHD, site=layout.site, servers=servers)
 
 
+@lru_cache(maxsize=64)
+def journald(layout: Layout, roles: frozenset[Role]) -> str:
+    """Only logs of requests are synced at once: for Patroni's line a second that would write 100 kB/s."""
+    logs_requests = not roles.isdisjoint({Role.LB, Role.WEB, Role.APP})
+    return render("base", JOURNALD, options=layout.site.option(BaseOptions), logs_requests=logs_requests)
+
+
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(HOSTS, hosts(layout, server))
     if layout.size(server).cloud_init:
         yield File(CLOUD_HOSTS, hosts(layout, server))
     yield File(NIGHTS, render("base", NIGHTS, days=update_days(layout, server), is_balancer=server.has(Role.LB)))
     yield File(SSHD, sshd(layout, is_jump=server in layout.site.access.via), check="sshd -t -f {path}")
+    yield File(JOURNALD, journald(layout, server.roles))
     yield from common_resources(layout)
 
 
@@ -86,7 +94,7 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
         yield Package(name)
     yield Directory("/etc/colonnade")
     yield File(REVISION, revision_text(layout.vault))
-    for path in (SYSCTL, JOURNALD, UPGRADES, NEEDRESTART, SSHD_DROP_IN):
+    for path in (SYSCTL, UPGRADES, NEEDRESTART, SSHD_DROP_IN):
         yield File(path, text(layout, path))
     yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,))
     yield Unit("systemd-journald.service", restart_on=(JOURNALD,))

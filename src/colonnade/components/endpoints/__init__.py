@@ -54,6 +54,8 @@ METRICS_PORT = 9102
 READINESS_PORT = 8445
 # App servers that one of them asks whether they reach the primary.
 WITNESSES = 4
+# An app server's probes start four processes a second on a replica. More app servers rely on health checks alone.
+MOST_PROBING_SERVERS = 8
 MONITORS = (Authority.MONITORING,)
 METRICS = "/metrics?scope=frontend&scope=backend&scope=server"
 
@@ -80,6 +82,11 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 def is_ready_checked(site: Site) -> bool:
     """Whether an app server may be unable to serve while its workers are healthy, and another one can."""
     return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
+
+
+def has_regular_probes(layout: Layout) -> bool:
+    """Whether app servers probe the replicas between health checks. A single replica stays in rotation in any case."""
+    return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
 
 
 def gate_password(layout: Layout) -> str:
@@ -140,18 +147,20 @@ def unit() -> str:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     certificate = layout.certificate("endpoints", server)
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
-    return common_resources(config(layout, server.has(Role.APP), server.has(Role.WEB), number), certificate.paths)
+    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), number)
+    return common_resources(configuration, certificate.paths, has_regular_probes(layout))
 
 
 @cached_resources
-def common_resources(configuration: str, certificate_paths: tuple[str, ...]) -> Iterable[Resource]:
+def common_resources(configuration: str, certificate_paths: tuple[str, ...], has_probes: bool) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
     yield User(USER)
     yield Directory(ROOT)
     yield Directory(FOLDER)
+    settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
     for script in SCRIPTS:
-        yield File(script, render("endpoints", script, patience=QUEUE_SECONDS, reconnect_socket=RECONNECT_SOCKET))
+        yield File(script, render("endpoints", script, **settings))
     yield File(
         CONFIG,
         configuration,

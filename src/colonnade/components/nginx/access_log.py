@@ -15,6 +15,8 @@ FOLDER = "/var/log/colonnade-nginx"
 PROGRAMS = "/etc/colonnade/nginx"
 SERVICE = "/etc/systemd/system/colonnade-access-log.service"
 TIMER = "/etc/systemd/system/colonnade-access-log.timer"
+SYNC_PROGRAM = f"{PROGRAMS}/sync-access-log"
+SYNC_SERVICE = "/etc/systemd/system/colonnade-access-log-sync.service"
 ACCESS_LOG = LogFile("nginx.service", f"{FOLDER}/access.log", f"{PROGRAMS}/read-access-log")
 
 
@@ -30,4 +32,7 @@ def resources(space: str) -> Iterable[Resource]:
         File(SERVICE, render("nginx", SERVICE, programs=PROGRAMS, folder=FOLDER)),
         File(TIMER, render("nginx", TIMER)),
         Unit("colonnade-access-log.timer", restart_on=(TIMER,), interrupts=False),
+        File(SYNC_PROGRAM, program("nginx", "sync_access_log.py"), mode=0o755),
+        File(SYNC_SERVICE, render("nginx", SYNC_SERVICE, program=SYNC_PROGRAM, access_log=ACCESS_LOG.path)),
+        Unit("colonnade-access-log-sync.service", restart_on=(SYNC_PROGRAM, SYNC_SERVICE), interrupts=False),
     )

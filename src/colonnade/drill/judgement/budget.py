@@ -35,6 +35,8 @@ class Budget:
     """Seconds after a fault in which a request still counts as in flight, for `measure.numbers`."""
     late: float | None = None
     """Percent of late answers after that: what works badly has to be noticed too."""
+    wait: float | None = None
+    """Seconds that a request may wait, if it is sent after that."""
 
 
 # A crashed or hung server refuses nothing: what is sent to it is in flight until two checks, half a second
@@ -51,7 +53,7 @@ BUDGETS = (
     Budget("process-killed", 1, 1, MayFail.POSTS),
     Budget("server-lost", 1, 1, MayFail.POSTS, DETECTION_SECONDS),
     # It leaves the rotation within 2 s. Until then its queries wait for a primary that does not answer.
-    Budget("app-cut", 1, 1, MayFail.ANY, 2),
+    Budget("app-cut", 1, 1, MayFail.ANY, 2, wait=2),
     # The same for a server that answers too slowly to be of use.
     Budget("slow", 1, 1, MayFail.ANY, 4, late=10),
     # While it stays in rotation, 12 % of the reads are late.
@@ -100,6 +102,7 @@ def loosest(budgets: Sequence[Budget]) -> Budget:
         max(budget.may_fail for budget in budgets),
         max(budget.window for budget in budgets),
         max((budget.late for budget in budgets if budget.late is not None), default=None),
+        max((budget.wait for budget in budgets if budget.wait is not None), default=None),
     )
 
 
@@ -131,6 +134,8 @@ def _times(budget: Budget, numbers: Numbers) -> Iterable[Measure]:
     yield Measure("longest_write_gap", writes.seconds if writes else None, "s", budget.write_gap)
     if budget.late is not None:
         yield Measure("late", numbers.late, "%", budget.late)
+    if budget.wait is not None:
+        yield Measure("longest_wait", numbers.longest_wait, "s", budget.wait)
     yield Measure("detected", numbers.detected, "s")
     yield Measure("recovered", recovery.seconds if recovery else None, "s")
     yield Measure("redundant", numbers.redundant, "s")

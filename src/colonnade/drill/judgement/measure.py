@@ -71,6 +71,8 @@ class Numbers:
     stale: int | None
     late: float | None
     """Percent of the requests that took longer than `LATE`, of those sent while a fault was in force and known."""
+    longest_wait: float | None
+    """Of the same requests. Least connections sends few to a server that hangs, so a percentage hides them."""
 
     @property
     def requests(self) -> int:
@@ -89,12 +91,13 @@ def numbers(
     writes = [operation for operation in history.operations if operation.kind in WRITES]
     faults, all_findings = injection_times(history), tuple(findings)
     before, during, after, recovery = _latencies(http, writes, faults)
+    waits = _waits_during_faults(http, history, window)
     return Numbers(
         len(gets), len(posts), failures(gets, faults, window), failures(posts, faults, window),
         longest_gap(http), _address_gap(http), longest_gap(writes),
         before, during, after, detected(history, sources), recovery, redundant(history),
         _count(all_findings, "lost"), _count(all_findings, "phantom"), _count(all_findings, "stale"),
-        _late(http, history, window),
+        _late(waits), max(waits, default=None),
     )  # fmt: skip
 
 
@@ -118,14 +121,17 @@ def _address_gap(http: Iterable[Operation]) -> Gap | None:
     return max(gaps, key=lambda gap: gap.seconds, default=None)
 
 
-def _late(http: Iterable[Operation], history: History, window: float) -> float | None:
+def _waits_during_faults(http: Iterable[Operation], history: History, window: float) -> list[float]:
     spans = [
         (injection.injected + window, injection.healed)
         for injection in history.injections
         if injection.injected and injection.healed
     ]
-    sent = [operation for operation in http if any(start < operation.started < end for start, end in spans)]
-    return 100 * sum(operation.latency > LATE for operation in sent) / len(sent) if sent else None
+    return [operation.latency for operation in http if any(start < operation.started < end for start, end in spans)]
+
+
+def _late(waits: Sequence[float]) -> float | None:
+    return 100 * sum(wait > LATE for wait in waits) / len(waits) if waits else None
 
 
 def _latencies(

@@ -13,6 +13,7 @@ NAMES = {
     "longest_address_gap": "longest gap at one address",
     "longest_write_gap": "longest write outage",
     "late": "answers later than 250 ms, once it is known",
+    "longest_wait": "longest wait, once it is known",
     "detected": "time to detect",
     "recovered": "time to recover",
     "redundant": "time to full redundancy",

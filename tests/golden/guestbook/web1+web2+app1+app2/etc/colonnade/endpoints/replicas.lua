@@ -2,34 +2,39 @@
 -- Takes slow replicas out of rotation, and tells PgBouncer when the rotation has changed: HAProxy only places new
 -- connections, and PgBouncer keeps its own for ten minutes.
 
--- A health check is a TLS handshake and a query: about 10 ms.
+-- A health check is a TLS handshake and a query, a probe is a new process of PostgreSQL: both take about 10 ms.
 local SLOW_MILLISECONDS = 100
--- A replica is slow after a slow check if PostgreSQL is slow too, or if it is the second within 5 s. It stays so for 10 s.
-local REPEAT_SECONDS, RECOVERY_SECONDS = 5, 10
+-- After a slow check or probe a replica is slow if the next probe is too, or if it was the second within 3 s.
+local REPEAT_SECONDS, RECOVERY_SECONDS = 3, 10
 local POLL_MILLISECONDS = 250
+-- One check a second can meet two good moments of a slow replica. A probe at each poll finds it within 2 s.
+local HAS_REGULAR_PROBES = true
 -- A token bucket. On an overloaded site replicas flap, and each new connection is one more process of PostgreSQL.
 local RECONNECT_BURST, RECONNECT_INTERVAL_MILLISECONDS = 4, 10000
 
--- The first message of a client. PostgreSQL answers with one byte.
-local SSL_REQUEST = string.pack(">I4I4", 8, 80877103)
+-- PostgreSQL answers with one byte. If the client leaves after an SSLRequest instead, PostgreSQL logs that.
+local GSSENC_REQUEST = string.pack(">I4I4", 8, 80877104)
 
-local function postgres_is_slow(server)
+local function probe_is_slow(server)
     local host, port = server:get_addr():match("^(.*):(%d+)$")
     local socket = core.tcp()
     socket:settimeout(SLOW_MILLISECONDS / 1000)
-    local answer = socket:connect(host, tonumber(port)) and socket:send(SSL_REQUEST) and socket:receive(1)
+    local answer = socket:connect(host, tonumber(port)) and socket:send(GSSENC_REQUEST) and socket:receive(1)
     socket:close()
     return not answer
 end
 
-local function is_slow(replica, duration)
-    local now = core.now().sec
+local function is_slow(replica, stats)
+    local now, duration = core.now().sec, stats["check_duration"] or 0
+    -- Without a connection no read can wait.
+    local is_probe_due = HAS_REGULAR_PROBES and stats["scur"] > 0
     -- HAProxy does not count checks: a new duration is a new check.
-    if duration > SLOW_MILLISECONDS and duration ~= replica.duration then
-        if now - replica.last_slow_check <= REPEAT_SECONDS or postgres_is_slow(replica.server) then
+    local check_is_slow = duration > SLOW_MILLISECONDS and duration ~= replica.duration
+    if check_is_slow or (is_probe_due and probe_is_slow(replica.server)) then
+        if now - replica.last_slow_answer <= REPEAT_SECONDS or probe_is_slow(replica.server) then
             replica.slow_until = now + RECOVERY_SECONDS
         end
-        replica.last_slow_check = now
+        replica.last_slow_answer = now
     end
     replica.duration = duration
     return now < replica.slow_until
@@ -41,7 +46,7 @@ local function update_rotation(replicas)
     for _, replica in ipairs(replicas) do
         local stats = replica.server:get_stats()
         if stats["status"]:find("^UP") then
-            replica.is_slow = is_slow(replica, stats["check_duration"] or 0)
+            replica.is_slow = is_slow(replica, stats)
             slow_count = slow_count + (replica.is_slow and 1 or 0)
             table.insert(healthy, replica)
         end
@@ -71,7 +76,7 @@ end
 core.register_task(function()
     local replicas, announced, tokens = {}, nil, RECONNECT_BURST
     for name, server in pairs(core.backends["replicas"].servers) do
-        table.insert(replicas, { name = name, server = server, last_slow_check = 0, slow_until = 0 })
+        table.insert(replicas, { name = name, server = server, last_slow_answer = 0, slow_until = 0 })
     end
     -- After a start or a reload all servers count as healthy until their first check.
     core.sleep(3)
