@@ -121,7 +121,7 @@ def test_files_of_a_component_are_one_change() -> None:
 def test_what_never_ran_disturbs_nobody() -> None:
     """A component that is new on a server that serves: its changes are `first`, those of the others are not."""
     world, design = applied("guestbook")
-    new = ("nginx.service", "colonnade-access-log.timer")
+    new = ("nginx.service", "colonnade-access-log.timer", "colonnade-access-log-sync.service")
     for unit in new:
         world["web1"].manifest["units"].pop(unit)
     turn(world["web1"], "colonnade-endpoints.service", active="failed")
