@@ -2,24 +2,16 @@
 
 from __future__ import annotations
 
-import ctypes
-import errno
-import os
+import re
+from mmap import PAGESIZE, PROT_READ, mmap
 from pathlib import Path
 
-import pytest
 
-# cachestat(2) has this number on all architectures.
-CACHESTAT = 451
-
-
-def unwritten_pages(path: Path) -> int:
-    """Pages that are dirty or on their way to the disk. Skips the test on a kernel that cannot tell."""
-    whole_file, counts = (ctypes.c_uint64 * 2)(), (ctypes.c_uint64 * 5)()
-    with path.open("rb") as file:
-        failed = ctypes.CDLL(None, use_errno=True).syscall(CACHESTAT, file.fileno(), whole_file, counts, 0)
-    if failed and ctypes.get_errno() == errno.ENOSYS:
-        pytest.skip("cachestat needs Linux 6.5")
-    assert not failed, os.strerror(ctypes.get_errno())
-    _cached, dirty, in_writeback, _evicted, _recently_evicted = counts
-    return int(dirty + in_writeback)
+def dirty_kilobytes(path: Path) -> int:
+    """What the kernel has not yet sent to the disk. Not from cachestat(2), which containers may not call."""
+    with path.open("rb") as file, mmap(file.fileno(), 0, prot=PROT_READ) as content:
+        # smaps counts only the pages that were read.
+        assert content[::PAGESIZE]
+        mappings = Path("/proc/self/smaps").read_text()
+    (counts,) = re.findall(rf" {re.escape(str(path.resolve()))}\n(.*?)^VmFlags", mappings, re.DOTALL | re.MULTILINE)
+    return sum(map(int, re.findall(r"^(?:Shared|Private)_Dirty: +(\d+)", counts, re.MULTILINE)))

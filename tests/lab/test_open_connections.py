@@ -186,6 +186,7 @@ def await_one_process(site: LabSite, server: str) -> None:
             sleep(0.5)
 
 
+@pytest.mark.long
 def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
     for server in ("a", "b"):
         await_one_process(streams, server)

@@ -31,6 +31,7 @@ def trio(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 
 
 @pytest.mark.lab
+@pytest.mark.long
 @pytest.mark.timeout(900)
 def test_the_site_of_the_last_release_is_taken_over_under_traffic(trio: LabSite) -> None:
     with traffic(trio) as running:

@@ -15,7 +15,7 @@ from colonnade.lab.spec import machines_on_disk
 from colonnade.spec import load
 from tests.lab.browser import Browser
 from tests.lab.machines import on
-from tests.lab.page_cache import unwritten_pages
+from tests.lab.page_cache import dirty_kilobytes
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
@@ -58,7 +58,7 @@ def seconds_until_on_disk(text: str, paths: list[Path]) -> float:
     while not (holders := [path for path in paths if text.encode() in path.read_bytes()]):
         assert monotonic() - started < 10, f"{text} is in none of {paths}"
         sleep(0.05)
-    while unwritten_pages(holders[0]) and monotonic() - started < 10:
+    while dirty_kilobytes(holders[0]) and monotonic() - started < 10:
         sleep(0.02)
     return monotonic() - started
 
