@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from colonnade.components.endpoints import SOCKET
-from colonnade.components.shared.replica_changes import RECONNECT_SOCKET
+from colonnade.components.endpoints import PRIMARY_PORT, SOCKET
+from colonnade.components.shared.reconnect_socket import RECONNECT_SOCKET
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -106,3 +106,17 @@ def test_reads_leave_a_drained_replica(guestbook: LabSite, servers: dict[str, st
 def test_other_users_cannot_make_pgbouncer_reconnect(guestbook: LabSite) -> None:
     output = on(guestbook, "app1", f"runuser -u nobody -- socat /dev/null UNIX-CONNECT:{RECONNECT_SOCKET} 2>&1 || true")
     assert "Permission denied" in output
+
+
+def test_after_a_reload_pgbouncer_leaves_the_old_process(guestbook: LabSite, servers: dict[str, str]) -> None:
+    """After a minute that process cuts what it still has, also in the middle of a transaction."""
+
+    def processes() -> set[str]:
+        sockets = on(guestbook, "app1", f"ss -Htnp state established '( sport = :{PRIMARY_PORT} )'")
+        return set(re.findall(r"pid=(\d+)", sockets))
+
+    readers(guestbook, servers)
+    old = processes()
+    assert old
+    on(guestbook, "app1", "systemctl reload colonnade-endpoints")
+    until(lambda: not old & processes(), "connections to the primary stay with the old process", 15)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 from pathlib import Path
-from time import sleep
+from time import sleep, time
 
 import pytest
 
@@ -43,9 +43,14 @@ def test_a_planned_switchover_costs_no_error(with_uploads: LabSite) -> None:
     site, primary = with_uploads, with_uploads.primary("patroni")
     with start_writing(site, "a", "moved", 20) as writing:
         sleep(6)
+        since = int(time())
         on(site, primary, f"patronictl -c /etc/patroni/config.yml switchover --force --leader {primary}")
         expected, errors = written(writing)
     assert not errors
+    # A connection that the primary ends is an error only if a transaction has just begun, which is rare.
+    for server in "abc":
+        log = on(site, server, f"journalctl --unit pgbouncer --since @{since} --output cat")
+        assert not [line for line in log.splitlines() if "web_uploads" in line and "RECONNECT" not in line]
     assert expected.items() <= stored(site, "b", "moved").items()
     site.await_verdict()
 

@@ -16,8 +16,8 @@ from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.open_connections import LONGEST_SILENCE
+from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.replica_changes import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
 from colonnade.model.app import App
 from colonnade.model.authority import Authority, trusted_path
@@ -66,7 +66,9 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         "endpoints", "metrics", server.name, METRICS_PORT, allow=(Role.MONITOR,), metrics=METRICS, clients=MONITORS
     )
     if server.has(Role.APP) and is_ready_checked(site):
-        yield Listener("endpoints", "readiness", server.name, READINESS_PORT, allow=(Role.WEB, Role.APP))
+        # With uploads the primary announces a switchover there.
+        allow = (Role.WEB, Role.APP, *((Role.DB,) if apps_with_uploads(site) else ()))
+        yield Listener("endpoints", "readiness", server.name, READINESS_PORT, allow=allow)
     yield Certificate(
         component="endpoints",
         server=server.name,

@@ -89,10 +89,18 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
     yield File(DYNAMIC, conf.dynamic_json(layout))
-    # Only where it is needed: a switchover takes up to a second longer.
-    more = ("end-transactions",) if apps_with_uploads(layout.site) else ()
-    yield from shell_programs("patroni", ROOT, *PROGRAMS, *more, **program_settings(layout, server))
+    programs, settings = list(PROGRAMS), program_settings(layout, server)
+    # Only where it is needed: a switchover takes longer.
+    if apps_with_uploads(layout.site):
+        programs.append("end-transactions")
+        settings["ENDPOINTS"] = " ".join(readiness_urls(layout))
+    yield from shell_programs("patroni", ROOT, *programs, **settings)
     yield from draining.files()
+
+
+def readiness_urls(layout: Layout) -> Iterable[str]:
+    for listener in layout.listeners_of("endpoints", "readiness"):
+        yield f"http://{host_port(layout.site.by_name[listener.server].address, listener.port)}/switchover"
 
 
 def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:

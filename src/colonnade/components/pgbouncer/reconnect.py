@@ -1,4 +1,4 @@
-"""Replaces PgBouncer's connections to replicas when the endpoints ask for it. They get no access to its console."""
+"""Replaces PgBouncer's server connections when the endpoints ask for it. They get no access to its console."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.programs.end_revoked import ADMINISTRATOR, PORT, SOCKETS
 from colonnade.components.shared.programs import program
+from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.replica_changes import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.model.resources import File, Resource, Unit
 from colonnade.model.site import Site
 

@@ -64,10 +64,11 @@ local function update_rotation(replicas)
     return rotation
 end
 
-local function reconnect_pgbouncer()
+-- Pools: "replicas" or "all". wait.lua calls it too.
+function reconnect_pgbouncer(pools)
     local socket = core.tcp()
     socket:settimeout(2)
-    if socket:connect("unix@/run/colonnade-reconnect.sock") then
+    if socket:connect("unix@/run/colonnade-reconnect.sock") and socket:send(pools .. "\n") then
         socket:receive("*a")
     end
     socket:close()
@@ -85,8 +86,9 @@ core.register_task(function()
         -- With neither a replica nor a primary, the open connections are the only ones that may work.
         local has_server = rotation ~= "" or core.backends["primary"]:get_srv_act() > 0
         if rotation ~= announced and has_server and tokens >= 1 then
+            -- After a reload all connections pass the old process, which cuts them after `hard-stop-after`.
+            reconnect_pgbouncer(announced and "replicas" or "all")
             announced, tokens = rotation, tokens - 1
-            reconnect_pgbouncer()
         end
         tokens = math.min(RECONNECT_BURST, tokens + POLL_MILLISECONDS / RECONNECT_INTERVAL_MILLISECONDS)
         core.msleep(POLL_MILLISECONDS)

@@ -145,3 +145,12 @@ core.register_action("find_primary_elsewhere", { "http-req" }, function(txn)
     end
     txn:set_var("txn.is_ready", not found)
 end)
+
+-- A primary says that it is stopping: see end-transactions. Whoever says so, the primary itself is asked.
+core.register_action("leave_primary", { "http-req" }, function()
+    for _, server in pairs(core.backends["primary"].servers) do
+        if server:get_stats()["status"]:find("^UP") and not takes_logins(server) then
+            return reconnect_pgbouncer("all")
+        end
+    end
+end)

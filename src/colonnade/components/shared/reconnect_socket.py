@@ -1,0 +1,5 @@
+"""How the endpoints tell PgBouncer to replace its server connections."""
+
+RECONNECT_SOCKET = "/run/colonnade-reconnect.sock"
+"""Takes one line, `replicas` or `all`: the pools whose connections PgBouncer replaces."""
+ENDPOINTS_USER = "colonnade-endpoints"
