@@ -9,7 +9,7 @@ from functools import cache, lru_cache
 from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
-from colonnade.components.endpoints.worker_members import worker_members
+from colonnade.components.endpoints.worker_members import worker_members, worker_rows
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
@@ -107,7 +107,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         databases=layout.with_role(Role.DB) if app_role else (),
         caches=layout.with_role(Role.CACHE) if app_role else (),
         cached=[(app, layout.vault.password(purpose(app, HEALTH))) for app in site.apps],
-        apps=[(app, worker_members(layout, app)) for app in site.apps] if web_role else (),
+        apps=[(app, worker_rows(layout, app)) for app in site.apps] if web_role else (),
         tls_variants=layout.tls_variants,
         used=subset(site, number),
         mounts=apps_with_uploads(site) if app_role else (),

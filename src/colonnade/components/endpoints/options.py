@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
+
+from colonnade.components.shared.spec_table import Table
 
 
-class EndpointsOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class EndpointsOptions(Table):
     replica_lag: str = Field("1MB", pattern=r"^\d+(kB|MB|GB)$", description="a replica further behind serves no reads")

@@ -29,3 +29,15 @@ def worker_members(layout: Layout, app: App) -> tuple[tuple[Member, Server, str]
         for tls in variants:
             members.append((Member(line_name(name, tls), listener.port, server.weight, tls), server, address))
     return tuple(members)
+
+
+@cache
+def worker_rows(layout: Layout, app: App) -> tuple[tuple[str, str, int, bool, bool], ...]:
+    """("NAME ADDRESS:PORT", app server, weight, has TLS, is a backup) of the same.
+
+    For the template: a large site has 150,000 such lines, and Jinja2 looks up attributes slowly.
+    """
+    return tuple(
+        (f"{member.name} {address}", server.name, member.weight, member.tls, server.backup)
+        for member, server, address in worker_members(layout, app)
+    )
