@@ -66,8 +66,10 @@ def _before(
 
 def main() -> None:
     """Entry point: errors become one clear line and an exit code, never a traceback."""
-    # A short run makes no garbage worth collecting: the default of 700 costs a tenth of the start.
-    gc.set_threshold(50_000)
+    # A start creates 75,000 objects or more, and no garbage worth collecting: the default of 700 costs a tenth of it.
+    gc.set_threshold(250_000)
+    # pydantic would search all installed packages for plugins, and show them the secrets that it validates.
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     # asyncssh 2.24 supports DSA keys, which cryptography 51 calls deprecated. colonnade creates none.
     warnings.filterwarnings("ignore", "DSA is deprecated", module="asyncssh")
     sys.argv[1:] = verb_first(sys.argv[1:])

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Annotated, Any
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, ValidationInfo, field_validator
+from pydantic import AfterValidator, BeforeValidator, Field, ValidationInfo, field_validator
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 
 PORTS = {"http": 80, "https": 443}
@@ -48,10 +49,8 @@ Urls = Annotated[tuple[Url, ...], BeforeValidator(_one_or_more, json_schema_inpu
 Host = Annotated[str, AfterValidator(_server)]
 
 
-class SmtpTable(BaseModel):
+class SmtpTable(Table):
     """The mail server that takes the messages."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
     host: Host = Field(examples=["mail.example.com:587"], description="its name and port; 465 is TLS from the start")
     sender: Mail = Field(examples=["alerts@shop.example.com"], description="address in the From line")
@@ -69,9 +68,7 @@ class SmtpTable(BaseModel):
         return value
 
 
-class AlertsOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class AlertsOptions(Table):
     email: Mails = Field(default=(), examples=["ops@example.com"], description="addresses that get a mail")
     smtp: SmtpTable | None = Field(default=None, description="the mail server", validate_default=True)
     webhook: Urls = Field(

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import BaseModel, ConfigDict, Field, ValidationInfo, field_validator
+from pydantic import Field, ValidationInfo, field_validator
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 
 LABEL = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
@@ -13,9 +14,7 @@ HOST = rf"^{LABEL}(\.{LABEL})+$"
 User = Annotated[str, Field(pattern=r"^[a-z][a-z0-9._-]{0,31}$")]
 
 
-class DashboardOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class DashboardOptions(Table):
     host: str | None = Field(
         None,
         pattern=HOST,

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
 
 Algorithm = Literal["roundrobin", "leastconn", "random", "source", "uri", "first"]
 
 
-class HaproxyOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class HaproxyOptions(Table):
     algorithm: Algorithm = Field("roundrobin", description="how the balancers choose a web server")
     sticky: bool = Field(False, description="keep a visitor on one web server, by a cookie")
     rate: int = Field(1000, ge=0, description="requests from one address in 10 s before it gets 429; 0: no limit")

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, Field
+from pydantic import BeforeValidator, Field
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName
 
 Provider = Literal["hetzner", "digitalocean", "aws"]
@@ -18,9 +19,7 @@ def name_or_table(value: Any) -> Any:
     return {"provider": value} if isinstance(value, str) else value
 
 
-class MoverOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class MoverOptions(Table):
     provider: Provider | None = Field(
         default=None, examples=["digitalocean"], description="whose API moves the virtual addresses; VRRP when not set"
     )

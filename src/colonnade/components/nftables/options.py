@@ -4,16 +4,15 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
 
 PortRule = Annotated[str, Field(pattern=r"^\d{1,5}/(tcp|udp)$")]
 
 
-class NftablesOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class NftablesOptions(Table):
     egress: tuple[PortRule, ...] = Field(
         default=(),
         description='ports outside the site that servers may open besides DNS, NTP and HTTP(S), as "587/tcp"',

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
+
+from colonnade.components.shared.spec_table import Table
 
 BODY_SIZE = r"^\d+[kmg]?$"
 MAX_BODY = "16m"
 
 
-class NginxOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class NginxOptions(Table):
     max_body: str = Field(
         MAX_BODY,
         pattern=BODY_SIZE,

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
+
+from colonnade.components.shared.spec_table import Table
 
 
-class PrometheusOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class PrometheusOptions(Table):
     keep: str = Field(
         default="15d", pattern=r"^[1-9]\d{0,3}[dwy]$", description="how long metrics are kept, as 15d, 8w or 1y"
     )

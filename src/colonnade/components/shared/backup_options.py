@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Self
 
-from pydantic import BaseModel, ConfigDict, Field, model_validator
+from pydantic import Field, model_validator
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 from colonnade.model.site import Role, Server, Site
 
@@ -16,9 +17,7 @@ PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
 """Made with the first backup. No rotation changes it: older backups could not be read any more."""
 
 
-class BackupOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class BackupOptions(Table):
     days: int = Field(
         default=14, ge=0, le=3650, examples=[30], description="days of point-in-time recovery; 0: no backups"
     )

@@ -8,9 +8,10 @@ from difflib import get_close_matches
 from typing import Annotated
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field
+from pydantic import AfterValidator, ConfigDict, Field
 
 from colonnade.components.shared.dns_providers import provider_names
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 
 OWN = "own"
@@ -34,10 +35,8 @@ def _authority(text: str) -> str:
     return text
 
 
-class EabTable(BaseModel):
+class EabTable(Table):
     """External account binding, for CAs that know their customers."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
     id: str = Field(examples=["kid-1"], description="the key's identifier")
     key: SecretName = Field(examples=["EAB_KEY"], description="name of the secret with the HMAC key")
@@ -56,10 +55,8 @@ def _dns_provider(text: str) -> str:
     return text
 
 
-class DnsTable(BaseModel):
+class DnsTable(Table):
     """The provider of the site's DNS zone, where a CA looks for the answer that a wildcard needs."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
     provider: Annotated[str, AfterValidator(_dns_provider)] = Field(
         examples=["hetzner"], description="the provider, as dns-lexicon calls it"
@@ -72,10 +69,8 @@ class DnsTable(BaseModel):
     )
 
 
-class BoughtTable(BaseModel):
+class BoughtTable(Table):
     """A certificate that was bought, or that another program renews."""
-
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
     chain: str = Field(
         examples=["wildcard.pem"],
@@ -87,8 +82,8 @@ class BoughtTable(BaseModel):
     )
 
 
-class CertificateOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True, populate_by_name=True)
+class CertificateOptions(Table):
+    model_config = ConfigDict(populate_by_name=True)
 
     authority: Annotated[str, AfterValidator(_authority)] = Field(
         default=OWN,

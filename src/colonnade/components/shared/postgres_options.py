@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Literal, Self
 
-from pydantic import BaseModel, ConfigDict, Field, model_validator
+from pydantic import Field, model_validator
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.site import Role, Site
 
 Durability = Literal["none", "sync", "quorum"]
@@ -14,9 +15,7 @@ FAST_FAILOVER_MEMBERS = 3
 """Database servers that fast failover needs: two replicas have to agree that the primary is lost."""
 
 
-class PatroniOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class PatroniOptions(Table):
     durability: Durability = Field(
         default="quorum",
         description="none: a commit may be lost with its primary; sync: one named standby has it; quorum: any one",

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field
+from pydantic import AfterValidator, Field
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import wrong_value
 
 Steps = Literal["10ms", "50ms", "100ms", "250ms", "500ms", "1s", "2.5s", "5s"]
@@ -23,9 +24,7 @@ def _percent(text: str) -> str:
 Percent = Annotated[str, Field(pattern=r"^\d{1,3}(\.\d{1,4})?%$"), AfterValidator(_percent)]
 
 
-class SloOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class SloOptions(Table):
     availability: Percent = Field(
         default="99.9%", examples=["99.95%"], description="share of requests that are not answered 5xx"
     )

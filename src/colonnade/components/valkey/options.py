@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import Field
+
+from colonnade.components.shared.spec_table import Table
 
 MEMORY = r"^[1-9]\d*(kb|mb|gb)$"
 Policy = Literal["noeviction", "allkeys-lru", "allkeys-lfu", "volatile-lru", "volatile-lfu", "volatile-ttl"]
 
 
-class ValkeyOptions(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
-
+class ValkeyOptions(Table):
     max_memory: str | None = Field(
         None,
         pattern=MEMORY,

@@ -7,6 +7,7 @@ from typing import Annotated, Literal, Self
 from pydantic import BeforeValidator, Field, model_validator
 
 from colonnade.components.nginx.options import BODY_SIZE
+from colonnade.components.shared.spec_table import Table
 from colonnade.components.valkey.options import MEMORY, Policy
 from colonnade.model.option_values import SecretName, wrong_value
 from colonnade.spec.tables.values import (
@@ -23,7 +24,6 @@ from colonnade.spec.tables.values import (
     Host,
     Line,
     Page,
-    Table,
     Text,
     Variable,
     command_or_table,

@@ -6,16 +6,8 @@ from typing import Annotated
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag
 
-from colonnade.spec.tables.values import (
-    NAME,
-    SIZE,
-    Address,
-    Addresses,
-    Line,
-    Table,
-    address_or_table,
-    names_or_servers,
-)
+from colonnade.components.shared.spec_table import Table
+from colonnade.spec.tables.values import NAME, SIZE, Address, Addresses, Line, address_or_table, names_or_servers
 
 
 class ServerTable(Table):

@@ -6,10 +6,11 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.tables.servers import ServersTable
-from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, Addresses, Line, Table
+from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, Addresses, Line
 
 
 class SshTable(Table):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ipaddress import ip_address
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
+from pydantic import AfterValidator, BeforeValidator, Field
 
 from colonnade.components.nginx.options import BODY_SIZE
 from colonnade.components.valkey.options import MEMORY
@@ -77,10 +77,6 @@ Text = Annotated[str, Field(pattern=TEXT)]
 Host = Annotated[str, Field(pattern=HOST, max_length=253)]
 Page = Annotated[str, Field(pattern=URL_PATH)]
 Variable = Annotated[str, Field(pattern=VARIABLE)]
-
-
-class Table(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
 
 
 def one_or_more(value: Any) -> Any:
