@@ -41,6 +41,15 @@ def test_only_app_servers_get_the_program() -> None:
     assert [name for name, server in servers.items() if list(server.all(Program))] == ["app1", "app2"]
 
 
+def test_a_primary_can_announce_a_switchover_to_each_app_server() -> None:
+    """In the lab's site with uploads every server is an app server, so its firewalls would let that through anyway."""
+    design = design_of(with_uploads(example("guestbook")))
+    urls = "http://10.0.0.31:8445/switchover http://10.0.0.32:8445/switchover"
+    assert f"ENDPOINTS='{urls}'\n" in file_of(design, "db1", "/etc/colonnade/patroni/settings")
+    rules = file_of(design, "app1", "/etc/nftables.conf").splitlines()
+    assert [rule for rule in rules if "saddr" in rule and "8445" in rule and "10.0.0.41" in rule]
+
+
 def test_an_own_build_of_juicefs_takes_the_place_of_ours() -> None:
     site = example("trio")
     uploads = Uploads("media", juicefs=Executable(Path("/opt/juicefs"), "0123456789abcdef"))
