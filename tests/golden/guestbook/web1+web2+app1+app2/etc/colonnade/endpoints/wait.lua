@@ -146,7 +146,8 @@ core.register_action("find_primary_elsewhere", { "http-req" }, function(txn)
     txn:set_var("txn.is_ready", not found)
 end)
 
--- A primary says that it is stopping: see end-transactions. Whoever says so, the primary itself is asked.
+-- The primary announces its shutdown: see end-transactions. The request is not authenticated, so this first checks that
+-- the primary refuses logins.
 core.register_action("leave_primary", { "http-req" }, function()
     for _, server in pairs(core.backends["primary"].servers) do
         if server:get_stats()["status"]:find("^UP") and not takes_logins(server) then
