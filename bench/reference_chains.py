@@ -80,9 +80,9 @@ STOP = "systemctl stop 'bench-*'; nft -f /etc/nftables.conf; rm -rf /run/bench"
 def reference_chains(session: Session, app: App) -> Iterator[None]:
     """Their units are `bench-haproxy`, `bench-nginx` and `bench-endpoints`."""
     lab, site = spec_of(session), session.site
-    listeners = session.known_design().layout.listeners_of("app", app.name)
+    layout = session.layout()
     # Half of them are instances that only run during a deploy: the first failure takes them out.
-    workers = [f"{site.by_name[each.server].address}:{each.port}" for each in listeners]
+    workers = [f"{layout.address(each)}:{each.port}" for each in layout.listeners_of("app", app.name)]
     daemons = (
         (Role.WEB, "endpoints", "haproxy -db -f", _endpoints(workers)),
         (Role.WEB, "nginx", "nginx -g 'daemon off;' -c", _nginx(app, workers)),

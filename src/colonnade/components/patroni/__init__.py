@@ -100,7 +100,7 @@ def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
 
 def readiness_urls(layout: Layout) -> Iterable[str]:
     for listener in layout.listeners_of("endpoints", "readiness"):
-        yield f"http://{host_port(layout.site.by_name[listener.server].address, listener.port)}/switchover"
+        yield f"http://{host_port(layout.address(listener), listener.port)}/switchover"
 
 
 def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
