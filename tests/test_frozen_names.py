@@ -40,7 +40,7 @@ UNITS = {
         colonnade-mover.service colonnade-certificates-boot.service colonnade-certificates.timer
         colonnade-haproxy-watch.service colonnade-failover.service colonnade-failover-boot.service
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
-        colonnade-canary.timer colonnade-access-log.timer colonnade-reserved-blocks.service
+        colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-access-log-sync.service""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",

@@ -87,8 +87,11 @@ def test_follows_through_a_rotation_and_ends_with_its_reader(log: Path) -> None:
 
 @pytest.mark.parametrize(("size", "is_rotated"), [(512, False), (513, True)])
 def test_is_rotated_at_half_of_its_space(log: Path, tmp_path: Path, size: int, is_rotated: bool) -> None:
-    program = install_program(designed("guestbook"), "web1", f"{PROGRAMS}/rotate-access-log", tmp_path)
+    condition, program = (
+        install_program(designed("guestbook"), "web1", f"{PROGRAMS}/{name}", tmp_path)
+        for name in ("is-rotation-due", "rotate-access-log")
+    )
     (tmp_path / "settings").write_text(f'ACCESS_LOG={log}\nSPACE=1K\nsystemctl() {{ echo "$@"; }}\n')
     os.truncate(log, size)
-    output = subprocess.run([program], stdout=subprocess.PIPE, text=True, check=True).stdout
+    output = subprocess.run(["sh", "-c", f"{condition} && {program}"], stdout=subprocess.PIPE, text=True).stdout
     assert (not log.exists(), "--signal=USR1" in output) == (is_rotated, is_rotated)

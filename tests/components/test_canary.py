@@ -1,67 +1,91 @@
-"""The program that kills a frozen primary, with stand-ins for the commands that it runs."""
+"""The program that kills a frozen primary, with stand-ins for PostgreSQL and for the commands that it runs."""
 
 from __future__ import annotations
 
+import json
 import os
-import subprocess
+import pwd
+import socket
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from colonnade.components.patroni.guards import CANARY
 from colonnade.components.patroni.journals import JOURNALS
+from colonnade.components.patroni.programs import canary
 from colonnade.drill.journal_events import event_text
-from tests.sites import designed, install_program
+from tests.sites import designed, file_of
+
+Settings = dict[str, Any]
 
 
 @pytest.fixture
-def server(tmp_path: Path) -> Path:
-    """A primary whose PostgreSQL commits at once."""
-    install_program(designed("guestbook"), "db1", CANARY, tmp_path)
-    with (tmp_path / "settings").open("a") as settings:
-        settings.write(f"DATA={tmp_path}\nBIN={tmp_path}\nFROZEN_AFTER=0.2\n")
+def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
+    """Of a primary whose PostgreSQL does not listen."""
     (tmp_path / "postmaster.pid").touch()
-    # Only root may change the user.
-    stand_in(tmp_path, "setpriv", 'while [ "${1#--}" != "$1" ]; do shift; done; exec "$@"')
-    for command in ("psql", "systemctl"):
-        stand_in(tmp_path, command, f'echo {command} "$@" >>{tmp_path}/ran')
-    stand_in(tmp_path, "etcdctl", f"cat >>{tmp_path}/ran")
-    return tmp_path
+    for command, script in (("systemctl", 'echo systemctl "$@"'), ("etcdctl", "cat")):
+        (tmp_path / command).write_text(f"#!/bin/sh\n{script} >>{tmp_path}/ran\n")
+        (tmp_path / command).chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    # The path of a socket has at most 107 bytes.
+    monkeypatch.chdir(tmp_path)
+    own = {"data": str(tmp_path), "socket": "postgres", "user": pwd.getpwuid(os.getuid()).pw_name, "frozen_after": 10}
+    return {**json.loads(file_of(designed("guestbook"), "db1", f"{CANARY}.json")), **own}
 
 
-def stand_in(server: Path, command: str, script: str) -> None:
-    (server / command).write_text(f"#!/bin/sh\n{script}\n")
-    (server / command).chmod(0o755)
+@pytest.fixture
+def postgres(settings: Settings) -> Iterator[socket.socket]:
+    """Listens, and answers nothing."""
+    with socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(settings["socket"])
+        listener.listen()
+        listener.settimeout(10)
+        yield listener
 
 
-def run(server: Path) -> str:
-    environment = {**os.environ, "PATH": f"{server}:{os.environ['PATH']}"}
-    return subprocess.run([server / "canary"], env=environment, capture_output=True, text=True, timeout=30).stdout
+def ran(settings: Settings) -> str:
+    path = Path(settings["data"], "ran")
+    return path.read_text() if path.exists() else ""
 
 
-def ran(server: Path) -> str:
-    return (server / "ran").read_text() if (server / "ran").exists() else ""
+def test_writes_to_the_disk_and_commits_on_a_primary(settings: Settings, postgres: socket.socket) -> None:
+    os.mkdir("pg_wal")
+    os.utime("pg_wal", (0, 0))
+    with ThreadPoolExecutor() as pool:
+        checked = pool.submit(canary.check, settings, canary.COMMIT)
+        with postgres.accept()[0] as connection:
+            assert b"pg_logical_emit_message" in connection.recv(4096)
+        checked.result()
+    assert Path("pg_wal").stat().st_mtime > 0
+    assert ran(settings) == ""
 
 
-def test_commits_on_a_primary(server: Path) -> None:
-    assert run(server) == ""
-    assert "pg_logical_emit_message" in ran(server) and "kill" not in ran(server)
+def test_does_nothing_on_a_replica(settings: Settings, postgres: socket.socket) -> None:
+    Path("standby.signal").touch()
+    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    assert ran(settings) == ""
 
 
-def test_does_nothing_on_a_replica(server: Path) -> None:
-    (server / "standby.signal").touch()
-    assert (run(server), ran(server)) == ("", "")
+def test_an_error_is_an_answer(settings: Settings) -> None:
+    canary.check(settings, canary.COMMIT)
+    assert ran(settings) == ""
 
 
-def test_an_error_is_an_answer(server: Path) -> None:
-    stand_in(server, "psql", "exit 2")
-    assert (run(server), ran(server)) == ("", "")
-
-
-def test_kills_a_frozen_primary_and_deletes_its_lease(server: Path) -> None:
-    stand_in(server, "psql", "exec sleep 20")
-    output = run(server)
-    assert "kill --signal=KILL patroni.service" in ran(server)
-    assert 'value("/service/guestbook/leader") = "db1"\n\ndel /service/guestbook/leader\n\n\n' in ran(server)
+def test_kills_a_frozen_primary_and_deletes_its_lease(
+    settings: Settings, postgres: socket.socket, capsys: pytest.CaptureFixture[str]
+) -> None:
+    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    assert "kill --signal=KILL patroni.service" in ran(settings)
+    assert 'value("/service/guestbook/leader") = "db1"\n\ndel /service/guestbook/leader\n\n\n' in ran(settings)
     guards = next(journal for journal in JOURNALS if journal.name == "guards")
-    assert event_text(guards, output) == "kills PostgreSQL, which commits no more"
+    assert event_text(guards, capsys.readouterr().out) == "kills PostgreSQL, which commits no more"
+
+
+def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
+    # To open a pipe waits for a writer.
+    os.mkfifo("pg_wal")
+    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    assert "kill --signal=KILL patroni.service" in ran(settings)

@@ -121,7 +121,8 @@ def test_a_balancer_that_hears_nobody_gives_its_address_up(tmp_path: Path, statu
         script = program.read_text().replace("8405", str(haproxy.getsockname()[1]))
         # The others are asked when the first has answered already.
         program.write_text(script.replace("null &", "null & /bin/sleep 0.05"))
-        ended = subprocess.run([str(program)], env={"PATH": str(tmp_path)}, check=False, timeout=60)
+        sourced = ["/bin/bash", "-c", '. "$0"', str(program)]
+        ended = subprocess.run(sourced, env={"PATH": str(tmp_path)}, check=False, timeout=60)
         answering.join(10)
     assert (ended.returncode == 0) is well
 

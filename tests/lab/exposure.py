@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.cli.common.session import open_session
+from colonnade.components.patroni.guards import guard_units
 from colonnade.model.resources import Unit
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -25,10 +26,11 @@ done
 
 
 def exposures(site: LabSite, server: str) -> dict[str, tuple[float, float]]:
-    """Exposure and limit of every unit that listens, is watched or is started by a timer of the design."""
+    """Exposure and limit of every unit that listens, is watched, guards the primary or is started by a timer."""
     design = open_session(site.spec, "lab").known_design()
-    timers = [unit.name for _, unit in design.servers[server].all(Unit) if unit.name.endswith(".timer")]
-    watched = design.layout.monitored_units[server]
+    units = [unit.name for _, unit in design.servers[server].all(Unit)]
+    timers = [name for name in units if name.endswith(".timer")]
+    watched = [*design.layout.monitored_units[server], *(name for name in units if name in guard_units(design.layout))]
     printed = on(site, server, MEASURE.format(timers=" ".join(timers), watched=" ".join(watched), limit=LIMIT))
     return {unit: (float(exposure), float(limit)) for unit, exposure, limit in map(str.split, printed.splitlines())}
 

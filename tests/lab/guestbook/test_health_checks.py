@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import csv
 import json
 import shlex
 import time
@@ -10,6 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.cli.common.session import open_session
+from colonnade.components.endpoints import GATE_HEADER, gate_password
 from colonnade.components.endpoints import SOCKET as ENDPOINTS
 from colonnade.drill.fault.inject import injected_fault
 from tests.lab.bench import bench, done, in_force
@@ -20,7 +23,7 @@ from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 # srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
-DOWN_UNCHECKED, UP_CHECKED = (0, 0), (2, 4)
+DOWN_UNCHECKED, DOWN_CHECKED, UP_CHECKED = (0, 0), (0, 4), (2, 4)
 
 
 @pytest.mark.parametrize(
@@ -67,17 +70,50 @@ def test_health_checks_keep_a_connection_until_the_server_is_drained(guestbook: 
     guestbook.await_verdict()
 
 
+def test_balancers_check_a_web_server_without_a_tls_handshake(guestbook: LabSite) -> None:
+    guestbook.await_verdict()
+    before = check_counters(guestbook)
+    until(lambda: check_counters(guestbook)[0] >= before[0] + 8, "the web servers should be checked", 10)
+    assert check_counters(guestbook)[1] == before[1]
+
+
+def test_stopped_instances_of_workers_are_checked_only_while_they_are_drained(guestbook: LabSite) -> None:
+    """A deploy drains an instance before it starts it."""
+    guestbook.await_verdict()
+    await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
+    tell_each(guestbook, "web1", ENDPOINTS, "app-web", "set server {0} state drain")
+    try:
+        await_worker_checks(guestbook, [DOWN_CHECKED] * 4 + [UP_CHECKED] * 4)
+    finally:
+        tell_each(guestbook, "web1", ENDPOINTS, "app-web", "set server {0} state ready")
+    await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
+
+
+def test_the_health_gate_resumes_the_check_of_the_instance_that_it_names(guestbook: LabSite) -> None:
+    """A rollback waits for an instance that it has not drained."""
+    guestbook.await_verdict()
+    await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
+    password = gate_password(open_session(guestbook.spec, "lab").layout())
+    try:
+        for instance in ("app1-1", "app1-1b"):
+            header = f"-H '{GATE_HEADER}: {password}:{instance}'"
+            on(guestbook, "web1", f"curl -s {header} --unix-socket /run/colonnade-endpoints/web.sock localhost/healthz")
+        await_worker_checks(guestbook, [DOWN_UNCHECKED] * 3 + [DOWN_CHECKED] + [UP_CHECKED] * 4)
+    finally:
+        on(guestbook, "web1", "systemctl reload colonnade-endpoints")
+
+
 @pytest.mark.parametrize("backend", ["primary", "cache-web"])
 def test_a_healthy_primary_is_the_only_server_that_is_checked(guestbook: LabSite, backend: str) -> None:
     guestbook.await_verdict()
     problem = "replicas should not be asked whether they are the primary"
-    until(lambda: check_states(guestbook, backend) == [DOWN_UNCHECKED, DOWN_UNCHECKED, UP_CHECKED], problem, 10)
+    until(lambda: check_states(guestbook, "app1", backend) == [DOWN_UNCHECKED, DOWN_UNCHECKED, UP_CHECKED], problem, 10)
 
 
 def test_the_primary_is_not_checked_among_the_replicas(guestbook: LabSite) -> None:
     guestbook.await_verdict()
     problem = "the primary should not be asked whether it is a replica"
-    until(lambda: check_states(guestbook, "replicas") == [DOWN_UNCHECKED, UP_CHECKED, UP_CHECKED], problem, 10)
+    until(lambda: check_states(guestbook, "app1", "replicas") == [DOWN_UNCHECKED, UP_CHECKED, UP_CHECKED], problem, 10)
 
 
 def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook: LabSite) -> None:
@@ -127,9 +163,20 @@ def disconnect_times(site: LabSite, clients: int) -> list[float]:
     return list(json.loads(on(site, "app1", f"python3 -c {program} {clients}")))
 
 
-def check_states(site: LabSite, backend: str) -> list[tuple[int, int]]:
+def check_counters(site: LabSite) -> tuple[int, int]:
+    """Requests that lb1 has sent to check the web servers, and the connections that it has opened for them."""
+    stats = on(site, "lb1", "echo show stat | socat stdio /run/haproxy/admin.sock").removeprefix("# ")
+    rows = {(row["pxname"], row["svname"]): row for row in csv.DictReader(stats.splitlines())}
+    return int(rows["checks", "BACKEND"]["stot"]), int(rows["checks", "BACKEND"]["connect"])
+
+
+def await_worker_checks(site: LabSite, states: list[tuple[int, int]]) -> None:
+    until(lambda: check_states(site, "web1", "app-web") == states, f"the checks of workers should be {states}", 10)
+
+
+def check_states(site: LabSite, server: str, backend: str) -> list[tuple[int, int]]:
     command = f"echo show servers state {backend} | socat stdio {ENDPOINTS}"
-    rows = [row.split() for row in on(site, "app1", command).splitlines() if f" {backend} " in row]
+    rows = [row.split() for row in on(site, server, command).splitlines() if f" {backend} " in row]
     return sorted((int(row[5]), int(row[13]) & 4) for row in rows)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from functools import cache, lru_cache
 
 from colonnade.components.endpoints.alerts import alerts
+from colonnade.components.endpoints.metrics import metrics_path
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
@@ -57,7 +58,7 @@ WITNESSES = 4
 # An app server's probes start four processes a second on a replica. More app servers rely on health checks alone.
 MOST_PROBING_SERVERS = 8
 MONITORS = (Authority.MONITORING,)
-METRICS = "/metrics?scope=frontend&scope=backend&scope=server"
+METRICS = metrics_path()
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:

@@ -57,6 +57,9 @@ LATENCY_PORT = 9103
 # What concerns a visitor; HAProxy counts as much again about itself.
 METRICS = "/metrics?scope=frontend&scope=backend&scope=server"
 MONITORS = (Authority.MONITORING,)
+CHROOT = "/var/lib/haproxy"
+# As the workers see it, inside the chroot.
+SOCKETS = "/run"
 # The certificate that the site's own servers see.
 INSIDE = "haproxy-inside"
 # Of the 9,969 connections that HAProxy computes from LimitNOFILE=20000.
@@ -126,6 +129,8 @@ def config(layout: Layout) -> str:
         steps=[(step, latency.le(step)) for step in latency.STEPS],
         histogram=latency.HISTOGRAM,
         socket=BALANCER,
+        chroot=CHROOT,
+        checks_socket=f"{SOCKETS}/checks.sock",
         drained=DRAINED,
         maintenance=FILE,
         health=balancer_health if balancer_health.has_health_path(site) else None,
@@ -164,7 +169,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
     files = (FILE, balancer_health.FILE) if balancer_health.has_health_path(layout.site) else (FILE,)
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
-    yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED))
+    yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS))
     yield Unit(
         "haproxy.service",
         restart_on=(DROP_IN,),

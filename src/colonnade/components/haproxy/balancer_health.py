@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from colonnade.components.haproxy.acl_file import add_entry, remove_entry
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, nothing_in_flight
+from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, NOT_CHECKS, nothing_in_flight
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server, Site
 
@@ -31,6 +31,6 @@ def balancer_drain(server: Server) -> Drain:
         server.name,
         drain=add_entry(FILE, WORD, BALANCER),
         undrain=remove_entry(FILE, WORD, BALANCER),
-        is_idle=nothing_in_flight(BALANCER, BACKENDS),
+        is_idle=nothing_in_flight(BALANCER, BACKENDS, NOT_CHECKS),
         is_drained=f"grep -qs {WORD} {FILE}",
     )

@@ -13,7 +13,7 @@ from colonnade.components.keepalived.probes import probes
 from colonnade.components.shared.balancer_state import ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, MASTER, nothing_in_flight_anywhere
+from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, MASTER, NOT_CHECKS, nothing_in_flight_anywhere
 from colonnade.components.shared.moved_connections import MARK, TABLE, router_ids
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
@@ -167,7 +167,7 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
             server.name,
             drain=f"mkdir -p {FOLDER} && touch {HANDED_OVER} && {LEAVE.format(moved=moved)}",
             undrain=f"rm -f {HANDED_OVER}",
-            is_idle=f"{moved} && {nothing_in_flight_anywhere(MASTER, BACKENDS)}",
+            is_idle=f"{moved} && {nothing_in_flight_anywhere(MASTER, BACKENDS, NOT_CHECKS)}",
             is_drained=f"test -e {HANDED_OVER}",
         )
 

@@ -28,7 +28,9 @@ def resources(space: str) -> Iterable[Resource]:
         Directory(FOLDER, group="www-data", mode=0o710),
         Directory(PROGRAMS),
         File(ACCESS_LOG.reader, program("nginx", "read_access_log.py"), mode=0o755),
-        *shell_programs("nginx", PROGRAMS, "rotate-access-log", ACCESS_LOG=ACCESS_LOG.path, SPACE=space),
+        *shell_programs(
+            "nginx", PROGRAMS, "is-rotation-due", "rotate-access-log", ACCESS_LOG=ACCESS_LOG.path, SPACE=space
+        ),
         File(SERVICE, render("nginx", SERVICE, programs=PROGRAMS, folder=FOLDER)),
         File(TIMER, render("nginx", TIMER)),
         Unit("colonnade-access-log.timer", restart_on=(TIMER,), interrupts=False),

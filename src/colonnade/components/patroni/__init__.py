@@ -14,7 +14,7 @@ from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.probes import probes, promotable, role_of
 from colonnade.components.shared.backup_options import backup_servers
 from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres_paths import DATA, SOCKETS
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
@@ -110,10 +110,8 @@ def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
         "SITE": layout.site.name,
         "CONFIG": CONFIG,
         "DYNAMIC": DYNAMIC,
-        "BIN": BIN,
         "DATA": DATA,
         "SOCKETS": SOCKETS,
-        "FROZEN_AFTER": layout.site.option(PatroniOptions).frozen_after,
         "SLOTS_TTL": conf.SLOTS_TTL,
         "DRAINED": draining.LINK,
         "PATRONI": conf.rest_url(server),

@@ -7,7 +7,7 @@ from typing import Any
 
 from colonnade.components.patroni.configuration import ETCD_PORT
 from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.postgres_paths import DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
@@ -17,13 +17,13 @@ from colonnade.model.site import Role, Server, host_port
 FAILOVER = "/etc/colonnade/patroni/failover"
 CANARY = "/etc/colonnade/patroni/canary"
 UNITS = "/etc/systemd/system"
-CANARY_TIMER = "colonnade-canary.timer"
+CANARY_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
 BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
 def guards(layout: Layout, server: Server) -> Iterable[Resource]:
-    if CANARY_TIMER in guard_units(layout):
+    if CANARY_SERVICE in guard_units(layout):
         yield Package("etcd-client")
         yield from _canary(layout, server)
     if FAILOVER_SERVICE in guard_units(layout):
@@ -34,13 +34,22 @@ def guard_units(layout: Layout) -> tuple[str, ...]:
     """Units that run on every database server."""
     if len(layout.with_role(Role.DB)) < 2:
         return ()
-    return (CANARY_TIMER, FAILOVER_SERVICE) if has_fast_failover(layout.site) else (CANARY_TIMER,)
+    return (CANARY_SERVICE, FAILOVER_SERVICE) if has_fast_failover(layout.site) else (CANARY_SERVICE,)
 
 
 def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
-    yield File(CANARY, program("patroni", "canary.sh"), mode=0o755)
-    yield from _unit_files(layout, server, "colonnade-canary.service", CANARY_TIMER)
-    yield Unit(CANARY_TIMER, reload_on=(f"{UNITS}/{CANARY_TIMER}",))
+    settings = json_settings(
+        server=server.name,
+        site=layout.site.name,
+        data=DATA,
+        socket=f"{SOCKETS}/.s.PGSQL.5432",
+        user="postgres",
+        frozen_after=layout.site.option(PatroniOptions).frozen_after,
+    )
+    yield File(f"{CANARY}.json", settings)
+    yield File(CANARY, program("patroni", "canary.py"), mode=0o755)
+    yield from _unit_files(layout, server, CANARY_SERVICE)
+    yield Unit(CANARY_SERVICE, restart_on=(CANARY, f"{CANARY}.json", f"{UNITS}/{CANARY_SERVICE}"), interrupts=False)
 
 
 def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -63,8 +72,6 @@ def _unit_files(layout: Layout, server: Server, *names: str) -> Iterable[File]:
 def _context(layout: Layout, server: Server) -> dict[str, Any]:
     """Of the units' templates."""
     return {
-        "data": DATA,
-        "options": layout.site.option(PatroniOptions),
         "tls": layout.certificate("patroni", server),
         "endpoints": ",".join(host_port(voter.address, ETCD_PORT) for voter in layout.with_role(Role.ETCD)),
     }

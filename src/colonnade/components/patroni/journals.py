@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.patroni.programs import failover
+from colonnade.components.patroni.programs import canary, failover
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
 
@@ -26,7 +26,7 @@ GUARDS = (
     (pattern_of(failover.FENCED), r"fences \g<primary>"),
     (pattern_of(failover.LEASE_DELETED), r"deletes the lease of \g<primary>"),
     (pattern_of(failover.FENCED_ITSELF), "fences itself"),
-    (r"no commit for \S+ s: killing PostgreSQL", "kills PostgreSQL, which commits no more"),
+    (pattern_of(canary.KILLING), "kills PostgreSQL, which commits no more"),
 )
 JOURNALS = (
     Journal("patroni", "Patroni", ("patroni.service",), PATRONI + RESTARTS),

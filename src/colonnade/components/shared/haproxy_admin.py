@@ -23,6 +23,8 @@ RUNS = "[ $? -le 1 ]"
 # HAProxy answers nothing when it obeys.
 SILENT = '{ [ -z "$said" ] || { echo "$said"; false; }; }'
 KNOWN = """echo "$said" | sed -E '/^(No such (server|backend)[.])?$/d'"""
+# For awk, on the balancer's `show stat`. Its health checks go on while it is drained.
+NOT_CHECKS = '$1 != "checks"'
 NOTHING = "test -e {file} || echo 1 >{file}"
 
 
@@ -92,14 +94,14 @@ def admin_command(socket: str, words: str) -> str:
     return f"echo {shlex.quote(words)} | timeout 2 socat stdio {socket}"
 
 
-def nothing_in_flight(socket: str, rows: str, which: str = "1") -> str:
+def nothing_in_flight(socket: str, rows: str, which: str) -> str:
     """Succeeds when those rows of `show stat` that awk's condition picks have no request."""
     read_rows = f"rows=$({admin_command(socket, f'show stat {rows}')} 2>/dev/null); {RUNS}"
     return f"{{ {read_rows} && echo \"$rows\" | awk -F, '{which} {{ n += $5 }} END {{ exit n > 0 }}'; }}"
 
 
-def nothing_in_flight_anywhere(master: str, rows: str) -> str:
+def nothing_in_flight_anywhere(master: str, rows: str, which: str) -> str:
     """As above, also in workers that a reload has replaced and that finish what they have."""
     workers = f"{admin_command(master, 'show proc')} 2>/dev/null | awk '$2 == \"worker\" {{ print $1 }}'"
     stat = f'echo "@!$worker show stat {rows}" | timeout 2 socat stdio {master}'
-    return f"for worker in $({workers}); do {stat}; done | awk -F, '{{ n += $5 }} END {{ exit n > 0 }}'"
+    return f"for worker in $({workers}); do {stat}; done | awk -F, '{which} {{ n += $5 }} END {{ exit n > 0 }}'"

@@ -129,8 +129,11 @@ core.register_action("reach_primary", { "http-req" }, function(txn)
 end)
 
 core.register_action("find_primary_elsewhere", { "http-req" }, function(txn)
+    if not is_silent() then
+        return txn:set_var("txn.is_ready", true)
+    end
     local since, found = now(), false
-    for _, server in pairs(is_silent() and core.backends["app-servers"].servers or {}) do
+    for _, server in pairs(core.backends["app-servers"].servers) do
         core.register_task(function()
             local socket = connected(server)
             if socket then

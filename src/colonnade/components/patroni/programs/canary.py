@@ -1,0 +1,108 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""Kills a frozen primary. Runs on each database server.
+
+Patroni renews the lease while PostgreSQL has processes, even if they are stopped or wait for a disk that hangs. So this
+program writes to the disk, logs in and runs a transaction. If that takes too long, it kills PostgreSQL and deletes the
+lease. Fencing is not needed: after SIGKILL a process executes no further instruction, whatever it waits for.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import pwd
+import socket
+import struct
+import subprocess
+import threading
+import time
+from contextlib import suppress
+from itertools import count
+
+SETTINGS = f"{__file__}.json"
+# Seconds between two checks.
+INTERVAL = 2
+# Every 30 s a check commits in any case. A restore to a moment needs a later commit, and ArchiveBehind expects one.
+HEARTBEAT_EVERY = 15
+
+# A local commit does not wait for replicas.
+COMMIT = "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'canary', '')"
+# Each commit wakes all replicas, and makes each Patroni write to etcd. While no WAL waits for the disk, no commit can be
+# stuck. The header of a new segment, 40 bytes, counts as inserted.
+COMMIT_IF_WAL_WAITS = f"{COMMIT} WHERE pg_current_wal_insert_lsn() - pg_current_wal_flush_lsn() > 40"
+# PostgreSQL's protocol, version 3.0. Peer authentication asks nothing, so all messages can be sent at once.
+STARTUP = struct.pack(">I", 3 << 16) + b"user\0postgres\0application_name\0colonnade-canary\0\0"
+
+# The report of a drill finds this message in the journal.
+KILLING = "no commit for {seconds} s: killing PostgreSQL and deleting its lease"
+
+
+def main() -> None:
+    with open(SETTINGS) as file:
+        settings = json.load(file)
+    for number in count():
+        check(settings, COMMIT_IF_WAL_WAITS if number % HEARTBEAT_EVERY else COMMIT)
+        time.sleep(INTERVAL)
+
+
+def check(settings: dict, query: str) -> None:
+    if is_primary(settings["data"]) and is_frozen(settings, query) and is_primary(settings["data"]):
+        print("<4>" + KILLING.format(seconds=settings["frozen_after"]), flush=True)
+        kill_primary(settings["server"], settings["site"])
+
+
+def is_primary(data: str) -> bool:
+    return os.path.exists(f"{data}/postmaster.pid") and not os.path.exists(f"{data}/standby.signal")
+
+
+def is_frozen(settings: dict, query: str) -> bool:
+    """Only a timeout counts: an error is an answer too."""
+    # A write to a disk that hangs cannot be interrupted. Its thread stays until the disk is back.
+    thread = threading.Thread(target=probe, args=(settings, query), daemon=True)
+    os.seteuid(pwd.getpwnam(settings["user"]).pw_uid)
+    thread.start()
+    thread.join(settings["frozen_after"])
+    os.seteuid(os.getuid())
+    return thread.is_alive()
+
+
+def probe(settings: dict, query: str) -> None:
+    with suppress(OSError):
+        write_to_disk(f"{settings['data']}/pg_wal")
+    with suppress(OSError):
+        run_query(settings["socket"], query)
+
+
+def write_to_disk(folder: str) -> None:
+    """A new modification time leaves no file behind."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        os.utime(descriptor)
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def run_query(path: str, query: str) -> None:
+    """Returns when PostgreSQL has closed the connection."""
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(path)
+        connection.sendall(message(b"", STARTUP) + message(b"Q", query.encode() + b"\0") + message(b"X", b""))
+        while connection.recv(4096):
+            pass
+
+
+def message(kind: bytes, body: bytes) -> bytes:
+    return kind + struct.pack(">I", 4 + len(body)) + body
+
+
+def kill_primary(server: str, site: str) -> None:
+    subprocess.run(["systemctl", "kill", "--signal=KILL", "patroni.service"])
+    leader = f"/service/{site}/leader"
+    transaction = f'value("{leader}") = "{server}"\n\ndel {leader}\n\n\n'
+    subprocess.run(["etcdctl", "--command-timeout=5s", "txn"], input=transaction, text=True, stdout=subprocess.DEVNULL)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,50 @@
+"""When the canary commits, on a real primary. test_drills.py has the primary that is frozen."""
+
+from __future__ import annotations
+
+import shlex
+
+import pytest
+
+from colonnade.components.patroni.programs.canary import INTERVAL
+from colonnade.components.shared.postgres_paths import AS_POSTGRES
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
+
+
+def test_writes_no_wal_between_heartbeats(guestbook: LabSite) -> None:
+    guestbook.await_verdict()
+    primary, position = guestbook.primary("patroni"), "SELECT pg_current_wal_insert_lsn()"
+
+    def is_quiet() -> bool:
+        before, *_, after = psql(guestbook, primary, position, f"SELECT pg_sleep({2 * INTERVAL})", position)
+        return before == after
+
+    until(is_quiet, "an idle primary should not commit at every check", 60)
+
+
+def test_commits_while_wal_waits_for_the_disk(guestbook: LabSite) -> None:
+    """Only a commit shows that the writing of WAL is stuck. Twice, because one commit may be the heartbeat."""
+    guestbook.await_verdict()
+    primary = guestbook.primary("patroni")
+    (writer,) = psql(guestbook, primary, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")
+    on(guestbook, primary, f"kill -STOP {writer}")
+    try:
+        for _ in range(2):
+            await_flush_of_new_record(guestbook, primary)
+    finally:
+        on(guestbook, primary, f"kill -CONT {writer}")
+
+
+def await_flush_of_new_record(site: LabSite, primary: str) -> None:
+    (end,) = psql(site, primary, "SELECT pg_logical_emit_message(false, 'test', repeat('x', 100))")
+    query = f"SELECT pg_current_wal_flush_lsn() >= '{end}'"
+    until(lambda: psql(site, primary, query) == ["t"], "the canary should commit", 4 * INTERVAL)
+
+
+def psql(site: LabSite, server: str, *queries: str) -> list[str]:
+    commands = " ".join(f"-c {shlex.quote(query)}" for query in queries)
+    return on(site, server, f"{AS_POSTGRES} psql -AtXq {commands}").split()
