@@ -41,20 +41,19 @@ CHECKED = re.compile(r"^    server .* check ", re.MULTILINE)
 def counted() -> Iterable[Row]:
     for tiers in SITES:
         made = design(site(tiers), vault(), {})
-        count, (answered, refused) = len(made.servers), checks(made)
-        total = answered + refused
+        count, total = len(made.servers), checks(made)
         each = total / count
-        measured = f"{total:,.0f} a second ({answered:,.0f} answered), {each:.0f} for each server"
+        measured = f"{total:,.0f} a second, {each:.0f} for each server"
         yield Row(f"health checks of workers, {count} servers", measured, f"{LIMIT} each", each <= LIMIT)
 
 
-def checks(made: Design) -> tuple[float, float]:
-    """A second: those that a worker answers, and those of its other instance, which only runs during a deploy."""
+def checks(made: Design) -> float:
+    """A second. Of a worker's two instances the stopped one is only checked during a deploy."""
     configs = [file.content for server in made.servers.values() for _, file in server.all(File) if file.path == CONFIG]
     workers = sum(len(CHECKED.findall(backend)) for config in configs for backend in BACKEND.findall(config)) / 2
-    return workers * 1000 / _interval("inter", configs[0]), workers * 1000 / _interval("downinter", configs[0])
+    return workers * 1000 / _interval(configs[0])
 
 
-def _interval(name: str, config: str) -> int:
+def _interval(config: str) -> int:
     """Milliseconds, as the backends of apps have it: what stands last."""
-    return int(re.findall(rf" {name} (\d+)ms", config)[-1])
+    return int(re.findall(r" inter (\d+)ms", config)[-1])

@@ -13,6 +13,7 @@ from typing import Any
 
 from bench.command import best, colonnade, run
 from bench.row import Row, at_most, skipped
+from bench.single_server import slowest_read
 from colonnade.spec import load
 
 PATIENCE = 300
@@ -40,6 +41,7 @@ def running(spec: Path) -> Iterable[Row]:
         else:
             yield at_most(name, done.seconds, 1, "s", remark=f"{done.cpu:.2f} s of processor")
     yield _bare_logins(spec, machines)
+    yield Row("  the slowest server alone", f"{slowest_read(spec):.2f} s to log in and read")
     memory = sum(machine["memory"] or 0 for machine in machines) / 1e9
     yield at_most(f"memory of the idle site, {len(machines)} machines", memory, 2, "GB")
 

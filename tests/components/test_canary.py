@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import pwd
 import socket
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -32,7 +31,7 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     # The path of a socket has at most 107 bytes.
     monkeypatch.chdir(tmp_path)
-    own = {"data": str(tmp_path), "socket": "postgres", "user": pwd.getpwuid(os.getuid()).pw_name, "frozen_after": 10}
+    own = {"data": str(tmp_path), "socket": "postgres", "frozen_after": 10}
     return {**json.loads(file_of(designed("guestbook"), "db1", f"{CANARY}.json")), **own}
 
 

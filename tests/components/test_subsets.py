@@ -74,8 +74,7 @@ def test_a_lost_zone_leaves_every_web_server_the_other() -> None:
 
 
 def test_the_benchmark_counts_what_web_servers_ask() -> None:
-    # Two web servers, four workers: every half second, and as often the instances that rest.
-    assert checks(designed("guestbook")) == (2 * 4 * 2, 2 * 4 * 2)
-    answered, refused = checks(large())
-    assert (answered, refused) == (10 * 40 * 2, 10 * 40 * 2)
+    # Two web servers, four workers: every half second.
+    assert checks(designed("guestbook")) == 2 * 4 * 2
+    assert checks(large()) == 10 * 40 * 2
     assert [sum(count for count, _ in tiers.values()) for tiers in SITES] == [3, 10, 100, 1000]

@@ -41,6 +41,8 @@ KILLING = "no commit for {seconds} s: killing PostgreSQL and deleting its lease"
 def main() -> None:
     with open(SETTINGS) as file:
         settings = json.load(file)
+    # Once: to change the user waits for all threads, also for one that waits for the disk.
+    os.seteuid(pwd.getpwnam(settings["user"]).pw_uid)
     for number in count():
         check(settings, COMMIT_IF_WAL_WAITS if number % HEARTBEAT_EVERY else COMMIT)
         time.sleep(INTERVAL)
@@ -60,10 +62,8 @@ def is_frozen(settings: dict, query: str) -> bool:
     """Only a timeout counts: an error is an answer too."""
     # A write to a disk that hangs cannot be interrupted. Its thread stays until the disk is back.
     thread = threading.Thread(target=probe, args=(settings, query), daemon=True)
-    os.seteuid(pwd.getpwnam(settings["user"]).pw_uid)
     thread.start()
     thread.join(settings["frozen_after"])
-    os.seteuid(os.getuid())
     return thread.is_alive()
 
 
@@ -98,10 +98,14 @@ def message(kind: bytes, body: bytes) -> bytes:
 
 
 def kill_primary(server: str, site: str) -> None:
-    subprocess.run(["systemctl", "kill", "--signal=KILL", "patroni.service"])
+    run_as_root("systemctl", "kill", "--signal=KILL", "patroni.service")
     leader = f"/service/{site}/leader"
-    transaction = f'value("{leader}") = "{server}"\n\ndel {leader}\n\n\n'
-    subprocess.run(["etcdctl", "--command-timeout=5s", "txn"], input=transaction, text=True, stdout=subprocess.DEVNULL)
+    run_as_root("etcdctl", "--command-timeout=5s", "txn", text=f'value("{leader}") = "{server}"\n\ndel {leader}\n\n\n')
+
+
+def run_as_root(*command: str, text: str = "") -> None:
+    """Root is still the real user of this process."""
+    subprocess.run(command, input=text, text=True, stdout=subprocess.DEVNULL, user=os.getuid())
 
 
 if __name__ == "__main__":

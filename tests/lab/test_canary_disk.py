@@ -1,0 +1,54 @@
+"""The canary as root, with a file system that really hangs."""
+
+from __future__ import annotations
+
+import json
+import os
+import pwd
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+
+from colonnade.components.patroni.guards import CANARY
+from colonnade.lab import host
+from tests.lab.waiting import until
+from tests.sites import designed, install_program
+
+pytestmark = pytest.mark.lab
+
+
+@pytest.fixture
+def data(tmp_path: Path) -> Iterator[Path]:
+    """The data folder of a primary. Not below tmp_path, which only root may enter."""
+    image = tmp_path / "disk"
+    if host.attempt("mkfs.ext4", "-q", str(image), "16M").returncode or not Path("/dev/loop-control").exists():
+        pytest.skip("this computer cannot make a disk from a file")
+    with TemporaryDirectory() as name:
+        subprocess.run(["mount", "-o", "loop", image, name], check=True)
+        try:
+            Path(name, "postmaster.pid").touch()
+            Path(name, "pg_wal").mkdir()
+            os.chown(f"{name}/pg_wal", pwd.getpwnam("nobody").pw_uid, -1)
+            yield Path(name)
+        finally:
+            subprocess.run(["umount", name], check=True)
+
+
+def test_kills_a_primary_whose_file_system_is_frozen(data: Path, tmp_path: Path) -> None:
+    program, ran = install_program(designed("guestbook"), "db1", CANARY, tmp_path), tmp_path / "ran"
+    settings = program.with_suffix(".json")
+    own = {"data": str(data), "socket": f"{data}/missing", "user": "nobody", "frozen_after": 0.5}
+    settings.write_text(json.dumps(json.loads(settings.read_text()) | own))
+    for command in ("systemctl", "etcdctl"):
+        (tmp_path / command).write_text(f"#!/bin/sh\necho {command} $(/usr/bin/id -u) >>{ran}\n")
+        (tmp_path / command).chmod(0o755)
+    subprocess.run(["fsfreeze", "--freeze", data], check=True)
+    with subprocess.Popen([program], env={"PATH": str(tmp_path)}) as canary:
+        try:
+            until(lambda: ran.exists() and "systemctl 0\netcdctl 0\n" in ran.read_text(), "it should kill as root", 10)
+        finally:
+            canary.kill()
+            subprocess.run(["fsfreeze", "--unfreeze", data], check=True)
