@@ -1,4 +1,4 @@
-"""What one server adds to `plan`. In the lab all servers share the processors of the command; real ones have their own."""
+"""What one server adds to `plan`. Lab machines share the processors of the command; real servers do not."""
 
 from __future__ import annotations
 

@@ -51,7 +51,7 @@ def ran(settings: Settings) -> str:
 
 
 def test_writes_to_the_disk_and_commits_on_a_primary(settings: Settings, postgres: socket.socket) -> None:
-    os.mkdir("pg_wal")
+    Path("pg_wal").mkdir()
     os.utime("pg_wal", (0, 0))
     with ThreadPoolExecutor() as pool:
         checked = pool.submit(canary.check, settings, canary.COMMIT)

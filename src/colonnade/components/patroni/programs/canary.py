@@ -28,8 +28,8 @@ HEARTBEAT_EVERY = 15
 
 # A local commit does not wait for replicas.
 COMMIT = "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'canary', '')"
-# Each commit wakes all replicas, and makes each Patroni write to etcd. While no WAL waits for the disk, no commit can be
-# stuck. The header of a new segment, 40 bytes, counts as inserted.
+# Each commit wakes all replicas, and makes each Patroni write to etcd. While no WAL waits for the disk, no commit can
+# be stuck. The header of a new segment, 40 bytes, counts as inserted.
 COMMIT_IF_WAL_WAITS = f"{COMMIT} WHERE pg_current_wal_insert_lsn() - pg_current_wal_flush_lsn() > 40"
 # PostgreSQL's protocol, version 3.0. Peer authentication asks nothing, so all messages can be sent at once.
 STARTUP = struct.pack(">I", 3 << 16) + b"user\0postgres\0application_name\0colonnade-canary\0\0"
