@@ -79,7 +79,7 @@ ln -sf /run/systemd/journal/dev-log /dev/log
 /usr/lib/systemd/systemd-journald 2>/dev/null &
 while [ ! -S /run/systemd/journal/dev-log ]; do sleep 0.1; done
 # As haproxy.service does it: the socket must be found in HAProxy's own root.
-mkdir -p /var/lib/haproxy/dev
+mkdir -p /var/lib/haproxy/dev /var/lib/haproxy/run
 touch /var/lib/haproxy/dev/log
 mount --bind /run/systemd/journal/dev-log /var/lib/haproxy/dev/log
 cp -r {folder}/server/. /
