@@ -93,5 +93,7 @@ def test_is_rotated_at_half_of_its_space(log: Path, tmp_path: Path, size: int, i
     )
     (tmp_path / "settings").write_text(f'ACCESS_LOG={log}\nSPACE=1K\nsystemctl() {{ echo "$@"; }}\n')
     os.truncate(log, size)
-    output = subprocess.run(["sh", "-c", f"{condition} && {program}"], stdout=subprocess.PIPE, text=True).stdout
+    # As the unit runs them.
+    script = f"if {condition}; then {program}; fi"
+    output = subprocess.run(["sh", "-c", script], stdout=subprocess.PIPE, text=True, check=True).stdout
     assert (not log.exists(), "--signal=USR1" in output) == (is_rotated, is_rotated)

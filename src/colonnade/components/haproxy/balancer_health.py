@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from colonnade.components.haproxy.acl_file import add_entry, remove_entry
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, NOT_CHECKS, nothing_in_flight
+from colonnade.components.shared.haproxy_admin import BACKENDS, BALANCER, FOLDER, NOT_CHECKS, nothing_in_flight
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server, Site
 
@@ -15,8 +15,6 @@ PATH = "/balancer-health"
 """Answers whatever the host name: those who ask know an address only."""
 FILE = f"{FOLDER}/balancer-health"
 WORD = "drained"
-# Rows of `show stat`: of all proxies (-1) the backends (2), of each the sum of its servers (-1).
-BACKENDS = "-1 2 -1"
 
 
 def has_health_path(site: Site) -> bool:

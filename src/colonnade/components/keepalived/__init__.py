@@ -13,7 +13,14 @@ from colonnade.components.keepalived.probes import probes
 from colonnade.components.shared.balancer_state import ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, MASTER, NOT_CHECKS, nothing_in_flight_anywhere
+from colonnade.components.shared.haproxy_admin import (
+    BACKENDS,
+    BALANCER,
+    FOLDER,
+    MASTER,
+    NOT_CHECKS,
+    nothing_in_flight_anywhere,
+)
 from colonnade.components.shared.moved_connections import MARK, TABLE, router_ids
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
@@ -34,8 +41,6 @@ DROP_IN = "/etc/systemd/system/keepalived.service.d/50-colonnade.conf"
 HANDED_OVER = f"{FOLDER}/balancer"
 # So many are asked whether they are there. Of fewer than two, one loss would make this balancer give up as well.
 FEWEST, ENOUGH = 2, 8
-# Rows of `show stat`: of all proxies (-1) the backends (2), of each the sum of its servers (-1).
-BACKENDS = "-1 2 -1"
 # Connections outlive the move of their address. A reloaded HAProxy asks clients for new ones with its next response:
 # a client that sends one request after the other has had it after 2 s.
 LEAVE = "for n in $(seq 100); do if {moved}; then systemctl reload haproxy && sleep 2; break; fi; sleep 0.1; done"

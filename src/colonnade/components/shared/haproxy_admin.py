@@ -23,6 +23,8 @@ RUNS = "[ $? -le 1 ]"
 # HAProxy answers nothing when it obeys.
 SILENT = '{ [ -z "$said" ] || { echo "$said"; false; }; }'
 KNOWN = """echo "$said" | sed -E '/^(No such (server|backend)[.])?$/d'"""
+# Rows of `show stat`: of all proxies (-1) the backends (2), of each the sum of its servers (-1).
+BACKENDS = "-1 2 -1"
 # For awk, on the balancer's `show stat`. Its health checks go on while it is drained.
 NOT_CHECKS = '$1 != "checks"'
 NOTHING = "test -e {file} || echo 1 >{file}"
