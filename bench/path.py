@@ -27,8 +27,10 @@ from colonnade.model.app import App
 SITE_PORT = 443
 # Prometheus scrapes each target once in this time.
 RATE, SECONDS = 300, 10.0
+# More writes overload two cores: their ratios then differed by a factor of two.
+WRITE_RATE = 100
 # Single ratios differ by a quarter.
-ROUNDS = 3
+ROUNDS = 5
 # The rest of the way may cost so many times what it costs by hand.
 LIMIT = 1.25
 # The app, PgBouncer and the database are the same in all chains. Other units only add noise.
@@ -56,23 +58,23 @@ def asked(spec: Path) -> Iterable[Row]:
         with reference_chains(session, app):
             for name, stream in _streams(app).items():
                 rounds = [{port: _used(session, stream, port) - idle for port in ports} for _ in range(ROUNDS)]
-                yield from _rows(name, rounds)
+                yield from _rows(name, rounds, stream.rate)
     except UserError as error:
         yield skipped("what a request costs on its way", f"{error.problem}; try: {error.hint}")
 
 
-def _rows(name: str, rounds: list[Round]) -> Iterator[Row]:
-    yield Row(f"{name}, µs for each request", _shares(rounds, SITE_PORT))
-    yield Row("  by hand", _shares(rounds, DIRECT_PORT))
+def _rows(name: str, rounds: list[Round], rate: float) -> Iterator[Row]:
+    yield Row(f"{name}, µs for each request", _shares(rounds, SITE_PORT, rate))
+    yield Row("  by hand", _shares(rounds, DIRECT_PORT, rate))
     ratio, spread = _ratio(rounds, SITE_PORT)
     yield at_most("  its way against HAProxy and nginx by hand", ratio, LIMIT, "times", remark=spread)
     ratio, spread = _ratio(rounds, CHECKED_PORT)
     yield Row("  by hand with a bare HAProxy behind nginx", f"{ratio:.2f} times ({spread})")
 
 
-def _shares(rounds: list[Round], port: int) -> str:
+def _shares(rounds: list[Round], port: int, rate: float) -> str:
     total = sum((each[port] for each in rounds), Counter[str]())
-    return ", ".join(f"{unit} {used / (RATE * SECONDS * len(rounds)):.0f}" for unit, used in total.most_common(7))
+    return ", ".join(f"{unit} {used / (rate * SECONDS * len(rounds)):.0f}" for unit, used in total.most_common(7))
 
 
 def _ratio(rounds: list[Round], port: int) -> tuple[float, str]:
@@ -89,7 +91,7 @@ def _streams(app: App) -> dict[str, Stream]:
     streams = {name: Stream(kind="http.get", path=path, rate=RATE) for name, path in found.items()}
     if app.drill.write:
         streams["a POST"] = Stream(
-            kind="http.post", method="POST", path=app.drill.write, body_template=app.drill.body, rate=RATE
+            kind="http.post", method="POST", path=app.drill.write, body_template=app.drill.body, rate=WRITE_RATE
         )
     return streams
 

@@ -33,3 +33,10 @@ def test_a_program_without_tls_is_asked_directly() -> None:
     config = file_of(design_of(replace(site, apps=apps)), "web1", CONFIG)
     assert "http-check send meth GET uri /healthz ver HTTP/1.1 hdr Host guestbook.example.com\n" in config
     assert "checks-web" not in config
+
+
+def test_an_app_server_is_asked_once_whether_it_is_ready_however_many_workers_it_has() -> None:
+    config = file_of(designed("guestbook"), "web1", CONFIG)
+    assert "8445" not in section(config, "backend app-web")
+    lines = re.findall(r"^    server (\S+) \S+:8445 check$", section(config, "backend readiness-web"), re.MULTILINE)
+    assert lines == ["app1", "app2"]

@@ -35,6 +35,8 @@ class AlertRule:
     """How long it must be true before it fires, Prometheus' `for`."""
     keep_firing_for: str = ""
     """How long it goes on firing once it is true no more, Prometheus' `keep_firing_for`."""
+    reads_days: bool = False
+    """It reads a day of samples or more, and is evaluated once a minute. `for_` must be a minute at least."""
     labels: tuple[tuple[str, str], ...] = ()
 
 

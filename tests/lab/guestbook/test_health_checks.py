@@ -24,6 +24,7 @@ from tests.lab.waiting import until
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 # srv_op_state is 2 for a server that is up; srv_check_state has the bit 4 while checks are enabled.
 DOWN_UNCHECKED, DOWN_CHECKED, UP_CHECKED = (0, 0), (0, 4), (2, 4)
+READINESS = "readiness-web/app1"
 
 
 @pytest.mark.parametrize(
@@ -93,14 +94,37 @@ def test_the_health_gate_resumes_the_check_of_the_instance_that_it_names(guestbo
     """A rollback waits for an instance that it has not drained."""
     guestbook.await_verdict()
     await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
-    password = gate_password(open_session(guestbook.spec, "lab").layout())
     try:
-        for instance in ("app1-1", "app1-1b"):
-            header = f"-H '{GATE_HEADER}: {password}:{instance}'"
-            on(guestbook, "web1", f"curl -s {header} --unix-socket /run/colonnade-endpoints/web.sock localhost/healthz")
+        ask_through_gate(guestbook, "app1-1", "app1-1b")
         await_worker_checks(guestbook, [DOWN_UNCHECKED] * 3 + [DOWN_CHECKED] + [UP_CHECKED] * 4)
     finally:
         on(guestbook, "web1", "systemctl reload colonnade-endpoints")
+
+
+def test_the_workers_of_an_app_server_that_is_not_ready_are_down_until_it_is(guestbook: LabSite) -> None:
+    """They would pass their own checks. So the health gate must not resume these either."""
+    guestbook.await_verdict()
+    socket = f"socat stdio {ENDPOINTS}"
+    on(guestbook, "web1", f"echo 'disable health {READINESS}; set server {READINESS} health down' | {socket}")
+    try:
+        await_worker_checks(guestbook, [DOWN_UNCHECKED] * 6 + [UP_CHECKED] * 2)
+        ask_through_gate(guestbook, "app1-1", "app1-1b")
+        assert check_states(guestbook, "web1", "app-web") == [DOWN_UNCHECKED] * 6 + [UP_CHECKED] * 2
+    finally:
+        on(guestbook, "web1", f"echo 'enable health {READINESS}' | {socket}")
+    await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
+
+
+def test_a_check_of_the_cache_asks_twice_with_a_pause(guestbook: LabSite) -> None:
+    """Without the pause, which needs a permission in Valkey, there would be twice as many TLS handshakes."""
+    guestbook.await_verdict()
+    line = ("cache-web", guestbook.primary("valkey"))
+
+    def has_paused() -> bool:
+        row = stats(guestbook, "app1", ENDPOINTS)[line]
+        return row["check_status"].endswith("L7OK") and 300 <= int(row["check_duration"]) < 600
+
+    until(has_paused, "a check of the cache should pass after one pause", 10)
 
 
 @pytest.mark.parametrize("backend", ["primary", "cache-web"])
@@ -165,9 +189,21 @@ def disconnect_times(site: LabSite, clients: int) -> list[float]:
 
 def check_counters(site: LabSite) -> tuple[int, int]:
     """Requests that lb1 has sent to check the web servers, and the connections that it has opened for them."""
-    stats = on(site, "lb1", "echo show stat | socat stdio /run/haproxy/admin.sock").removeprefix("# ")
-    rows = {(row["pxname"], row["svname"]): row for row in csv.DictReader(stats.splitlines())}
-    return int(rows["checks", "BACKEND"]["stot"]), int(rows["checks", "BACKEND"]["connect"])
+    row = stats(site, "lb1", "/run/haproxy/admin.sock")["checks", "BACKEND"]
+    return int(row["stot"]), int(row["connect"])
+
+
+def stats(site: LabSite, server: str, socket: str) -> dict[tuple[str, str], dict[str, str]]:
+    """The rows of `show stat` by proxy and server."""
+    table = on(site, server, f"echo show stat | socat stdio {socket}").removeprefix("# ")
+    return {(row["pxname"], row["svname"]): row for row in csv.DictReader(table.splitlines())}
+
+
+def ask_through_gate(site: LabSite, *instances: str) -> None:
+    password = gate_password(open_session(site.spec, "lab").layout())
+    for instance in instances:
+        header = f"-H '{GATE_HEADER}: {password}:{instance}'"
+        on(site, "web1", f"curl -s {header} --unix-socket /run/colonnade-endpoints/web.sock localhost/healthz")
 
 
 def await_worker_checks(site: LabSite, states: list[tuple[int, int]]) -> None:

@@ -85,11 +85,13 @@ def test_a_slow_replica_leaves_the_rotation_unless_all_are_slow(guestbook: LabSi
     until(lambda: all(weight(guestbook, name) == 1 for name in replicas), "a replica stays out of rotation", 60)
 
 
-def test_probes_leave_no_line_in_the_journal_of_a_replica(guestbook: LabSite, servers: dict[str, str]) -> None:
+def test_probes_and_patronis_loop_leave_no_line_in_the_journal_of_a_replica(
+    guestbook: LabSite, servers: dict[str, str]
+) -> None:
     replica = min(readers(guestbook, servers))
-    # Eight probes.
+    # Eight probes, and two loops of Patroni.
     journal = on(guestbook, replica, "sleep 2; journalctl -q -u patroni -o cat --since=-2s")
-    assert not re.search("GSS|SSL|startup packet|from client", journal)
+    assert not re.search("GSS|SSL|startup packet|from client|no action", journal)
 
 
 def test_reads_leave_a_drained_replica(guestbook: LabSite, servers: dict[str, str]) -> None:

@@ -73,7 +73,7 @@ def sshd(layout: Layout, *, is_jump: bool) -> str:
 
 @lru_cache(maxsize=64)
 def journald(layout: Layout, roles: frozenset[Role]) -> str:
-    """Only logs of requests are synced at once: for Patroni's line a second that would write 100 kB/s."""
+    """Only logs of requests are synced at once: that writes about 100 kB for a single line."""
     logs_requests = not roles.isdisjoint({Role.LB, Role.WEB, Role.APP})
     return render("base", JOURNALD, options=layout.site.option(BaseOptions), logs_requests=logs_requests)
 

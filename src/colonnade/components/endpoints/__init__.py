@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from functools import cache, lru_cache
 
 from colonnade.components.endpoints.alerts import alerts
-from colonnade.components.endpoints.metrics import metrics_path
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
@@ -15,6 +14,7 @@ from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
+from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.open_connections import LONGEST_SILENCE
 from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
@@ -115,6 +115,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         mount_port=mount_port,
         is_ready_checked=is_ready_checked(site),
         readiness_port=READINESS_PORT,
+        app_servers=layout.with_role(Role.APP),
         witnesses=layout.with_role(Role.APP)[:WITNESSES],
         files=layout.listeners_of("uploads", "files") if web_role else (),
         files_name=file_server_name(site),

@@ -20,6 +20,7 @@ from colonnade.components.shared.bought_certificates import chain_and_key
 from colonnade.components.shared.certificate_options import CertificateOptions
 from colonnade.components.shared.daemon_faults import Daemon, frozen, slowed, stopped, workers_killed
 from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, NOTHING, Backend, Member
+from colonnade.components.shared.haproxy_metrics import VISITOR_METRICS, metrics_path
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.public_certificates import FOLDER as CERTIFICATES
 from colonnade.components.shared.public_certificates import (
@@ -55,7 +56,7 @@ RECENT = f"echo show events {RING} | timeout 2 socat stdio {BALANCER}"
 METRICS_PORT = 9101
 LATENCY_PORT = 9103
 # What concerns a visitor; HAProxy counts as much again about itself.
-METRICS = "/metrics?scope=frontend&scope=backend&scope=server"
+METRICS = metrics_path(VISITOR_METRICS)
 MONITORS = (Authority.MONITORING,)
 CHROOT = "/var/lib/haproxy"
 # As the workers see it, inside the chroot.

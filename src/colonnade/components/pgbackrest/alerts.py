@@ -45,7 +45,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         for_="5m",
     )
     if len(layout.with_role(Role.DB)) > 1:
-        # The canary commits every 30 s.
+        # The canary commits every 5 min.
         yield AlertRule(
             "ArchiveBehind",
             "time() - max(colonnade_backup_archived_timestamp_seconds) > 1200",

@@ -19,11 +19,12 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     )
     yield AlertRule(
         "RulesFail",
-        "increase(prometheus_rule_evaluation_failures_total[5m]) > 0",
+        # No longer than the alert waits, or a single failure would fire it.
+        "increase(prometheus_rule_evaluation_failures_total[4m]) > 0",
         Severity.WARNING,
         "monitor",
         "a rule on {{ $labels.server }} cannot be computed",
-        "{{ $value | humanize }} evaluations of {{ $labels.rule_group }} failed within five minutes.",
+        "{{ $value | humanize }} evaluations of {{ $labels.rule_group }} failed within four minutes.",
         for_="5m",
     )
     yield AlertRule(

@@ -16,6 +16,8 @@ RULES_DIRECTORY = "/etc/prometheus/rules"
 # Every ten seconds: a lost server is known after two of them, and all of it costs a server less than 5 % of a core.
 INTERVAL = "10s"
 TIMEOUT = "5s"
+# Internals of the Go daemons, which cannot be asked for fewer metrics. No alert and no page uses them.
+DROPPED = "(go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket"
 
 
 @lru_cache(maxsize=16)
@@ -68,6 +70,7 @@ def _config(layout: Layout, name: str, listeners: list[Listener], certificate: C
         "metrics_path": path.path,
         "tls_config": client(certificate, listeners[0]),
         "static_configs": [target for listener in listeners for target in _targets(layout, listener)],
+        "metric_relabel_configs": [{"source_labels": ["__name__"], "regex": DROPPED, "action": "drop"}],
     }
     if path.query:
         config["params"] = parse_qs(path.query)

@@ -3,22 +3,37 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Any
 
 from colonnade.model.rules import AlertRule, Recording, Rule
 
+# An alert that waits so long is evaluated once a minute, not after each scrape.
+SLOW_MINUTES = 5
+SECONDS = {"s": 1, "m": 60, "h": 3600}
+
 
 def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
-    """Recordings first, since a group is evaluated in order; then the alerts of each tier."""
+    """Recordings first, since a group is evaluated in order; then the alerts of each tier, then the slow ones."""
     all_rules = tuple(rules)
-    groups: dict[str, list[dict[str, Any]]] = {}
-    for rule in all_rules:
-        if isinstance(rule, Recording):
-            groups.setdefault("recorded", []).append(_recording(rule))
-    for rule in all_rules:
-        if isinstance(rule, AlertRule):
+    alerts = [rule for rule in all_rules if isinstance(rule, AlertRule)]
+    groups = {"recorded": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]}
+    for rule in alerts:
+        if not _is_slow(rule):
             groups.setdefault(rule.tier, []).append(_alert(rule, runbooks))
-    return [{"name": name, "rules": members} for name, members in groups.items()]
+    # The first evaluation can come a minute later, so they wait a minute less.
+    slow = [_alert(replace(rule, for_=f"{_minutes(rule.for_) - 1}m"), runbooks) for rule in alerts if _is_slow(rule)]
+    urgent = [{"name": name, "rules": members} for name, members in groups.items()]
+    return [*urgent, {"name": "slow", "interval": "1m", "rules": slow}]
+
+
+def _is_slow(rule: AlertRule) -> bool:
+    return rule.reads_days or _minutes(rule.for_) >= SLOW_MINUTES
+
+
+def _minutes(duration: str) -> int:
+    """Whole minutes of a duration like `20s`, `5m` or `1h`."""
+    return int(duration[:-1]) * SECONDS[duration[-1]] // 60
 
 
 def _recording(rule: Recording) -> dict[str, Any]:

@@ -91,6 +91,7 @@ def _burns(promise: Objective, long: str, short: str, factor: float, severity: S
         promise.summary,
         text + promise.spent.format(days=_days(factor)),
         for_="1m",
+        reads_days=long.endswith("d"),
         labels=(("window", long),),
     )
 

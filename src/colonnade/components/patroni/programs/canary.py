@@ -23,8 +23,9 @@ from itertools import count
 SETTINGS = f"{__file__}.json"
 # Seconds between two checks.
 INTERVAL = 2
-# Every 30 s a check commits in any case. A restore to a moment needs a later commit, and ArchiveBehind expects one.
-HEARTBEAT_EVERY = 15
+# Every 5 min a check commits in any case: ArchiveBehind expects that. On an idle site each such commit ends a WAL
+# segment, and the primary sends all its 16 MB to each replica.
+HEARTBEAT_EVERY = 150
 
 # A local commit does not wait for replicas.
 COMMIT = "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'canary', '')"

@@ -34,6 +34,11 @@ scrape_configs:
       server: mon1
       component: alertmanager
       roles: monitor
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: endpoints/metrics
   scheme: https
   metrics_path: /metrics
@@ -67,6 +72,11 @@ scrape_configs:
       server: app2
       component: endpoints
       roles: app
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
   params:
     scope:
     - frontend
@@ -101,6 +111,11 @@ scrape_configs:
       server: db3
       component: exporters
       roles: cache, db, etcd
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: exporters/nginx
   scheme: https
   metrics_path: /metrics
@@ -122,6 +137,11 @@ scrape_configs:
       server: web2
       component: exporters
       roles: web
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: exporters/node
   scheme: https
   metrics_path: /metrics
@@ -191,6 +211,11 @@ scrape_configs:
       server: mon1
       component: exporters
       roles: monitor
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: exporters/pgbouncer
   scheme: https
   metrics_path: /metrics
@@ -212,6 +237,11 @@ scrape_configs:
       server: app2
       component: exporters
       roles: app
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: exporters/postgres
   scheme: https
   metrics_path: /metrics
@@ -239,6 +269,11 @@ scrape_configs:
       server: db3
       component: exporters
       roles: cache, db, etcd
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: exporters/valkey
   scheme: https
   metrics_path: /scrape
@@ -272,6 +307,11 @@ scrape_configs:
       roles: cache, db, etcd
       app: web
       __param_target: rediss://10.0.0.43:14102
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: haproxy/latency
   scheme: https
   metrics_path: /metrics
@@ -293,6 +333,11 @@ scrape_configs:
       server: lb2
       component: haproxy
       roles: lb
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: haproxy/metrics
   scheme: https
   metrics_path: /metrics
@@ -314,11 +359,18 @@ scrape_configs:
       server: lb2
       component: haproxy
       roles: lb
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
   params:
     scope:
     - frontend
     - backend
     - server
+    metrics:
+    - haproxy_frontend_status,haproxy_frontend_current_sessions,haproxy_frontend_sessions_total,haproxy_frontend_http_responses_total,haproxy_frontend_limit_sessions,haproxy_frontend_connections_total,haproxy_frontend_http_requests_total,haproxy_frontend_bytes_in_total,haproxy_frontend_bytes_out_total,haproxy_frontend_request_errors_total,haproxy_frontend_requests_denied_total,haproxy_frontend_denied_connections_total,haproxy_backend_status,haproxy_backend_current_sessions,haproxy_backend_sessions_total,haproxy_backend_http_responses_total,haproxy_backend_current_queue,haproxy_backend_connection_errors_total,haproxy_backend_response_errors_total,haproxy_backend_retry_warnings_total,haproxy_backend_response_time_average_seconds,haproxy_server_status,haproxy_server_current_sessions,haproxy_server_sessions_total,haproxy_server_http_responses_total,haproxy_server_current_queue,haproxy_server_connection_errors_total,haproxy_server_response_errors_total,haproxy_server_retry_warnings_total,haproxy_server_response_time_average_seconds,haproxy_server_check_failures_total,haproxy_server_weight
 - job_name: patroni/rest
   scheme: https
   metrics_path: /metrics
@@ -344,6 +396,11 @@ scrape_configs:
       server: db3
       component: patroni
       roles: cache, db, etcd
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop
 - job_name: prometheus/web
   scheme: https
   metrics_path: /metrics
@@ -359,3 +416,8 @@ scrape_configs:
       server: mon1
       component: prometheus
       roles: monitor
+  metric_relabel_configs:
+  - source_labels:
+    - __name__
+    regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
+    action: drop

@@ -99,11 +99,17 @@ core.register_action("wait_for_primary", { "tcp-req" }, wait_for(takes_logins, 5
 core.register_action("wait_for_cache", { "tcp-req" }, wait_for(accepts, 14), 1)
 
 -- Whether the primary can be reached, by its last health check. One that answers is reached, whatever its role.
+local last_primary
 local function is_silent()
+    -- get_stats is most of the cost of a readiness check, so the likely server comes first.
+    if last_primary and last_primary:get_stats()["status"] == "UP" then
+        return false
+    end
     local silent = false
     for _, server in pairs(core.backends["primary"].servers) do
         local stats = server:get_stats()
         if stats["status"] == "UP" then
+            last_primary = server
             return false
         end
         -- A server that is not checked at the moment has no result.
