@@ -115,7 +115,6 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         mount_port=mount_port,
         is_ready_checked=is_ready_checked(site),
         readiness_port=READINESS_PORT,
-        app_servers=layout.with_role(Role.APP),
         witnesses=layout.with_role(Role.APP)[:WITNESSES],
         files=layout.listeners_of("uploads", "files") if web_role else (),
         files_name=file_server_name(site),
