@@ -28,7 +28,7 @@ CLIENTS = (Authority.ETCD, Authority.DATABASE)
 ENVIRONMENT = "/etc/default/etcd"
 DROP_IN = "/etc/systemd/system/etcd.service.d/50-colonnade.conf"
 ROOT = "/etc/colonnade/etcd"
-JOIN, FORGET = f"{ROOT}/join", f"{ROOT}/forget"
+JOIN, BEFORE_STOP, FORGET = f"{ROOT}/join", f"{ROOT}/before-stop", f"{ROOT}/forget"
 FOUND = "/run/colonnade-etcd/members.env"
 DATA = "/var/lib/etcd/colonnade"
 HEALTH = f"curl -sf -m 2 {HEALTH_URL}"
@@ -60,9 +60,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     trusted = {"clients": trusted_path(*CLIENTS), "peers": trusted_path(*PEERS)}
     context = {"site": layout.site, "server": server, "tls": certificate, "trusted": trusted}
     yield File(ENVIRONMENT, render("etcd", ENVIRONMENT, join=JOIN, found=FOUND, **context))
-    yield File(DROP_IN, render("etcd", DROP_IN, join=JOIN, found=FOUND))
+    yield File(DROP_IN, render("etcd", DROP_IN, join=JOIN, before_stop=BEFORE_STOP, found=FOUND))
     yield Directory(ROOT)
-    yield from shell_programs("etcd", ROOT, "ask", "join", "forget", **program_settings(layout, server))
+    yield from shell_programs("etcd", ROOT, "ask", "join", "before-stop", "forget", **program_settings(layout, server))
     yield Unit(
         "etcd.service",
         # Who the members are is asked at each start. etcd reads its certificate at each handshake, but CAs only once.
