@@ -55,7 +55,6 @@ RING = "requests"
 RECENT = f"echo show events {RING} | timeout 2 socat stdio {BALANCER}"
 METRICS_PORT = 9101
 LATENCY_PORT = 9103
-# What concerns a visitor; HAProxy counts as much again about itself.
 METRICS = metrics_path(VISITOR_METRICS)
 MONITORS = (Authority.MONITORING,)
 CHROOT = "/var/lib/haproxy"

@@ -101,7 +101,7 @@ core.register_action("wait_for_cache", { "tcp-req" }, wait_for(accepts, 14), 1)
 -- Whether the primary can be reached, by its last health check. One that answers is reached, whatever its role.
 local last_primary
 local function is_silent()
-    -- get_stats is most of the cost of a readiness check, so the likely server comes first.
+    -- get_stats builds a table of all counters, so the likely server comes first.
     if last_primary and last_primary:get_stats()["status"] == "UP" then
         return false
     end
