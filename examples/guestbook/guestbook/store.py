@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import select
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
@@ -35,8 +36,8 @@ KEPT = "SELECT id FROM entries WHERE key = %(key)s"
 def pool(url: str) -> Pool:
     """A small one: PgBouncer keeps the real one, and holds clients while the primary moves.
 
-    Its transactions go to any server connection, so nothing may be prepared on one. No look at a connection before
-    use: it would cost a round trip for each request, and connections to PgBouncer survive a failover. It may hold a
+    Its transactions go to any server connection, so nothing may be prepared on one. No test query before use: it
+    would cost a round trip for each request, and connections to PgBouncer survive a failover. PgBouncer may hold a
     new client's login as long as a query, so the time to connect must outlast a failover. Everything autocommits:
     each statement is a transaction of its own, which saves two round trips.
     """
@@ -87,11 +88,21 @@ async def run(pool: Pool, work: Callable[[AsyncConnection[Any]], Awaitable[Answe
     while True:
         try:
             async with pool.connection() as connection:
-                return await work(connection)
+                if not is_dropped(connection):
+                    return await work(connection)
+                # No pause: after a restart of PgBouncer the whole pool is like this, and each would cost one.
+                await connection.close()
         except UNAVAILABLE:
             if time.monotonic() - started > SOON:
                 raise
-        await asyncio.sleep(PAUSE)
+            await asyncio.sleep(PAUSE)
+
+
+def is_dropped(connection: AsyncConnection[Any]) -> bool:
+    """Whether the server has closed an idle connection: it has no other reason to send anything on one."""
+    poll = select.poll()
+    poll.register(connection, select.POLLIN)
+    return bool(poll.poll(0))
 
 
 async def address(connection: AsyncConnection[Any]) -> str | None:

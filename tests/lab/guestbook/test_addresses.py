@@ -14,12 +14,11 @@ import pytest
 
 from tests.lab.machines import on
 from tests.lab.moved_addresses import SOON, ask, await_holder, connected
+from tests.lab.paused_pgbouncer import paused
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
-
-APPS = ("app1", "app2")
 
 
 def test_connections_outlive_the_move_of_their_address(guestbook: LabSite) -> None:
@@ -45,21 +44,11 @@ def test_connections_outlive_the_move_of_their_address(guestbook: LabSite) -> No
 @contextmanager
 def waiting_visitors(site: LabSite, address: str, holder: str) -> Iterator[Future[list[int]]]:
     """Statuses of one who reads and one who writes; their requests reach the holder, their queries wait inside."""
-    with ThreadPoolExecutor(1) as pool:
-        signalled(site, "USR1")
-        try:
-            visitors = pool.submit(asyncio.run, visits(site, address))
-            until(lambda: in_flight(site, holder) >= 2, "the visitors' requests did not reach the balancer", SOON)
-            yield visitors
-        finally:
-            # The end of the pool waits for the visitors.
-            signalled(site, "USR2")
-
-
-def signalled(site: LabSite, name: str) -> None:
-    """PgBouncer pauses by USR1 and resumes by USR2."""
-    for app in APPS:
-        on(site, app, f"systemctl kill -s {name} --kill-whom=main pgbouncer.service")
+    # In this order: the end of the pool waits for the visitors.
+    with ThreadPoolExecutor(1) as pool, paused(site):
+        visitors = pool.submit(asyncio.run, visits(site, address))
+        until(lambda: in_flight(site, holder) >= 2, "the visitors' requests did not reach the balancer", SOON)
+        yield visitors
 
 
 async def visits(site: LabSite, address: str) -> list[int]:
