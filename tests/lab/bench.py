@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from colonnade.cli.common.session import Session, open_session
+from colonnade.cli.common.session import Session
 from colonnade.cli.lab import spec_of
 from colonnade.drill.fault.available import available_faults, power_cuts
 from colonnade.drill.fault.inject import FaultRun, Injector
@@ -72,7 +72,7 @@ class Bench:
 
 @asynccontextmanager
 async def bench(site: LabSite) -> AsyncIterator[Bench]:
-    session = open_session(site.spec, "lab")
+    session = site.session
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         yield Bench(session, Injector(fleet, session.site.access, Power(spec_of(session))))
 

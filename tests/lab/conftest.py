@@ -8,6 +8,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from tests.lab.connections import complete
 from tests.lab.sites import LabSite, copied
 
 
@@ -23,6 +24,7 @@ def standing(site: LabSite, made_by: LabSite | None = None) -> Iterator[LabSite]
         maker.await_verdict()
         yield site
     finally:
+        complete(site.connections.close())
         site.lab("down")
 
 

@@ -2,27 +2,31 @@
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import AbstractAsyncContextManager
 
 from colonnade.model.site import Access, Role, Server
 from colonnade.remote.connection import Remote, connect
+from tests.lab.connections import complete
 from tests.lab.sites import LabSite
 
 
 def connected(site: LabSite, server: str, user: str = "root") -> AbstractAsyncContextManager[Remote]:
-    state = site.spec.parent / ".colonnade" / "lab"
-    access = Access(user, state / "id_ed25519", state / "known_hosts", user_config=False)
-    return connect(Server(server, site.address_of(server), frozenset({Role.APP})), access)
+    """A new login, for a test with an event loop of its own."""
+    return connect(*_login(site, server, user))
 
 
 def on(site: LabSite, server: str, command: str, user: str = "root") -> str:
     """What the command printed; it must succeed."""
-    return asyncio.run(_run(connected(site, server, user), command))
+    login = _login(site, server, user)
 
+    async def run() -> tuple[int, bytes, bytes]:
+        return await (await site.connections.remote(*login)).run(command)
 
-async def _run(connection: AbstractAsyncContextManager[Remote], command: str) -> str:
-    async with connection as remote:
-        status, output, error = await remote.run(command)
+    status, output, error = complete(run())
     assert status == 0, (output + error).decode()
     return output.decode()
+
+
+def _login(site: LabSite, name: str, user: str) -> tuple[Server, Access]:
+    access = Access(user, site.state / "id_ed25519", site.state / "known_hosts", user_config=False)
+    return Server(name, site.address_of(name), frozenset({Role.APP})), access

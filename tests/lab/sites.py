@@ -8,11 +8,19 @@ import re
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass
-from functools import cached_property
+from dataclasses import dataclass, field
+from functools import cached_property, lru_cache
 from pathlib import Path
 from time import monotonic, sleep
 from typing import Any
+
+from colonnade.cli.common.session import Session, open_session
+from colonnade.cli.lab import spec_of
+from colonnade.cli.status import read_site_status
+from colonnade.observe.status_json import as_document, dashboard_url
+from colonnade.spec.environments import LAB
+from colonnade.spec.lab_network import LabNetwork, lab_network
+from tests.lab.connections import Connections, complete
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 COMMAND = str(Path(sys.executable).with_name("colonnade"))
@@ -26,6 +34,7 @@ class LabSite:
 
     spec: Path
     command: str = COMMAND
+    connections: Connections = field(default_factory=Connections, compare=False, repr=False)
 
     def run(
         self, *words: str, check: bool = True, timeout: float = 600, stdin: str | None = None
@@ -38,9 +47,33 @@ class LabSite:
     def lab(self, *words: str) -> None:
         self.run("lab", *words)
 
+    @property
+    def state(self) -> Path:
+        return self.spec.parent / ".colonnade" / "lab"
+
+    @property
+    def session(self) -> Session:
+        """The spec and its secrets as they are now."""
+        files = (self.spec, *self.state.glob("*.age"), *self.state.glob("*.pem"))
+        return _open_session(self.spec, tuple(file.read_bytes() for file in files))
+
+    @property
+    def name(self) -> str:
+        return self.session.site.name
+
+    @property
+    def network(self) -> LabNetwork:
+        return lab_network(self.name)
+
     def status(self) -> dict[str, Any]:
-        answer: dict[str, Any] = json.loads(self.run("status", "-e", "lab", "-o", "json", check=False).stdout)
-        return answer
+        """What `status -o json` prints. A site of another version is asked by that version's command."""
+        if self.command != COMMAND:
+            return json.loads(self.run("status", "-e", "lab", "-o", "json", check=False).stdout)
+        return complete(self._status(self.session))
+
+    async def _status(self, session: Session) -> dict[str, Any]:
+        fleet = await self.connections.fleet(session.site.servers, session.site.access)
+        return json.loads(json.dumps(as_document(session.site, await read_site_status(session, fleet), str(self.ca))))
 
     def await_verdict(self, verdict: str = "serving", within: float = PATIENCE) -> dict[str, Any]:
         """Looks until the site says so; fails with its reasons."""
@@ -53,19 +86,27 @@ class LabSite:
     @cached_property
     def addresses(self) -> list[str]:
         """Virtual addresses, as URLs."""
-        return list(self.status()["addresses"])
+        return [dashboard_url(address) for address in self.session.site.addresses]
 
     @property
     def ca(self) -> Path:
-        return self.spec.parent / ".colonnade" / "lab" / "ca.crt"
+        return self.state / "ca.crt"
 
     def primary(self, component: str) -> str:
         """The server that has it now."""
         return str(self.status()["primary"][component])
 
     def address_of(self, server: str) -> str:
-        machines = json.loads(self.run("lab", "ps", "-o", "json").stdout)
-        return next(str(m["address"]) for m in machines if m["name"] == server)
+        """Also of the machines that the lab adds, such as the one that plays the internet."""
+        session = self.session
+        if server in session.site.by_name:
+            return session.site.by_name[server].address
+        return dict(spec_of(session).machines)[server]
+
+
+@lru_cache(maxsize=4)
+def _open_session(spec: Path, contents: tuple[bytes, ...]) -> Session:
+    return open_session(spec, LAB)
 
 
 def copied(example: str, folder: Path, more: str = "", examples: Path = EXAMPLES) -> LabSite:

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import tomllib
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from colonnade.spec.lab_network import LabNetwork, lab_network
 from tests.lab.namespace import Namespace, namespace
 from tests.lab.sites import LabSite
 
@@ -27,7 +25,7 @@ class Stranger(Namespace):
     def curl(self, site: LabSite, url: str, *options: str) -> subprocess.CompletedProcess[str]:
         """A request to the site by a name of its spec, through its first virtual address."""
         host = url.split("/")[2]
-        virtual = network_of(site).vip(0)
+        virtual = site.network.vip(0)
         where = [word for port in (80, 443) for word in ("--resolve", f"{host}:{port}:{virtual}")]
         return self.run("curl", "-sS", "-m", "15", "--cacert", str(site.ca), *where, *options, url, check=False)
 
@@ -37,14 +35,10 @@ class Stranger(Namespace):
         return self.running(sys.executable, str(FLOOD), *words)
 
 
-def network_of(site: LabSite) -> LabNetwork:
-    return lab_network(tomllib.loads(site.spec.read_text())["name"])
-
-
 @contextmanager
 def stranger(site: LabSite, number: int = 0, address: str | None = None) -> Iterator[Stranger]:
     """A computer in the lab's network, with an address of its own for each number."""
-    network = network_of(site)
+    network = site.network
     assert FIRST + number <= LAST
     address = address or f"{network.prefix}.{FIRST + number}"
     name = f"{network.bridge}-{number}"

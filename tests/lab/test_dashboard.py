@@ -30,7 +30,7 @@ LATEST = 20.0
 
 
 @pytest.fixture(scope="module")
-def shown(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     """Three servers with every role each: monitors too."""
     site = copied("trio", tmp_path_factory.mktemp("trio"))
     words = [COMMAND, "secrets", "set", "DASHBOARD_ADA", "-e", "lab"]
@@ -69,15 +69,15 @@ def test_it_outlives_a_monitor_and_shows_its_loss(site: LabSite) -> None:
         page.get_by_label("Name").fill("ada")
         page.get_by_label("Password").fill(PASSWORD)
         page.keyboard.press("Enter")
-        expect(page).to_have_title("trio-test: serving", timeout=30_000)
+        expect(page).to_have_title(f"{site.name}: serving", timeout=30_000)
         site.lab("stop", "a")
         try:
             began = monotonic()
             page.wait_for_selector("#server-a.unknown >> text=not seen", timeout=2 * LATEST * 1000)
             print(f"on the page after {monotonic() - began:.1f} s")
             assert monotonic() - began < LATEST + 5
-            expect(page).to_have_title("trio-test: degraded", timeout=30_000)
+            expect(page).to_have_title(f"{site.name}: degraded", timeout=30_000)
         finally:
             site.lab("start", "a")
         page.wait_for_selector("#server-a.ok", timeout=120_000)
-        expect(page).to_have_title("trio-test: serving", timeout=120_000)
+        expect(page).to_have_title(f"{site.name}: serving", timeout=120_000)

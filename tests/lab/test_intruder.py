@@ -21,7 +21,7 @@ from tests.lab.intruder.catalogue import ATTEMPTS
 from tests.lab.machines import on
 from tests.lab.moved_addresses import holders
 from tests.lab.sites import LabSite, copied
-from tests.lab.stranger import network_of, stranger
+from tests.lab.stranger import stranger
 from tests.sites import designed
 
 METADATA = "169.254.169.254"
@@ -92,7 +92,7 @@ def test_port_80_leads_to_the_sites_own_names_alone(pair: LabSite) -> None:
 )
 def test_a_flood_of_silent_connections_costs_its_sender(pair: LabSite, addresses: int) -> None:
     """Other visitors are answered, and the virtual address stays where it is."""
-    network = network_of(pair)
+    network = pair.network
     virtual = network.vip(0)
     with stranger(pair) as visitor, stranger(pair, 1) as sender:
         more = [f"{network.prefix}.{rank}" for rank in range(217, 216 + addresses)]

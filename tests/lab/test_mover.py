@@ -15,7 +15,6 @@ from tests.lab.conftest import standing
 from tests.lab.machines import on
 from tests.lab.outage import asked
 from tests.lab.sites import LabSite, copied
-from tests.lab.stranger import network_of
 from tests.lab.test_networks import configure
 from tests.lab.waiting import until
 
@@ -35,7 +34,7 @@ def moved(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 
 def provider(site: LabSite, **settings: Any) -> dict[str, Any]:
     """What its API was asked; the settings count from now on."""
-    request = urllib.request.Request(f"http://{network_of(site).provider}/lab", json.dumps(settings).encode())
+    request = urllib.request.Request(f"http://{site.network.provider}/lab", json.dumps(settings).encode())
     with urllib.request.urlopen(request, timeout=10) as answer:
         content: dict[str, Any] = json.load(answer)
         return content
@@ -70,7 +69,7 @@ def test_a_lost_balancer_costs_five_seconds_and_what_the_provider_takes(moved: L
     name, other = holder(moved)
     assert target(moved) == name
     provider(moved, delay=delay)
-    with asked(moved, network_of(moved).vip(0, public=True)) as answers, lost(moved, name):
+    with asked(moved, moved.network.vip(0, public=True)) as answers, lost(moved, name):
         answers.await_gap(1 + delay)
         print(f"provider {delay} s: no answer for {answers.longest_gap:.1f} s")
         assert answers.longest_gap < LIMIT + delay
@@ -85,7 +84,7 @@ def test_a_provider_that_fails_is_asked_until_it_does_it(moved: LabSite, answer:
     name, _ = holder(moved)
     provider(moved, answer=answer)
     try:
-        with asked(moved, network_of(moved).vip(0, public=True)) as answers, lost(moved, name):
+        with asked(moved, moved.network.vip(0, public=True)) as answers, lost(moved, name):
             sleep(10)
             states = [service["text"] for service in services(moved) if service["name"] == "colonnade-mover.service"]
             assert any("timed out" in text or f"answers {answer}" in text for text in states), states
@@ -105,7 +104,7 @@ def services(site: LabSite) -> list[dict[str, Any]]:
 
 def test_a_dead_mover_is_started_again(moved: LabSite) -> None:
     name, other = holder(moved)
-    with asked(moved, network_of(moved).vip(0, public=True)) as answers:
+    with asked(moved, moved.network.vip(0, public=True)) as answers:
         on(moved, other, "systemctl kill -s KILL colonnade-mover")
         with lost(moved, name):
             answers.await_gap(1)
@@ -117,7 +116,7 @@ def test_balancers_that_do_not_hear_each_other_do_not_pull_at_the_address(moved:
     holder(moved)
     addresses = {name: moved.address_of(name) for name in ("lb1", "lb2")}
     cut = "nft -f - <<< 'table inet deaf { chain input { type filter hook input priority -310; ip saddr %s drop; }; }'"
-    with asked(moved, network_of(moved).vip(0, public=True)) as answers:
+    with asked(moved, moved.network.vip(0, public=True)) as answers:
         try:
             on(moved, "lb1", f'bash -c "{cut % addresses["lb2"]}"')
             on(moved, "lb2", f'bash -c "{cut % addresses["lb1"]}"')
@@ -138,7 +137,7 @@ def test_a_change_by_hand_is_corrected(moved: LabSite) -> None:
     name, _ = holder(moved)
     wrong = 2 if name == "lb1" else 1
     body = json.dumps({"type": "assign", "droplet_id": wrong}).encode()
-    url = f"http://{network_of(moved).provider}/v2/reserved_ips/{network_of(moved).vip(0, public=True)}/actions"
+    url = f"http://{moved.network.provider}/v2/reserved_ips/{moved.network.vip(0, public=True)}/actions"
     urllib.request.urlopen(urllib.request.Request(url, body), timeout=10).close()
     until(lambda: target(moved) != name, "the address was not moved", 5)
     until(lambda: target(moved) == name, "the address stays with the wrong balancer", 15)

@@ -22,7 +22,7 @@ from tests.lab.machines import on
 from tests.lab.outage import asked
 from tests.lab.repackage import entry
 from tests.lab.sites import LabSite, copied, renamed
-from tests.lab.stranger import Stranger, network_of, stranger
+from tests.lab.stranger import Stranger, stranger
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
@@ -81,7 +81,7 @@ def rented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 
 @pytest.mark.parametrize(("lost", "other"), [("lb1", "lb2"), ("lb2", "lb1")])
 def test_the_addresses_of_both_families_move_between_the_public_cards(rented: LabSite, lost: str, other: str) -> None:
-    ipv4, ipv6 = network_of(rented).vip(0, public=True), network_of(rented).vip_ipv6(1)
+    ipv4, ipv6 = rented.network.vip(0, public=True), rented.network.vip_ipv6(1)
     assert set(rented.await_verdict()["holders"]) == {ipv4, ipv6}
     try:
         with asked(rented, ipv4) as answers, asked(rented, ipv6) as answers_ipv6:
@@ -102,7 +102,7 @@ def test_without_a_virtual_address_every_balancer_is_asked(rented: LabSite) -> N
     configure(rented)
     rented.run("apply", "-e", "lab", "--yes")
     holders = rented.await_verdict()["holders"]
-    network = network_of(rented)
+    network = rented.network
     own = {"lb1": (network.public(3), network.public_ipv6(3)), "lb2": (network.public(4), network.public_ipv6(4))}
     assert holders == {address: [name] for name, addresses in own.items() for address in addresses}
     drained = rented.run("drain", "-e", "lab", "lb1")
@@ -120,7 +120,7 @@ def test_visitors_of_a_providers_balancer_are_known_by_their_own_addresses(rente
     configure(rented, more=FRONT.format(client=client))
     rented.lab("up")
     rented.await_verdict()
-    address = network_of(rented).front
+    address = rented.network.front
     with stranger(rented) as one, stranger(rented, 1) as another:
         assert statuses(rented, one, address, 100)["429"] > 10
         assert statuses(rented, another, address, 10) == {"200": 10}
@@ -138,7 +138,7 @@ def test_visitors_of_a_providers_balancer_are_known_by_their_own_addresses(rente
 
 def test_private_servers_reach_the_internet_through_any_balancer(rented: LabSite) -> None:
     """This computer's public address is the internet: no other way leads there."""
-    network = network_of(rented)
+    network = rented.network
     balancers = {network.public(3): "lb1", network.public(4): "lb2"}
     with web_service(network.public_gateway) as url:
         used = balancers[on(rented, "s1", f"curl -sf -m 5 {url}")]
@@ -161,7 +161,7 @@ def test_private_servers_reach_the_internet_through_any_balancer(rented: LabSite
 
 def test_private_servers_install_packages_and_ask_for_names_and_time(rented: LabSite, tmp_path: Path) -> None:
     """All of it is beyond the router, at this computer's public address."""
-    network = network_of(rented)
+    network = rented.network
     for port in (53, 123):
         with datagram_service(network.public_gateway, port):
             seen = on(rented, "s1", f"python3 -c {quote(ASK)} {network.public_gateway} {port}").strip()

@@ -23,7 +23,7 @@ from tests.lab.curl import asked
 from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import LabSite, renamed
-from tests.lab.stranger import Stranger, network_of, stranger
+from tests.lab.stranger import Stranger, stranger
 from tests.lab.visits import visits
 from tests.lab.waiting import until
 
@@ -44,7 +44,7 @@ def streams(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 
 def holder(site: LabSite, *words: str) -> tuple[str, ...]:
     kind, url, count, seconds = words
-    return (sys.executable, str(HOLDER), kind, url, network_of(site).vip(0), str(site.ca), count, seconds)
+    return (sys.executable, str(HOLDER), kind, url, site.network.vip(0), str(site.ca), count, seconds)
 
 
 def held(site: LabSite, client: Stranger, *words: str) -> dict[str, Any]:
@@ -102,7 +102,7 @@ def test_five_hundred_people_behind_one_address_hold_a_stream_each(streams: LabS
 
 def test_silent_connections_of_one_address_are_few(streams: LabSite) -> None:
     with stranger(streams) as client, stranger(streams, 1) as visitor:
-        with client.flooding(network_of(streams).vip(0), 443, 1500) as flood:
+        with client.flooding(streams.network.vip(0), 443, 1500) as flood:
             assert flood.stdout
             opened = [int(flood.stdout.readline()) for _ in range(4)]
             assert visitor.curl(streams, f"https://{WEB}/").returncode == 0

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import subprocess
-import tomllib
 
 import pytest
 
-from colonnade.spec.lab_network import lab_network
 from tests.lab.backups.storage import storage
 from tests.lab.sites import LabSite
 from tests.lab.uploaded_files import start_writing, stored, written
@@ -25,7 +23,7 @@ secret_key = "S3_KEY"
 
 
 def test_what_one_server_writes_another_reads(trio: LabSite) -> None:
-    site, host = trio, lab_network(tomllib.loads(trio.spec.read_text())["name"]).gateway
+    site, host = trio, trio.network.gateway
     with storage(site.spec.parent, host, "media") as server:
         site.spec.write_text(site.spec.read_text() + UPLOADS.format(endpoint=server.endpoint))
         for name in ("S3_ID", "S3_KEY"):

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import re
 import time
-import tomllib
 from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import pytest
 
-from colonnade.spec.lab_network import lab_network
 from tests.lab.backups.queries import ask, keys
 from tests.lab.backups.storage import Storage, storage
 from tests.lab.machines import on
@@ -34,7 +32,7 @@ WAL = "SELECT pg_logical_emit_message(false, 'test', repeat(md5(i::text), 32768)
 @pytest.fixture(scope="module")
 def bucket(site: LabSite) -> Iterator[Storage]:
     """The site's backups are in it."""
-    host = lab_network(tomllib.loads(site.spec.read_text())["name"]).gateway
+    host = site.network.gateway
     with storage(site.spec.parent, host, "backups") as server:
         site.spec.write_text(site.spec.read_text() + SETTINGS.format(endpoint=server.endpoint))
         for name in ("S3_ID", "S3_KEY"):

@@ -16,7 +16,6 @@ import pytest
 from colonnade.drill.fault.inject import injected_fault
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
-from colonnade.spec.lab_network import lab_network
 from tests.lab.bench import Bench, bench, done, in_force
 from tests.lab.firing import fired, over
 from tests.lab.releases import applied, deploy, edited
@@ -197,7 +196,7 @@ def test_a_message_that_nobody_takes_is_an_alert(guestbook: LabSite) -> None:
             await fired(own, MONITOR, {"AlertsNotSent"}, 400)
 
     # A port where nobody listens.
-    with applied(guestbook, f'[alerts]\nwebhook = "http://{lab_network("guestbook-test").gateway}:9/alerts"'):
+    with applied(guestbook, f'[alerts]\nwebhook = "http://{guestbook.network.gateway}:9/alerts"'):
         done(work())
     done(ended(guestbook, {"AlertsNotSent"}, 480))
 

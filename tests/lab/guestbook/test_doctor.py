@@ -16,7 +16,6 @@ import pytest
 
 from colonnade.errors import Exit
 from colonnade.model.patch import PATCHED
-from colonnade.spec.lab_network import lab_network
 from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
@@ -166,7 +165,7 @@ systemctl restart prometheus"""
 
 def test_alerts_that_cannot_leave_are_a_finding(mirrored: LabSite) -> None:
     # A port where nobody listens.
-    destination = f"{lab_network('guestbook-test').gateway}:9"
+    destination = f"{mirrored.network.gateway}:9"
     with applied(mirrored, f'[alerts]\nwebhook = "http://{destination}/alerts"'):
         found = findings(mirrored, Exit.FAILED)
     assert found == {("mon1", f"alerts cannot be delivered: no connection to {destination}")}

@@ -10,7 +10,6 @@ from time import monotonic
 
 import pytest
 
-from colonnade.spec.lab_network import lab_network
 from tests.lab.machines import on
 from tests.lab.receivers import ALERTS, HTTP, SMTP, receiving
 from tests.lab.releases import applied
@@ -119,9 +118,9 @@ def test_an_operator_who_is_killed_leaves_nothing_that_a_second_run_does_not_fin
 
 def test_a_run_is_reported_to_the_receivers_of_alerts(site: LabSite) -> None:
     publish(site, 6, "nginx")
-    host = lab_network("guestbook-test").gateway
+    host = site.network.gateway
     with receiving(host, SMTP, HTTP) as received, applied(site, ALERTS.format(host=host)):
         site.run(*PATCH, "--on", "web1")
         received.await_all(lambda seen: bool(seen.mails and seen.posts), 60)
-    assert "[guestbook-test] patch succeeded" in received.subjects()
-    assert "patched web1" in received.text_of("[guestbook-test] patch succeeded")
+    assert f"[{site.name}] patch succeeded" in received.subjects()
+    assert "patched web1" in received.text_of(f"[{site.name}] patch succeeded")

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from colonnade.spec.lab_network import lab_network
 from tests.dashboard.pages import ARGUMENTS, CHROMIUM
 from tests.lab.receivers import ALERTS, HTTP, SMTP, Received, receiving
 from tests.lab.sites import COMMAND, LabSite
@@ -33,7 +32,7 @@ VICTIMS: dict[str, Callable[[LabSite], str]] = {
 @pytest.fixture(scope="module")
 def received(guestbook: LabSite) -> Iterator[Received]:
     """A mailbox and a webhook, and a site that knows them."""
-    host, spec = lab_network("guestbook-test").gateway, guestbook.spec.read_text()
+    host, spec = guestbook.network.gateway, guestbook.spec.read_text()
     guestbook.spec.write_text(spec + ALERTS.format(host=host))
     try:
         with receiving(host, SMTP, HTTP) as received:
@@ -60,7 +59,7 @@ def dashboard(site: LabSite) -> Iterator[Page]:
             page = browser.new_page()
             page.goto(command.stdout.readline().strip())
             # Not by a script of our own: the page allows none.
-            expect(page).to_have_title("guestbook-test: serving", timeout=30_000)
+            expect(page).to_have_title(f"{site.name}: serving", timeout=30_000)
             yield page
         finally:
             browser.close()
@@ -69,26 +68,26 @@ def dashboard(site: LabSite) -> Iterator[Page]:
 
 @pytest.mark.parametrize("what", VICTIMS)
 def test_a_lost_server_is_seen_and_told_once_and_so_is_its_return(
-    guestbook: LabSite, all_received: Received, what: str
+    guestbook: LabSite, received: Received, what: str
 ) -> None:
     guestbook.await_verdict()
     victim = VICTIMS[what](guestbook)
-    all_received.mails.clear()
-    all_received.posts.clear()
+    received.mails.clear()
+    received.posts.clear()
     with dashboard(guestbook) as page:
         guestbook.lab("stop", victim)
         began = monotonic()
         page.wait_for_selector(f"#server-{victim}.unknown >> text=not seen", timeout=LATEST * 1000)
         print(f"{what}, {victim}: on the page after {monotonic() - began:.1f} s")
-        all_received.await_all(lambda received: bool(received.mails and received.posts), 180)
+        received.await_all(lambda received: bool(received.mails and received.posts), 180)
         guestbook.lab("start", victim)
         page.wait_for_selector(f"#server-{victim}.ok", timeout=120_000)
     guestbook.await_verdict()
-    all_received.await_all(lambda received: len(received.mails) > 1 and len(received.posts) > 1, 400)
-    lost, back = all_received.subjects()
-    assert lost == f"[guestbook-test] {victim} is lost"
+    received.await_all(lambda received: len(received.mails) > 1 and len(received.posts) > 1, 400)
+    lost, back = received.subjects()
+    assert lost == f"[{guestbook.name}] {victim} is lost"
     # What came back within the last quarter of an hour may be named with it.
-    assert back.startswith("[guestbook-test] over: ") and f"{victim} is lost" in back
-    assert all_received.alerts("firing") == [("ServerDown", victim)]
-    assert all_received.alerts("resolved").count(("ServerDown", victim)) == 1
-    assert "The site serves." in all_received.text_of(f"[guestbook-test] {victim} is lost")
+    assert back.startswith(f"[{guestbook.name}] over: ") and f"{victim} is lost" in back
+    assert received.alerts("firing") == [("ServerDown", victim)]
+    assert received.alerts("resolved").count(("ServerDown", victim)) == 1
+    assert "The site serves." in received.text_of(f"[{guestbook.name}] {victim} is lost")

@@ -8,7 +8,6 @@ import pytest
 
 from colonnade.drill.fault.inject import injected_fault
 from colonnade.errors import UserError
-from colonnade.spec.lab_network import lab_network
 from tests.lab.bench import bench, done
 from tests.lab.exposure import exposures, too_high
 from tests.lab.firing import fired, over
@@ -29,7 +28,7 @@ def test_a_lost_server_is_one_message_and_so_is_its_return(trio: LabSite) -> Non
     """Through a real mail server and a real webhook, from three monitors of which one is lost with the server.
 
     The first test: what others break has alerts for minutes."""
-    host = lab_network("trio-test").gateway
+    host = trio.network.gateway
     trio.spec.write_text(trio.spec.read_text() + ALERTS.format(host=host))
     trio.run("apply", "-e", "lab", "--yes")
     trio.await_verdict()
@@ -42,9 +41,9 @@ def test_a_lost_server_is_one_message_and_so_is_its_return(trio: LabSite) -> Non
             trio.lab("start", "c")
         trio.await_verdict()
         received.await_all(lambda seen: len(seen.mails) > 1 and len(seen.posts) > 1, 300)
-    assert received.subjects() == ["[trio-test] c is lost", "[trio-test] over: c is lost"]
+    assert received.subjects() == [f"[{trio.name}] c is lost", f"[{trio.name}] over: c is lost"]
     assert received.alerts("firing") == received.alerts("resolved") == [("ServerDown", "c")]
-    text = received.text_of("[trio-test] c is lost")
+    text = received.text_of(f"[{trio.name}] c is lost")
     assert "The site serves. database: can lose 0 more" in text or "The site serves. etcd: can lose 0 more" in text
 
 
