@@ -115,7 +115,7 @@ def test_every_line_is_in_memory_and_what_went_wrong_in_the_journal_too() -> Non
 
 
 def test_connections_to_web_servers_are_not_shared_by_several_requests_at_once() -> None:
-    # HTTP/2 there lets a few slow downloads hold up everybody: docs/decisions/0008-edge-cost.md.
+    # HTTP/2 there lets a few slow downloads hold up everybody: docs/design/request-path.md.
     assert " alpn http/1.1 check " in config(example("guestbook"))
 
 

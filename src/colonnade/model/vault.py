@@ -1,4 +1,4 @@
-"""The site's secrets. Passwords are derived, not stored: see docs/decisions/0002-derived-secrets.md."""
+"""The site's secrets. Passwords are derived, not stored: see docs/design/secrets.md."""
 
 from __future__ import annotations
 

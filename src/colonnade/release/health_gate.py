@@ -23,7 +23,7 @@ ANSWER = 3.0
 SOON, BETWEEN = 0.2, 0.25
 # Seconds between checks on the server itself, until all are healthy. A round takes longer under load.
 CHECK_EVERY = 1.0
-# Each asks a new worker for a page so many times before others come. docs/decisions/0024-warm-workers.md
+# Each asks a new worker for a page so many times before others come. docs/design/releases.md
 VISITORS, VISITS = 2, 4
 SERVER_ERROR = 500
 

@@ -1,6 +1,6 @@
 """What runs beside an app's workers: processes that serve no HTTP, and jobs that run once for the site.
 
-See docs/decisions for how the app servers agree on who runs a job.
+How the app servers agree on who runs a job: docs/design/releases.md.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A load balancer whose HAProxy answers slowly gives its virtual addresses to one that does not: record 61."""
+"""A load balancer whose HAProxy answers slowly gives its virtual addresses to one that does not."""
 
 from __future__ import annotations
 

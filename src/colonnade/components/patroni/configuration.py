@@ -32,7 +32,7 @@ SYNCHRONOUS_MODE = {"none": False, "sync": True, "quorum": "quorum"}
 
 
 def dynamic(layout: Layout) -> dict[str, Any]:
-    """The cluster's configuration, kept in etcd. Sources: reliability notes in docs/decisions/0004-patroni.md."""
+    """The cluster's configuration, kept in etcd. The reasons: docs/design/postgresql.md."""
     options = layout.site.option(PatroniOptions)
     replicas = len(layout.with_role(Role.DB)) - 1
     return {

@@ -1,4 +1,4 @@
-"""Connections that stay at the load balancer where they began when their virtual address moves: record 50."""
+"""Connections that stay at the load balancer where they began when their virtual address moves."""
 
 from __future__ import annotations
 

@@ -45,7 +45,7 @@ class PatroniOptions(Table):
 
 
 def has_fast_failover(site: Site) -> bool:
-    """As the spec says; otherwise wherever it is safe. Record 59 has the evidence for this default."""
+    """As the spec says; otherwise wherever it is safe: docs/design/fast-failover.md."""
     options = site.option(PatroniOptions)
     if options.fast_failover is not None:
         return options.fast_failover

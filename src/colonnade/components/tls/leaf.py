@@ -1,7 +1,7 @@
 """Leaf certificates as a pure function of the site's key and their names.
 
 Key and certificate follow from the vault, so a second plan finds the very same files: the private key is derived,
-and the signature is deterministic (RFC 6979). They are valid for as long as their CA: see record 40.
+and the signature is deterministic (RFC 6979). They are valid for as long as their CA: docs/design/secrets.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 """Small edits of a TOML text that leave the rest as its writer has it: comments, order, spaces.
 
-Text in, text out. Why no library writes the file anew: docs/decisions/0016-spec-edits.md.
+Text in, text out: an edit is one splice, in the form of its neighbours, at the bytes that tree-sitter names. tomlkit
+would change the spaces in inline tables, misplace dotted keys, and lose the column of a comment.
 """
 
 from __future__ import annotations

@@ -4,8 +4,6 @@
 
 Each load balancer that could take over accepts connections at a port. A slow one closes its own port before it tries
 those of the others, so two that turn slow at the same time never both give up. keepalived watches the result in a file.
-
-The reasons are in docs/decisions/0061-slow-balancers.md of colonnade.
 """
 
 from __future__ import annotations

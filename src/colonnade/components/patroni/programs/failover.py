@@ -12,8 +12,6 @@ it blocks the connections between them.
 - On a primary: if neither another member nor etcd answers, fence this server, so that clients read no old data.
 - Later: remove the fence when it is no longer needed.
 - At boot, before Patroni starts: withdraw the vote, because the reboot has removed the fence.
-
-The reasons are in docs/decisions/0012-fast-failover.md of colonnade.
 """
 
 from __future__ import annotations
