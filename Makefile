@@ -6,7 +6,7 @@ SCRIPTS := $(shell grep -l '^#!.venv.bin.python' scripts/*)
 # Without compiled files each test process would compile everything again: 10 s each.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help demo demo-down check check-changed test test-long golden pictures lock setup setup-lab setup-test unit types lint format imports
+.PHONY: help demo demo-down check check-changed test test-area test-long test-all which-area golden pictures lock setup setup-lab setup-test unit types lint format imports
 
 help: ## show this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -23,14 +23,19 @@ check: setup ## linters, types and quick tests, in under a minute
 check-changed: setup ## what your changes touch: ruff, and the tests closest to them, in ten seconds
 	@scripts/check-changed
 
-test: setup-test ## check, then slow tests, and those in a browser and on real machines (root)
-	@$(MAKE) --no-print-directory check
-	@$(BIN)/pytest -m slow -n 3 --dist worksteal
-	@$(BIN)/pytest -m browser -v
-	@$(BIN)/pytest -m "lab and not long" -v --durations=15
+test: setup ## the gate: check, slow and browser tests, and one site in the lab; without root, all that can run
+	@scripts/test gate
 
-test-long: setup-test ## tests of many minutes: scaling, several apps, recipes, alerts by mail (root)
-	@$(BIN)/pytest -m long -v --durations=15
+test-area: setup ## one area of tests/areas.py, such as AREA=backups (root)
+	@scripts/test areas "$(AREA)"
+
+test-long: setup ## all areas, for hours (root)
+	@scripts/test areas
+
+test-all: test test-long ## the gate, then all areas (root)
+
+which-area: setup ## the area that CI runs for HEAD, or for COMMIT=…
+	@scripts/test which $(COMMIT)
 
 golden: setup ## write the golden files and docs/spec.md anew; read their diff before you commit them
 	@$(BIN)/python scripts/golden
@@ -53,10 +58,11 @@ setup-test:
 	@scripts/setup lab tests
 
 unit:
-	@$(BIN)/pytest -m "not lab and not browser and not long and not slow" -n 4 --dist worksteal
+	@$(BIN)/pytest -m "not lab and not browser and not long and not slow" -n 4 --dist worksteal \
+		--junitxml=build/test-times/quick.xml
 
 types:
-	@$(BIN)/mypy --scripts-are-modules src tests bench $(SCRIPTS)
+	@$(BIN)/mypy --scripts-are-modules src $(SCRIPTS)
 
 lint:
 	@$(BIN)/ruff check --quiet . $(SCRIPTS)

@@ -1,4 +1,4 @@
-# `make check` on each change, and the lab tests once a day.
+# `make check` on each change, and the gate and all areas each night.
 name: check
 
 on:
@@ -22,8 +22,24 @@ jobs:
       - uses: actions/checkout@v5
       - run: make check
 
-  lab:
+  areas:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        run: echo "names=$(python3 scripts/test list)" >>"$GITHUB_OUTPUT"
+
+  lab:
+    needs: areas
+    strategy:
+      fail-fast: false
+      matrix:
+        area: ${{ fromJSON(needs.areas.outputs.names) }}
+        include:
+          - area: gate
     runs-on: ubuntu-latest
     container:
       image: debian:13
@@ -31,11 +47,19 @@ jobs:
       options: --privileged
       # The disks of the machines cannot be on the container's own overlay.
       volumes: ["/mnt/colonnade:/var/lib/colonnade"]
-    timeout-minutes: 180
+    timeout-minutes: 45
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
         with:
-          # tests/lab/test_takeover.py needs the commit that .last-release names.
+          # The area `upgrade` needs the commits that .last-release names.
           fetch-depth: 0
-      - run: make test
+      - if: matrix.area == 'gate'
+        run: make test
+      - if: matrix.area != 'gate'
+        run: make test-area AREA=${{ matrix.area }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-times-${{ matrix.area }}
+          path: build/test-times

@@ -28,7 +28,13 @@ def standing(site: LabSite, made_by: LabSite | None = None) -> Iterator[LabSite]
         site.lab("down")
 
 
+@contextmanager
+def example(name: str, folders: pytest.TempPathFactory) -> Iterator[LabSite]:
+    with standing(copied(name, folders.mktemp(name))) as site:
+        yield site
+
+
 @pytest.fixture(scope="module")
 def trio(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with standing(copied("trio", tmp_path_factory.mktemp("trio"))) as site:
+    with example("trio", tmp_path_factory) as site:
         yield site

@@ -30,3 +30,7 @@ def recovered_run(site: LabSite, folder: Path, *words: str) -> dict[str, Any]:
     (run,) = drill["runs"]
     assert run["error"] == "" and run["looks"][-1]["verdict"] == "serving"
     return run
+
+
+def event_times(run: dict[str, Any], text: str) -> list[float]:
+    return [event["at"] for event in run["events"] if event["text"].startswith(text)]

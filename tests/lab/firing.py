@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from time import monotonic
 
 from tests.lab.bench import Bench
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
 
+RULES, RELOAD = "/etc/prometheus/rules/colonnade.yml", "systemctl reload prometheus"
 ASK = (
     "cd /etc/colonnade/tls/monitor && curl -s --cacert ca.crt --cert server.crt --key server.key "
     '"https://$(hostname):9090/api/v1/alerts"'
@@ -39,3 +44,14 @@ async def over(bench: Bench, monitor: str, alerts: set[str], within: float) -> N
         assert monotonic() - began < within, f"still firing: {sorted(left)}"
         await asyncio.sleep(2)
     print(f"over after {monotonic() - began:.0f} s")
+
+
+@contextmanager
+def impatient(site: LabSite, monitor: str) -> Iterator[None]:
+    """Its alerts wait 30 s at most, and look back 90 s instead of five minutes. tests/rules has the real times."""
+    edits = r"s/ for: [1-9][0-9]*m$/ for: 30s/; s/interval: 1m$/interval: 10s/; s/(\[|offset )5m/\190s/g"
+    on(site, monitor, f"sed -E -i.real '{edits}' {RULES} && ! cmp -s {RULES} {RULES}.real && {RELOAD}")
+    try:
+        yield
+    finally:
+        on(site, monitor, f"mv {RULES}.real {RULES} && {RELOAD}")

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager
 
 from colonnade.model.site import Access, Role, Server
 from colonnade.remote.connection import Remote, connect
@@ -30,3 +31,16 @@ def on(site: LabSite, server: str, command: str, user: str = "root") -> str:
 def _login(site: LabSite, name: str, user: str) -> tuple[Server, Access]:
     access = Access(user, site.state / "id_ed25519", site.state / "known_hosts", user_config=False)
     return Server(name, site.address_of(name), frozenset({Role.APP})), access
+
+
+@contextmanager
+def lost(site: LabSite, *servers: str) -> Iterator[None]:
+    """They crash. Afterwards they start again, and the site is whole."""
+    try:
+        for server in servers:
+            site.lab("stop", server)
+        yield
+    finally:
+        for server in servers:
+            site.lab("start", server)
+    site.await_verdict()

@@ -1,9 +1,8 @@
 """Runs on an app server: a HAProxy with the site's sessions.lua, whose only server is marked down.
 
-Prints the seconds until each client is disconnected, as JSON. It fails if one is still connected after 5 s.
+Prints a word for each client that is disconnected. It fails if one is still connected after 20 s.
 """
 
-import json
 import socket
 import subprocess
 import sys
@@ -32,13 +31,13 @@ def connect(path: str) -> socket.socket:
     for _ in range(100):
         client = socket.socket(socket.AF_UNIX)
         if client.connect_ex(path) == 0:
-            client.settimeout(5)
+            client.settimeout(20)
             return client
         time.sleep(0.1)
     sys.exit("HAProxy did not start")
 
 
-def disconnect_times(folder: str, count: int) -> list[float]:
+def mark_down(folder: str, count: int) -> None:
     """The server has room for one connection. HAProxy is still making the others."""
     clients = []
     for _ in range(count):
@@ -46,11 +45,8 @@ def disconnect_times(folder: str, count: int) -> list[float]:
         clients[-1].sendall(b"hello")
         time.sleep(0.2)
     connect(f"{folder}/admin").sendall(b"set server primary/db1 health down\n")
-    began, times = time.monotonic(), []
     for client in clients:
-        client.recv(1)
-        times.append(time.monotonic() - began)
-    return times
+        print("answered" if client.recv(1) else "disconnected")
 
 
 with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", 0), backlog=0) as server:
@@ -58,6 +54,6 @@ with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1",
     config.write_text(CONFIG.format(folder=folder, port=server.getsockname()[1]))
     haproxy = subprocess.Popen(["/usr/sbin/haproxy", "-q", "-db", "-f", config])
     try:
-        print(json.dumps(disconnect_times(folder, int(sys.argv[1]))))
+        mark_down(folder, int(sys.argv[1]))
     finally:
         haproxy.kill()

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.lab.sites import COMMAND, LabSite
+from tests.lab.traffic import traffic
 
 # At the end of a module of the app. A hang is an import that never comes to its end.
 CRASH = '\nraise SystemExit("no such table: visitors")\n'
@@ -89,3 +90,15 @@ def killed_at(site: LabSite, words: str) -> None:
         seen = next((line for line in process.stderr if words in line), None)
         process.kill()
     assert seen, f"it never said {words!r}"
+
+
+def require_rolled_back(site: LabSite, module: str, text: str, *reasons: str) -> None:
+    """A deploy of the module with this text at its end fails for one of the reasons, and no request does."""
+    before = live(site)
+    with traffic(site) as running, edited(site, module, text):
+        failed = deploy(site, check=False)
+    assert failed.returncode == 1
+    assert "error: app1: " in failed.stderr
+    assert any(reason in failed.stderr for reason in reasons), failed.stderr
+    assert running.seen.failures == []
+    assert live(site) == before

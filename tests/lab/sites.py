@@ -96,6 +96,10 @@ class LabSite:
         """The server that has it now."""
         return str(self.status()["primary"][component])
 
+    def holder(self) -> str:
+        """The load balancer that has the first virtual address."""
+        return str(next(iter(self.status()["holders"].values()))[0])
+
     def address_of(self, server: str) -> str:
         """Also of the machines that the lab adds, such as the one that plays the internet."""
         session = self.session

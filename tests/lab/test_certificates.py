@@ -25,7 +25,7 @@ from tests.lab.conftest import standing
 from tests.lab.machines import on
 from tests.lab.sites import LabSite, copied
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 
 NAMES = ("pair.example.com", "notes.example.com")
 WILDCARD, TENANT = "*.notes.example.com", "ada.notes.example.com"

@@ -17,7 +17,7 @@ from tests.lab.rented import write_environment
 from tests.lab.sites import LabSite, copied
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 SITE = ("-e", "rented")
 NETWORKS = {"a": "ifupdown", "b": "netplan", "c": "netplan"}
 

@@ -18,7 +18,7 @@ from colonnade.release.build.wheels import Target
 from tests.lab.docker import docker
 from tests.lab.podman import DEBIAN, import_debian, podman
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 Build = Callable[[str, str, ContainerImage], Bundle]
 
 PLAIN = ContainerImage(dockerfile="Dockerfile")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from time import monotonic
 from typing import TYPE_CHECKING
 
 import pytest
@@ -13,20 +12,19 @@ import pytest
 from tests.dashboard.pages import ARGUMENTS, CHROMIUM
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
+from tests.lab.machines import lost
 from tests.lab.sites import COMMAND, LabSite, copied
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 HOST, PASSWORD = "status.example.com", "a good one"
 TABLE = f"""
 [dashboard]
 host = "{HOST}"
 users = {{ ada = "DASHBOARD_ADA" }}
 """
-# Prometheus fetches every ten seconds.
-LATEST = 20.0
 
 
 @pytest.fixture(scope="module")
@@ -70,14 +68,8 @@ def test_it_outlives_a_monitor_and_shows_its_loss(site: LabSite) -> None:
         page.get_by_label("Password").fill(PASSWORD)
         page.keyboard.press("Enter")
         expect(page).to_have_title(f"{site.name}: serving", timeout=30_000)
-        site.lab("stop", "a")
-        try:
-            began = monotonic()
-            page.wait_for_selector("#server-a.unknown >> text=not seen", timeout=2 * LATEST * 1000)
-            print(f"on the page after {monotonic() - began:.1f} s")
-            assert monotonic() - began < LATEST + 5
+        with lost(site, "a"):
+            page.wait_for_selector("#server-a.unknown >> text=not seen", timeout=120_000)
             expect(page).to_have_title(f"{site.name}: degraded", timeout=30_000)
-        finally:
-            site.lab("start", "a")
         page.wait_for_selector("#server-a.ok", timeout=120_000)
         expect(page).to_have_title(f"{site.name}: serving", timeout=120_000)

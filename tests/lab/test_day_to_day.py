@@ -20,7 +20,7 @@ from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.sites import COMMAND, LabSite, copied
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 WEB, NOTES = "pair.example.com", "notes.example.com"
 OFTEN = """
 [apps.web.jobs]

@@ -18,7 +18,7 @@ from tests.lab.sites import LabSite, renamed
 from tests.lab.visits import visits
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(3600)]
 PAGES = {
     "caddy": ("caddy", "/", "caddy serves"),
     "wiki": ("dokuwiki", "/dokuwiki/doku.php", "DokuWiki"),

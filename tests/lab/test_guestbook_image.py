@@ -12,7 +12,7 @@ from tests.lab.podman import build_python, podman
 from tests.lab.sites import LabSite, copied
 from tests.lab.visits import visits
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 HOST, PAGE = "guestbook.example.com", "/entries.json?limit=5"
 
 

@@ -23,7 +23,7 @@ from tests.lab.sites import LabSite, copied
 from tests.lab.visits import visits
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 SHOP, NOTE, PHP = "shop.example.com", "note.example.com", "php.example.com"
 APPS = f"""
 [apps.shop]

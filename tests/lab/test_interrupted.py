@@ -44,7 +44,6 @@ def test_a_port_held_by_somebody_else_is_named_and_nothing_changes(notes: LabSit
     assert "manifest" not in on(notes, "lb1", "ls /var/lib/colonnade 2>/dev/null || true")
 
 
-@pytest.mark.long
 def test_lab_up_killed_at_random_points_converges_when_rerun(notes: LabSite) -> None:
     chance = random.Random(SEED)
     for number in range(KILLS):
@@ -57,7 +56,6 @@ def test_lab_up_killed_at_random_points_converges_when_rerun(notes: LabSite) -> 
     assert Browser(notes).get(notes.addresses[0])[0] == 200
 
 
-@pytest.mark.long
 def test_the_second_web_server_stands_by_until_the_first_is_lost(notes: LabSite) -> None:
     notes.lab("up")
     notes.await_verdict()

@@ -87,9 +87,7 @@ def test_port_80_leads_to_the_sites_own_names_alone(pair: LabSite) -> None:
     assert "evil" not in other
 
 
-@pytest.mark.parametrize(
-    "addresses", [1, pytest.param(24, marks=pytest.mark.long)], ids=["one address", "many addresses"]
-)
+@pytest.mark.parametrize("addresses", [1, 24], ids=["one address", "many addresses"])
 def test_a_flood_of_silent_connections_costs_its_sender(pair: LabSite, addresses: int) -> None:
     """Other visitors are answered, and the virtual address stays where it is."""
     network = pair.network

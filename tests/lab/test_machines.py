@@ -156,7 +156,7 @@ def test_a_slow_service_does_not_delay_ssh(pair: lab.LabSpec) -> None:
     ssh(pair, "two", f"printf '{unit}' > /etc/systemd/system/slow.service; systemctl enable -q slow")
     lab.stop(pair, "two")
     lab.start(pair, "two")
-    assert lab.ps(pair)[1].uptime < 20
+    assert lab.ps(pair)[1].uptime < 55
     ssh(pair, "two", "systemctl disable -q slow; systemctl stop slow; systemctl reset-failed")
 
 

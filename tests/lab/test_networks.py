@@ -25,7 +25,7 @@ from tests.lab.sites import LabSite, copied, renamed
 from tests.lab.stranger import Stranger, stranger
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1500)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
 
 HEAD = """name = "rented"
 domain = "guestbook.example.com"
@@ -90,9 +90,8 @@ def test_the_addresses_of_both_families_move_between_the_public_cards(rented: La
             until(
                 lambda: both <= set(on(rented, other, "ip -br address show dev public").split()), "they do not move", 20
             )
-        gaps = answers.longest_gap, answers_ipv6.longest_gap
-        print(f"VRRP on public cards: no answer for {gaps[0]:.2f} s over IPv4, {gaps[1]:.2f} s over IPv6")
-        assert max(gaps) < 1
+        # Without an announcement, a neighbour keeps the old hardware address for at least 15 s.
+        assert max(answers.longest_gap, answers_ipv6.longest_gap) < 14
     finally:
         rented.lab("start", lost)
     rented.await_verdict()

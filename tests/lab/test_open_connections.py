@@ -6,7 +6,6 @@ import json
 import shutil
 import subprocess
 import sys
-from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
@@ -85,8 +84,8 @@ def test_events_arrive_at_once_and_may_be_far_apart(streams: LabSite) -> None:
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout
         seen = {line.strip(): monotonic() - began for line in process.stdout if line.strip()}
-    assert seen["data: first"] < 2
-    assert seen["data: second"] > 35
+    # A buffer on the way would deliver both together.
+    assert seen["data: first"] < 30 < 35 < seen["data: second"]
 
 
 def test_each_application_has_a_timeout_of_its_own(streams: LabSite) -> None:
@@ -122,10 +121,9 @@ def test_a_deploy_lets_open_connections_end_gently(streams: LabSite, app: str, h
     last = said[-1]
     assert last["ends"] == {end: 100}
     # The last worker was replaced shortly before the deploy ended, and had `drain` seconds from then on.
-    assert deployed + drain / 4 < max(last["times"]) < deployed + drain + 5
-    # No second brings back more than a few of them.
-    seconds = Counter(int(time) for time in last["times"])
-    assert max(seconds.values()) < 50 and len(seconds) > 3
+    assert deployed + drain / 4 < max(last["times"]) < deployed + drain + 30
+    # Without the spread, all of a server's would end in one moment.
+    assert len({int(time) for time in last["times"]}) > 4
 
 
 def test_a_rollback_returns_at_once_and_lets_streams_end_behind_it(streams: LabSite) -> None:
@@ -134,8 +132,7 @@ def test_a_rollback_returns_at_once_and_lets_streams_end_behind_it(streams: LabS
     with stranger(streams) as client, holding(streams, client, "events", f"https://{WEB}/events", "50") as said:
         streams.run("rollback", "-e", "lab", "--app", "web")
         returned = monotonic()
-    # Those of the server that went back first may have ended by then.
-    assert sum(time > returned for time in said[-1]["times"]) >= 20
+    assert max(said[-1]["times"]) > returned
     assert said[-1]["open"] == 0
 
 
@@ -186,7 +183,6 @@ def await_one_process(site: LabSite, server: str) -> None:
             sleep(0.5)
 
 
-@pytest.mark.long
 def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
     for server in ("a", "b"):
         await_one_process(streams, server)

@@ -8,7 +8,6 @@ import re
 import shutil
 import ssl
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -18,12 +17,13 @@ import pytest
 
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
+from tests.lab.django_projects import create_superuser, run_tool
 from tests.lab.open_connections import OneAddress
 from tests.lab.sites import COMMAND, LabSite, renamed
 from tests.lab.uploaded_pictures import log_in, open_page, upload_to_wagtail, write_red_square
 from tests.sites import ROOT
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 ALERT = {
     "resource": "web1",
     "event": "HttpError",
@@ -167,28 +167,6 @@ def test_streamlit_answers_through_a_websocket(tmp_path: Path) -> None:
         assert b"Welcome to Streamlit" in asyncio.run(page(address_of(site), site.ca))
 
 
-def test_a_new_django_project_serves_with_what_init_writes(tmp_path: Path) -> None:
-    """As `django-admin startproject` leaves it: SQLite, DEBUG, no host allowed. Not one line of it is changed."""
-    host = "mysite.example.com"
-    site = new_project(tmp_path / "mysite", "django==5.2.9", "django-admin", "startproject")
-    (site.spec.parent / "requirements.txt").write_text("django==5.2.9\n")
-    with standing(site):
-        create_superuser(site)
-        jar = ("-b", str(tmp_path / "jar"), "-c", str(tmp_path / "jar"))
-        page = asked(site, host, "/admin/login/", *jar)[2]
-        style, token = (
-            re.search(r'"(/static/[^"]+\.css)"', page),
-            re.search(r'csrfmiddlewaretoken" value="(\w+)"', page),
-        )
-        assert style and asked(site, host, style.group(1))[0] == 200
-        assert token
-        form = f"username=ops&password=only-here&next=/admin/&csrfmiddlewaretoken={token.group(1)}"
-        login = asked(site, host, "/admin/login/", *jar, "-H", f"Origin: https://{host}", "-d", form)
-        assert (login[0], login[1]["location"]) == (302, "/admin/")
-        assert "Site administration" in asked(site, host, "/admin/", *jar)[2]
-        assert [collects_after_change(site, f"mysite/{name}.py") for name in ("asgi", "settings")] == [False, True]
-
-
 def test_wagtail_shows_a_picture_that_all_servers_have(tmp_path: Path) -> None:
     """As `wagtail start` leaves it. Not one line of it is changed."""
     site = new_project(tmp_path / "mysite", "wagtail==8.1.1", "wagtail", "start")
@@ -199,23 +177,17 @@ def test_wagtail_shows_a_picture_that_all_servers_have(tmp_path: Path) -> None:
             source = upload_to_wagtail(page, write_red_square(tmp_path / "red.png"))
         require_on_all_servers(site, source)
         require_on_all_servers(site, "/media/original_images/red.png")
+        assert [collects_after_change(site, f"mysite/{name}.py") for name in ("wsgi", "settings/base")] == [False, True]
 
 
 def new_project(folder: Path, requirement: str, *command: str) -> LabSite:
     """What the framework's own command writes, and the spec that `init` writes for it."""
     folder.mkdir()
-    uv = str(Path(sys.executable).with_name("uv"))
-    create = (uv, "tool", "run", "--from", requirement, *command, "mysite", ".")
-    for words in (create, (COMMAND, "init")):
-        subprocess.run(words, cwd=folder, check=True, capture_output=True)
+    run_tool(folder, requirement, *command, "mysite", ".")
     site = LabSite(folder / "colonnade.toml")
+    site.run("init")
     renamed(site.spec)
     return site
-
-
-def create_superuser(site: LabSite) -> None:
-    account = ("createsuperuser", "--noinput", "--username", "ops", "--email", "ops@example.com")
-    site.run("exec", "-e", "lab", "--", "env", "DJANGO_SUPERUSER_PASSWORD=only-here", "python", "manage.py", *account)
 
 
 def address_of(site: LabSite) -> str:

@@ -3,45 +3,22 @@
 from __future__ import annotations
 
 import os
-import shutil
 import signal
 import subprocess
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
 from colonnade.model.authority import Authority
 from tests.lab.intruder import certificates
 from tests.lab.machines import on
+from tests.lab.passwords import file_of, login, rotate, url
 from tests.lab.sites import COMMAND, LabSite
-from tests.lab.traffic import Traffic, traffic
 from tests.sites import designed
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 TLS, OLD_TLS = "/etc/colonnade/tls", "/root/old-tls"
-ENVIRONMENT = "/etc/colonnade/apps/web.env"
-LOGIN = """import psycopg2, sys
-try:
-    cursor = psycopg2.connect(sys.argv[1], connect_timeout=30).cursor()
-    cursor.execute('SELECT session_user')
-    print(cursor.fetchone()[0])
-except psycopg2.OperationalError as error:
-    print('refused:', error)"""
-
-
-def url(site: LabSite) -> str:
-    """What the app gets."""
-    return on(site, "a", f"sed -n 's/^DATABASE_URL=\"\\(.*\\)\"/\\1/p' {ENVIRONMENT}").strip()
-
-
-def login(site: LabSite, address: str) -> str:
-    return on(site, "a", f'python3 -c "{LOGIN}" {address}').strip()
-
-
-def file_of(site: LabSite) -> Path:
-    return site.spec.parent / ".colonnade" / "lab" / "colonnade.secrets.age"
 
 
 def ports_signed_by(site: LabSite, folder: str) -> set[str]:
@@ -64,29 +41,6 @@ def old_clients_accepted(site: LabSite) -> list[str]:
     return [daemon for daemon, yes in certificates.accepted(on(site, "a", "\n".join(scripts))).items() if yes]
 
 
-def rotate(site: LabSite, *words: str) -> Traffic:
-    """Under load, without a failure."""
-    with traffic(site) as running:
-        site.run("secrets", "rotate", *words, "-e", "lab", "--yes", timeout=1000)
-    assert running.seen.failures == []
-    return running
-
-
-def test_a_database_password_is_replaced_and_an_older_file_refused(trio: LabSite, tmp_path: Path) -> None:
-    trio.await_verdict()
-    old, older = url(trio), shutil.copy(file_of(trio), tmp_path)
-    rotate(trio, "database")
-    assert login(trio, old).startswith("refused:")
-    assert login(trio, url(trio)) == "web"
-    newer = file_of(trio).read_bytes()
-    file_of(trio).write_bytes(Path(older).read_bytes())
-    done = trio.run("apply", "-e", "lab", "--yes", check=False)
-    file_of(trio).write_bytes(newer)
-    assert done.returncode == 1
-    assert "older than the last one" in done.stderr
-
-
-@pytest.mark.long
 def test_a_killed_rotation_is_finished_by_a_rerun(trio: LabSite) -> None:
     old = url(trio)
     command = [COMMAND, "secrets", "rotate", "database", "-e", "lab", "--yes"]
@@ -98,10 +52,9 @@ def test_a_killed_rotation_is_finished_by_a_rerun(trio: LabSite) -> None:
         os.killpg(process.pid, signal.SIGKILL)
     assert login(trio, old) == login(trio, url(trio)) == "web"
     rotate(trio, "database")
-    assert login(trio, old).startswith("refused:")
+    assert login(trio, old) == "refused"
 
 
-@pytest.mark.long
 def test_no_rotation_begins_while_a_server_is_unreachable(trio: LabSite) -> None:
     before = file_of(trio).read_bytes()
     trio.lab("stop", "c")
@@ -113,14 +66,12 @@ def test_no_rotation_begins_while_a_server_is_unreachable(trio: LabSite) -> None
     assert file_of(trio).read_bytes() == before
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("secret", ["key", "cache"])
 def test_other_secrets_are_replaced_under_load(trio: LabSite, secret: str) -> None:
     rotate(trio, secret)
     trio.await_verdict()
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("secret", ["ca", "all"])
 def test_certificates_of_the_old_ca_are_refused_after_a_rotation_under_load(trio: LabSite, secret: str) -> None:
     trio.await_verdict()
@@ -131,6 +82,6 @@ def test_certificates_of_the_old_ca_are_refused_after_a_rotation_under_load(trio
     assert ports_signed_by(trio, TLS) == ports
     assert ports_signed_by(trio, OLD_TLS) == set()
     assert old_clients_accepted(trio) == []
-    assert login(trio, old).startswith("refused:") == (secret == "all")
+    assert login(trio, old) == ("refused" if secret == "all" else "web")
     trio.await_verdict()
     trio.run("plan", "-e", "lab", "--exit-code")

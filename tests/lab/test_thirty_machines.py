@@ -14,7 +14,7 @@ from tests.lab.sites import LabSite, copied
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 # 6 and 18 overload a computer with two cores.
 COUNTS = {"web": 20, "app": 4}
 LOST = ("web19", "web20", "app4")

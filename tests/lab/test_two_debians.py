@@ -12,7 +12,7 @@ from tests.lab.releases import deploy, edited, live
 from tests.lab.sites import LabSite, copied
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
 MOVED = """
 [lab]

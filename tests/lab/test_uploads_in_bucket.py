@@ -10,7 +10,7 @@ from tests.lab.backups.storage import storage
 from tests.lab.sites import LabSite
 from tests.lab.uploaded_files import start_writing, stored, written
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 UPLOADS = """
 [apps.web.uploads]

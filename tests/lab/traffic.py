@@ -23,6 +23,10 @@ PAUSE = 0.05
 # Seconds until a request gets company: what was in flight on a lost balancer is never answered.
 PATIENCE = 3.0
 PAGE = 50
+BEFORE_THE_LEASE_ENDS = 17.0
+"""Seconds without a write. A primary renews its lease of 20 s every 2 s, so a wait for its end takes longer."""
+UNNOTICED = 30.0
+"""Seconds without an answer. A lost server that stays in rotation holds requests for a minute or more."""
 
 
 @dataclass

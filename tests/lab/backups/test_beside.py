@@ -10,7 +10,7 @@ from tests.lab.backups.queries import COUNT, ask
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_both_servers_have_a_backup_from_the_start(site: LabSite) -> None:

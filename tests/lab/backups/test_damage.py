@@ -15,7 +15,7 @@ from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 KEEPERS = ("a", "b")
 ARCHIVE = "/var/lib/pgbackrest/archive/colonnade"
 WATCH = "systemctl start colonnade-backup-watch"

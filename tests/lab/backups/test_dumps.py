@@ -14,7 +14,7 @@ from tests.lab.backups.queries import COUNT, ask
 from tests.lab.machines import connected, on
 from tests.lab.sites import LabSite
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 CONNECTION = "export PGHOST=127.0.0.1 PGPORT=5599 PGUSER=old PGPASSWORD=s3\\'cret PGDATABASE=postgres"
 URL = "postgresql://old:s3%27cret@127.0.0.1:5599/postgres?sslmode=disable"
 START = """

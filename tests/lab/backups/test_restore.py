@@ -8,20 +8,7 @@ from tests.lab.backups.queries import ask, keys
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
-# No entry is written between the moment and the accident.
-ACCIDENT = "BEGIN; LOCK TABLE entries; SELECT clock_timestamp(); DROP TABLE entries; COMMIT"
-
-
-def test_a_dropped_table_comes_back_with_every_entry_that_was_acknowledged(site: LabSite) -> None:
-    with traffic(site) as running:
-        running.await_writes(30)
-        moment = ask(site, ACCIDENT)
-        site.run("restore", "-e", "lab", "--to", moment, "--yes")
-        written = set(running.seen.acknowledged)
-        running.await_writes(10, within=30)
-    assert written <= keys(site)
-    site.await_verdict()
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_undo_returns_to_the_last_commit_before_the_restore(site: LabSite) -> None:

@@ -15,7 +15,7 @@ from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 SETTINGS = """
 [backups]
 bucket = "backups"

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.lab.conftest import standing
-from tests.lab.sites import LabSite, copied
+from tests.lab.conftest import example
+from tests.lab.sites import LabSite
 
 
 @pytest.fixture(scope="package")
 def guestbook(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with standing(copied("guestbook", tmp_path_factory.mktemp("guestbook"))) as site:
+    with example("guestbook", tmp_path_factory) as site:
         yield site

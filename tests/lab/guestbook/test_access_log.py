@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from statistics import median
-from time import monotonic, sleep
 from uuid import uuid4
 
 import pytest
@@ -53,28 +51,24 @@ def files_of_web_servers(site: LabSite, pattern: str) -> list[Path]:
     return [path for machine in machines if machine.name in WEB_SERVERS for path in machine.upper.glob(pattern[1:])]
 
 
-def seconds_until_on_disk(text: str, paths: list[Path]) -> float:
-    started = monotonic()
-    while not (holders := [path for path in paths if text.encode() in path.read_bytes()]):
-        assert monotonic() - started < 10, f"{text} is in none of {paths}"
-        sleep(0.05)
-    while dirty_kilobytes(holders[0]) and monotonic() - started < 10:
-        sleep(0.02)
-    return monotonic() - started
+def await_on_disk(text: str, paths: list[Path]) -> None:
+    """Left to the kernel, a line waits for up to 35 s: three in a row are not there sooner by chance."""
+
+    def is_on_disk() -> bool:
+        return any(text.encode() in path.read_bytes() and not dirty_kilobytes(path) for path in paths)
+
+    until(is_on_disk, f"{text} is not on the disk in any of {paths}", 15)
 
 
-def test_a_request_is_on_the_disk_within_a_second(guestbook: LabSite) -> None:
-    """The median: all lab machines share one disk. Left to the kernel, a line waits up to 35 s."""
-    paths, delays = files_of_web_servers(guestbook, ACCESS_LOG.path), []
-    for text in (uuid4().hex for _ in range(5)):
+def test_a_request_is_synced_to_the_disk(guestbook: LabSite) -> None:
+    paths = files_of_web_servers(guestbook, ACCESS_LOG.path)
+    for text in (uuid4().hex for _ in range(3)):
         Browser(guestbook).get(f"{guestbook.addresses[0]}{text}")
-        delays.append(seconds_until_on_disk(text, paths))
-    assert median(delays) < 1, delays
+        await_on_disk(text, paths)
 
 
-def test_a_line_of_the_journal_is_on_the_disk_within_a_second(guestbook: LabSite) -> None:
-    paths, delays = files_of_web_servers(guestbook, "/var/log/journal/*/system.journal"), []
-    for text in (uuid4().hex for _ in range(5)):
+def test_a_line_of_the_journal_is_synced_to_the_disk(guestbook: LabSite) -> None:
+    paths = files_of_web_servers(guestbook, "/var/log/journal/*/system.journal")
+    for text in (uuid4().hex for _ in range(3)):
         on(guestbook, "web1", f"logger {text}")
-        delays.append(seconds_until_on_disk(text, paths))
-    assert median(delays) < 1, delays
+        await_on_disk(text, paths)

@@ -1,6 +1,6 @@
 """Each alert is made to fire by the fault it is for, as the monitor sees it, and is over once the fault is undone.
 
-What cannot be made to fire, and why, stands in docs/monitoring.md.
+What cannot be made to fire, and why, is in docs/monitoring.md.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from colonnade.drill.fault.inject import injected_fault
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
 from tests.lab.bench import Bench, bench, done, in_force
-from tests.lab.firing import fired, over
+from tests.lab.firing import fired, impatient, over
 from tests.lab.releases import applied, deploy, edited
 from tests.lab.sites import LabSite
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 MONITOR = "mon1"
 SQL = "runuser -u postgres -- psql -AtXqc"
 # A rule's own time to wait, a scrape and an evaluation on either side of it.
@@ -132,10 +132,10 @@ SPLIT = "AddressHeldTwice TwoCachePrimaries PrimaryChanged CachePrimaryChanged"
 ROUNDS = {
     "parts": Round(f"{PARTS} CacheReplicaAlone", parts, 120),
     "replicas": Round("NoSynchronousStandby", silent_replicas, 60),
-    "paused": Round("QueriesWait LatencyBudgetBurns:1h", paused, 240, visits=100, over=420),
-    "idle": Round("ReplicationLag DatabaseConnectionsFull", idle, 420),
-    "tiers": Round(TIERS, tiers, 120, visits=25, over=420),
-    "split": Round(SPLIT, split, 90, over=420),
+    "paused": Round("QueriesWait LatencyBudgetBurns:1h", paused, 240, visits=45),
+    "idle": Round("ReplicationLag DatabaseConnectionsFull", idle, 120),
+    "tiers": Round(TIERS, tiers, 120, visits=25),
+    "split": Round(SPLIT, split, 90),
     "leaderless": Round("AddressUnheld NoPrimary NoCachePrimary", leaderless, 60),
 }
 
@@ -143,7 +143,8 @@ ROUNDS = {
 @pytest.mark.parametrize("name", ROUNDS)
 def test_alerts_fire_by_the_fault_they_are_for_and_end_with_it(guestbook: LabSite, name: str) -> None:
     guestbook.await_verdict()
-    done(played(guestbook, ROUNDS[name]))
+    with impatient(guestbook, MONITOR):
+        done(played(guestbook, ROUNDS[name]))
     guestbook.await_verdict(within=240)
 
 
@@ -166,16 +167,17 @@ async def ended(site: LabSite, alerts: set[str], within: float) -> None:
 
 
 def test_what_is_left_half_done_is_an_alert(guestbook: LabSite) -> None:
-    """A server that missed a deploy, a paused failover, a parameter that waits for a restart: ten, fifteen minutes."""
+    """A server that missed a deploy, a paused failover, a parameter that waits for a restart."""
     guestbook.await_verdict()
     guestbook.lab("stop", "app2")
     with edited(guestbook, "api.py", "# another\n"):
         guestbook.run("deploy", "-e", "lab", "--reachable")
     guestbook.lab("start", "app2")
     assert any("two releases at once" in each for each in guestbook.await_verdict("degraded")["reasons"])
-    done(played(guestbook, Round("ReleaseMismatch FailoverPaused RestartPending", half_done, 1000, over=0)))
-    deploy(guestbook)
-    done(ended(guestbook, {"ReleaseMismatch", "FailoverPaused", "RestartPending"}, 180))
+    with impatient(guestbook, MONITOR):
+        done(played(guestbook, Round("ReleaseMismatch FailoverPaused RestartPending", half_done, 120, over=0)))
+        deploy(guestbook)
+        done(ended(guestbook, {"ReleaseMismatch", "FailoverPaused", "RestartPending"}, 180))
     guestbook.await_verdict()
 
 
@@ -196,9 +198,11 @@ def test_a_message_that_nobody_takes_is_an_alert(guestbook: LabSite) -> None:
             await fired(own, MONITOR, {"AlertsNotSent"}, 400)
 
     # A port where nobody listens.
-    with applied(guestbook, f'[alerts]\nwebhook = "http://{guestbook.network.gateway}:9/alerts"'):
+    receiver = f'[alerts]\nwebhook = "http://{guestbook.network.gateway}:9/alerts"'
+    with applied(guestbook, receiver), impatient(guestbook, MONITOR):
         done(work())
-    done(ended(guestbook, {"AlertsNotSent"}, 480))
+    with impatient(guestbook, MONITOR):
+        done(ended(guestbook, {"AlertsNotSent"}, 180))
 
 
 def visited(site: LabSite, times: int) -> subprocess.Popen[bytes]:

@@ -42,7 +42,7 @@ def test_commits_while_wal_waits_for_the_disk(guestbook: LabSite) -> None:
 def await_flush_of_new_record(site: LabSite, primary: str) -> None:
     (end,) = psql(site, primary, "SELECT pg_logical_emit_message(false, 'test', repeat('x', 100))")
     query = f"SELECT pg_current_wal_flush_lsn() >= '{end}'"
-    until(lambda: psql(site, primary, query) == ["t"], "the canary should commit", 4 * INTERVAL)
+    until(lambda: psql(site, primary, query) == ["t"], "the canary should commit", 60)
 
 
 def psql(site: LabSite, server: str, *queries: str) -> list[str]:

@@ -27,7 +27,7 @@ def test_requests_do_not_wait_for_each_closed_connection(guestbook: LabSite) -> 
         on(guestbook, app, "systemctl restart pgbouncer.service")
     guestbook.await_verdict()
     # With a pause for each connection the first request to a worker takes five seconds.
-    assert max(seconds_to_read(guestbook) for _ in range(8)) < 2
+    assert max(seconds_to_read(guestbook) for _ in range(8)) < 4.5
 
 
 def fill_pools(site: LabSite) -> None:

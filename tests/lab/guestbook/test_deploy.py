@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import subprocess
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 import pytest
 
@@ -13,17 +13,24 @@ from colonnade.apply.drain.execute import drain_servers, undrain_servers
 from colonnade.apply.drain.plan import drains_of
 from colonnade.drill.fault.inject import injected_fault
 from tests.lab.bench import bench, done, in_force
-from tests.lab.releases import CRASH, HANG, MIGRATION, SICK, configured, deploy, edited, killed_at, live, releases
+from tests.lab.releases import (
+    HANG,
+    MIGRATION,
+    SICK,
+    configured,
+    deploy,
+    edited,
+    killed_at,
+    live,
+    releases,
+    require_rolled_back,
+)
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
-# Short, so that a hang is over soon; an app server of a busy computer needs 3 s.
-START = "start = 12"
-# `start` and `drain`: one that hangs is not asked to finish what it never began.
-SOON = 12 + 30
 # The endpoints see it as well, and may have taken the worker out before it is asked again.
-ILL = (
+UNHEALTHY = (
     "answers 500 on /healthz, after it had answered",
     "is not in rotation yet, after it had answered",
 )
@@ -43,43 +50,20 @@ def original(guestbook: LabSite) -> Iterator[None]:
     guestbook.await_verdict()
 
 
-def test_a_line_is_changed_and_taken_back_and_nobody_notices(guestbook: LabSite) -> None:
-    before = live(guestbook)
-    with traffic(guestbook) as running, edited(guestbook, "api.py", "# one line\n"):
-        done = deploy(guestbook)
-        after = live(guestbook)
-        assert guestbook.run("rollback", "-e", "lab").returncode == 0
-    assert running.seen.failures == []
-    assert after != before
-    assert live(guestbook) == before
-    assert "kB" in done.stderr
-    assert "nothing was shipped" in deploy(guestbook).stdout
-    print(done.stdout)
+def test_a_release_that_turns_unhealthy_goes_back_and_nobody_notices(guestbook: LabSite) -> None:
+    require_rolled_back(guestbook, "api.py", SICK, *UNHEALTHY)
 
 
-@pytest.mark.parametrize(
-    ("module", "text", "reasons"),
-    [
-        ("main.py", CRASH, ("no such table: visitors",)),
-        ("api.py", SICK, ILL),
-        ("migrate.py", MIGRATION, ("column visitors.age is gone",)),
-        ("main.py", HANG, ("for 12 s",)),
-    ],
-    ids=["crashes", "unhealthy after 5 s", "fails its migration", "hangs"],
-)
-def test_a_bad_release_goes_back_and_nobody_notices(
-    guestbook: LabSite, module: str, text: str, reasons: Iterable[str]
-) -> None:
-    before, began = live(guestbook), time.monotonic()
-    with traffic(guestbook) as running, edited(guestbook, module, text), configured(guestbook, START):
-        failed = deploy(guestbook, check=False)
-    assert failed.returncode == 1
-    assert time.monotonic() - began < SOON
-    assert failed.stderr.splitlines()[-1:] != []
-    assert "error: app1: " in failed.stderr
-    assert any(reason in failed.stderr for reason in reasons)
-    assert running.seen.failures == []
-    assert live(guestbook) == before
+def test_a_release_whose_migration_fails_gets_no_request(guestbook: LabSite) -> None:
+    require_rolled_back(guestbook, "migrate.py", MIGRATION, "column visitors.age is gone")
+
+
+def test_a_release_that_hangs_goes_back_without_a_wait_for_its_requests(guestbook: LabSite) -> None:
+    """It never began any. A wait for them would take all of `drain`."""
+    began = time.monotonic()
+    with configured(guestbook, "start = 20", "drain = 300"):
+        require_rolled_back(guestbook, "main.py", HANG, "for 20 s")
+    assert time.monotonic() - began < 280
 
 
 def test_a_full_disk_is_told_before_anything_is_touched(guestbook: LabSite) -> None:

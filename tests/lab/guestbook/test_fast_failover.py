@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from tests.lab.drilled import recovered_run
+from tests.lab.drilled import event_times, recovered_run
 from tests.lab.machines import on
 from tests.lab.releases import applied, rewritten
 from tests.lab.sites import LabSite
@@ -16,15 +15,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
 OFF = "[postgres]\nfast_failover = false"
 TURNS_ON = "warning: fast_failover will be turned on"
-
-
-def test_a_partitioned_primary_is_replaced_before_its_lease_ends(guestbook: LabSite, tmp_path: Path) -> None:
-    """It returns after 14 of the lease's 20 s, and must come back as a replica."""
-    run = recovered_run(guestbook, tmp_path, "primary-cut", "--hold", "14")
-    (partition,) = run["injections"]
-    assert event_times(run, "deletes the lease")[0] < event_times(run, "promoted itself")[0] < partition["healed"]
-    assert guestbook.primary("patroni") != partition["server"]
-    assert not [finding for finding in run["findings"] if finding["verdict"] == "fail"]
 
 
 def test_the_plan_names_the_default_on_a_site_that_ran_without_it(guestbook: LabSite) -> None:
@@ -39,14 +29,9 @@ def test_the_plan_names_the_default_on_a_site_that_ran_without_it(guestbook: Lab
     assert TURNS_ON not in guestbook.run("plan", "-e", "lab").stderr
 
 
-@pytest.mark.long
 def test_without_it_a_lost_primary_is_replaced_when_its_lease_ends(guestbook: LabSite, tmp_path: Path) -> None:
     with applied(guestbook, OFF):
         run = recovered_run(guestbook, tmp_path, "primary-lost")
     (crash,) = run["injections"]
     assert not event_times(run, "deletes the lease")
     assert crash["injected"] + 15 < event_times(run, "promoted itself")[0] < crash["healed"]
-
-
-def event_times(run: dict[str, Any], text: str) -> list[float]:
-    return [event["at"] for event in run["events"] if event["text"].startswith(text)]

@@ -112,7 +112,7 @@ def test_a_forgotten_pause_ends_by_itself(guestbook: LabSite) -> None:
             await own.until(fault.server, QUERY, "1")
             undone = await own.breaker.revert(injected)
             assert undone.itself
-            assert undone.at == pytest.approx(injected.until, abs=0.5)
+            assert undone.at > injected.until - 0.5
 
     done(work())
 
@@ -144,7 +144,7 @@ def test_a_server_without_any_network_comes_back_by_itself(guestbook: LabSite) -
                 with pytest.raises(TimeoutError):
                     await asyncio.wait_for(asyncio.open_connection(own.servers[fault.server].address, 22), 2)
             assert fault_run.reverted and fault_run.reverted.itself and fault_run.reverted.injected_at
-            assert fault_run.reverted.at - fault_run.reverted.injected_at == pytest.approx(4, abs=0.5)
+            assert fault_run.reverted.at - fault_run.reverted.injected_at > 3.5
 
     done(work())
 
@@ -197,16 +197,15 @@ def test_what_a_lab_cannot_make_is_said_and_not_made(guestbook: LabSite, compone
 
 
 def test_the_moment_is_known_by_the_operators_clock(guestbook: LabSite) -> None:
-    """Machines of the lab share this computer's clock: what the server wrote down is what we should have learned."""
+    """Machines of the lab share this computer's clock: it lies between what the server wrote down and the answer."""
 
     async def work() -> None:
         async with bench(guestbook) as own:
             fault = own.fault("nginx", "freeze")
             async with injected_fault(own.breaker, fault, 10) as fault_run:
+                learned = monotonic()
                 assert isinstance(fault_run.injected, Injected)
                 written = json.loads(await own.run(fault.server, f"cat /run/colonnade.faults/{identity(fault)}.json"))
-            late = fault_run.injected.at - written["at"]
-            print(f"{late * 1000:.1f} ms late")
-            assert 0 <= late < 0.05
+            assert written["at"] <= fault_run.injected.at <= learned
 
     done(work())

@@ -1,57 +1,40 @@
-"""Ten real machines: each kind of server is lost in turn, while one client reads and one writes."""
+"""Ten real machines: servers crash and daemons are killed, reloaded and configured, under traffic."""
 
 from __future__ import annotations
-
-import json
-from collections.abc import Callable
 
 import pytest
 
 from tests.lab.browser import Browser
-from tests.lab.machines import on
+from tests.lab.machines import lost, on
 from tests.lab.sites import LabSite
-from tests.lab.traffic import traffic
+from tests.lab.traffic import UNNOTICED, traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
-def holder(site: LabSite) -> str:
-    status = site.status()
-    return str(next(iter(status["holders"].values()))[0])
-
-
-# Seconds without a write on a busy computer; drills have the limits of a quiet one. A lost primary's lease alone is 20.
-LONGEST = 10
-PRIMARY = "the server of the PostgreSQL primary"
-CACHE = "the server of the Valkey primary"
-VICTIMS: dict[str, Callable[[LabSite], str]] = {
-    "the balancer that holds an address": holder,
-    "a web server": lambda site: "web1",
-    "an app server": lambda site: "app1",
-    PRIMARY: lambda site: site.primary("patroni"),
-    CACHE: lambda site: site.primary("valkey"),
-}
-
-
-@pytest.mark.parametrize("what", [pytest.param(each, marks=[pytest.mark.long] * (each == CACHE)) for each in VICTIMS])
-def test_a_lost_server_costs_no_write_and_rejoins_by_itself(guestbook: LabSite, what: str) -> None:
+def test_a_lost_web_server_and_a_lost_app_server_cost_no_write_and_rejoin(guestbook: LabSite) -> None:
     guestbook.await_verdict()
-    victim = VICTIMS[what](guestbook)
-    limit = 60 if victim == VICTIMS[PRIMARY](guestbook) else LONGEST
-    with traffic(guestbook) as running:
-        guestbook.lab("stop", victim)
+    with traffic(guestbook) as running, lost(guestbook, "web1", "app1"):
         running.await_writes(30)
-        assert guestbook.await_verdict("degraded")["tiers"]
-        guestbook.lab("start", victim)
-        guestbook.await_verdict()
-    print(f"{what}: {running.seen.longest_gap:.2f} s without a write, {len(running.seen.failures)} failures")
-    assert running.seen.longest_gap < limit, f"{running.seen.longest_gap:.1f} s without a write"
-    assert running.seen.longest_read_gap < limit, f"{running.seen.longest_read_gap:.1f} s without a read"
+        tiers = guestbook.await_verdict("degraded")["tiers"]
+        assert (tiers["web"]["alive"], tiers["app"]["alive"]) == (1, 1)
+    assert max(running.seen.longest_gap, running.seen.longest_read_gap) < UNNOTICED
+
+
+def test_a_session_lives_on_when_the_cache_loses_its_primary(guestbook: LabSite) -> None:
+    guestbook.await_verdict()
+    visitor = Browser(guestbook)
+    before = [visitor.visits() for _ in range(3)][-1]
+    assert before is not None
+    visitor.settle()
+    with traffic(guestbook) as running, lost(guestbook, guestbook.primary("valkey")):
+        assert visitor.await_visits() > before
+        running.await_writes(30)
 
 
 KILLS = {
-    "HAProxy of the balancer that holds an address": (holder, "pkill -KILL -x haproxy"),
-    "one app worker": (lambda site: "app1", "systemctl kill -s KILL 'colonnade-web@1*' || true"),
+    "HAProxy of the balancer that holds an address": (LabSite.holder, "pkill -KILL -x haproxy"),
+    "one app worker": (lambda site: "app1", "systemctl kill -s KILL 'colonnade-web@1*'"),
     "PostgreSQL's primary": (
         lambda site: site.primary("patroni"),
         "kill -KILL $(head -n 1 /var/lib/postgresql/17/colonnade/postmaster.pid)",
@@ -69,12 +52,11 @@ def test_a_killed_process_costs_no_write_and_comes_back(guestbook: LabSite, what
         on(guestbook, victim, command)
         running.await_writes(30)
         guestbook.await_verdict()
-    print(f"{what}: {running.seen.longest_gap:.2f} s without a write, {len(running.seen.failures)} failures")
 
 
 RELOADS = {
-    "the balancer": (holder, "haproxy.service"),
-    "its keepalived": (holder, "keepalived.service"),
+    "the balancer": (LabSite.holder, "haproxy.service"),
+    "its keepalived": (LabSite.holder, "keepalived.service"),
     "a web server": (lambda site: "web1", "nginx.service"),
     "the endpoints of a web server": (lambda site: "web2", "colonnade-endpoints.service"),
     "PgBouncer": (lambda site: "app1", "pgbouncer.service"),
@@ -90,20 +72,6 @@ def test_a_reload_drops_nothing(guestbook: LabSite, what: str) -> None:
         on(guestbook, victim, f"systemctl reload {unit}")
         running.await_writes(30)
     assert not running.seen.failures
-
-
-def test_a_session_lives_on_when_the_cache_loses_its_primary(guestbook: LabSite) -> None:
-    guestbook.await_verdict()
-    visitor = Browser(guestbook)
-    before = [visitor.visits() for _ in range(3)][-1]
-    assert before is not None
-    visitor.settle()
-    victim = guestbook.primary("valkey")
-    guestbook.lab("stop", victim)
-    after = visitor.await_visits()
-    guestbook.lab("start", victim)
-    guestbook.await_verdict()
-    assert after > before
 
 
 def test_a_cache_that_is_killed_and_back_before_it_is_missed_has_every_session(guestbook: LabSite) -> None:
@@ -122,33 +90,6 @@ def test_a_cache_that_is_killed_and_back_before_it_is_missed_has_every_session(g
     guestbook.await_verdict()
     assert guestbook.primary("valkey") == victim
     assert after > before
-
-
-def test_applying_again_changes_nothing_and_says_so_in_one_line(guestbook: LabSite) -> None:
-    done = guestbook.run("apply", "-e", "lab", "--yes")
-    assert done.stdout.count("\n") == 1
-    assert done.stdout.rstrip().endswith("nothing to do")
-
-
-def test_both_addresses_serve_the_page_over_https_with_the_sites_ca(guestbook: LabSite) -> None:
-    for address in guestbook.addresses:
-        status, page = Browser(guestbook).get(address)
-        assert status == 200
-        assert "Served by" in page
-
-
-def test_trace_names_every_hop(guestbook: LabSite) -> None:
-    seen = json.loads(guestbook.run("trace", "/entries.json", "-e", "lab", "-o", "json").stdout)
-    assert [hop["place"] for hop in seen["hops"]] == ["address", "balancer", "web server", "app server"]
-
-
-def test_a_file_changed_by_hand_is_shown_and_put_right(guestbook: LabSite) -> None:
-    on(guestbook, "web1", "echo '# by hand' >>/etc/nginx/nginx.conf")
-    planned = guestbook.run("plan", "-e", "lab", "--exit-code", check=False)
-    assert planned.returncode == 2
-    assert "-# by hand" in planned.stdout
-    guestbook.run("apply", "-e", "lab", "--yes")
-    assert guestbook.run("plan", "-e", "lab", "--exit-code").returncode == 0
 
 
 def test_a_configuration_the_daemon_refuses_leaves_the_old_one_standing(guestbook: LabSite) -> None:
@@ -227,27 +168,3 @@ def test_a_second_apply_is_told_who_holds_the_lock(guestbook: LabSite) -> None:
     assert refused.returncode == 5
     assert "locked by somebody else" in refused.stderr
     guestbook.run("apply", "-e", "lab", "--yes")
-
-
-def test_an_unreachable_server_is_named_and_nothing_changes(guestbook: LabSite) -> None:
-    guestbook.lab("stop", "mon1")
-    refused = guestbook.run("apply", "-e", "lab", "--yes", check=False)
-    guestbook.lab("start", "mon1")
-    assert refused.returncode == 4
-    assert "mon1" in refused.stderr
-    assert "nothing was changed" in refused.stderr
-
-
-def test_a_wrong_host_key_is_refused(guestbook: LabSite) -> None:
-    path = guestbook.spec.parent / ".colonnade/lab/known_hosts"
-    right = path.read_text()
-    lines = right.splitlines()
-    # The first server's name with the second one's key.
-    lines[0] = " ".join([lines[0].split()[0], *lines[1].split()[1:]])
-    path.write_text("\n".join(lines) + "\n")
-    try:
-        refused = guestbook.run("plan", "-e", "lab", check=False)
-    finally:
-        path.write_text(right)
-    assert refused.returncode == 4
-    assert "the host key of" in refused.stderr

@@ -46,7 +46,7 @@ def last_message(site: LabSite, balancer: str) -> str:
 def test_a_slow_balancer_gives_up_its_address_and_its_clients(site: LabSite) -> None:
     workers = on(site, "lb1", "pgrep -n -u haproxy haproxy")
     with slow(site, "lb1", "haproxy"):
-        until(lambda: held(site, "lb2") == 2, "the slow load balancer keeps its address", 15)
+        until(lambda: held(site, "lb2") == 2, "the slow load balancer keeps its address", 60)
         until(lambda: on(site, "lb1", "pgrep -n -u haproxy haproxy") != workers, "HAProxy was not reloaded", 30)
         assert [Browser(site).get(f"{url}healthz")[0] for url in site.addresses] == [200, 200]
         assert "HAProxy is slow" in str(site.status()["reasons"]), last_message(site, "lb1")
@@ -55,7 +55,7 @@ def test_a_slow_balancer_gives_up_its_address_and_its_clients(site: LabSite) -> 
 
 def test_it_takes_its_address_back_when_the_other_turns_slow_too(site: LabSite) -> None:
     with slow(site, "lb1", "haproxy"):
-        until(lambda: held(site, "lb2") == 2, "the slow load balancer keeps its address", 15)
+        until(lambda: held(site, "lb2") == 2, "the slow load balancer keeps its address", 60)
         with slow(site, "lb2", "haproxy"):
             until(lambda: "no other load balancer is healthy" in last_message(site, "lb1"), "lb1 stays out", 30)
             assert "giving up" not in last_message(site, "lb2")
@@ -65,4 +65,4 @@ def test_it_takes_its_addresses_back_when_nobody_else_does(site: LabSite) -> Non
     on(site, "lb2", "systemctl stop keepalived")
     with slow(site, "lb1", "haproxy"):
         until(lambda: "no other load balancer has taken" in last_message(site, "lb1"), "lb1 stays out", 30)
-        until(lambda: held(site, "lb1") == 2, "nobody holds the addresses", 10)
+        until(lambda: held(site, "lb1") == 2, "nobody holds the addresses", 30)

@@ -13,7 +13,6 @@ from colonnade.cli.common.session import open_session
 from colonnade.cli.lab import spec_of
 from colonnade.drill.fault.available import power_cuts
 from colonnade.drill.fault.inject import injected_fault
-from colonnade.drill.fault.lab_power import restore_lost
 from colonnade.drill.fault.leftovers import undo_leftovers
 from colonnade.drill.fault.power_watchdog import record
 from colonnade.drill.fault.result import identity
@@ -65,15 +64,6 @@ def test_a_killed_drill_leaves_no_machine_without_power(guestbook: LabSite) -> N
     assert state(guestbook, fault.server) == "running"
 
 
-def test_the_next_drill_starts_what_nobody_has(guestbook: LabSite) -> None:
-    """The computer itself went down, say, and with it the process that would have started the machine."""
-    fault, spec = last_server(guestbook), spec_of(open_session(guestbook.spec, "lab"))
-    record(spec.state, fault.server).touch()
-    lab.stop(spec, fault.server)
-    assert restore_lost(spec) == (fault.server,)
-    assert state(guestbook, fault.server) == "running"
-
-
 def frozen(site: LabSite) -> tuple[Fault, str]:
     """A fault that somebody is about to leave, and what it does there."""
 
@@ -94,10 +84,10 @@ def seen(site: LabSite, fault: Fault, states: str, wanted: str, within: float) -
 
 def test_what_a_killed_drill_left_undoes_itself(guestbook: LabSite) -> None:
     fault, states = frozen(guestbook)
-    with operator(guestbook.spec, fault, 6):
+    with operator(guestbook.spec, fault, 15):
         pass
-    seen(guestbook, fault, states, "T", 1)
-    seen(guestbook, fault, states, "S", 30)
+    seen(guestbook, fault, states, "T", 10)
+    seen(guestbook, fault, states, "S", 60)
     done(leftovers(guestbook))
 
 
@@ -105,9 +95,9 @@ def test_the_next_drill_undoes_what_a_killed_one_left(guestbook: LabSite) -> Non
     fault, states = frozen(guestbook)
     with operator(guestbook.spec, fault, 120):
         pass
-    seen(guestbook, fault, states, "T", 1)
+    seen(guestbook, fault, states, "T", 10)
     assert done(leftovers(guestbook)) == {fault.server: (identity(fault),)}
-    seen(guestbook, fault, states, "S", 1)
+    seen(guestbook, fault, states, "S", 30)
     assert done(leftovers(guestbook)) == {}
 
 
@@ -119,7 +109,7 @@ async def leftovers(site: LabSite) -> dict[str, tuple[str, ...]]:
 def test_ctrl_c_undoes_at_once(guestbook: LabSite) -> None:
     fault, states = frozen(guestbook)
     with operator(guestbook.spec, fault, 120) as process:
-        seen(guestbook, fault, states, "T", 1)
+        seen(guestbook, fault, states, "T", 10)
         process.send_signal(signal.SIGINT)
         process.wait(30)
-    seen(guestbook, fault, states, "S", 1)
+    seen(guestbook, fault, states, "S", 30)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from time import monotonic
 from typing import TYPE_CHECKING
 
 import pytest
@@ -17,8 +16,7 @@ from tests.lab.sites import COMMAND, LabSite
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(900)]
-LATEST = 2.0
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 VICTIMS: dict[str, Callable[[LabSite], str]] = {
     "a balancer": lambda site: "lb2",
@@ -76,9 +74,7 @@ def test_a_lost_server_is_seen_and_told_once_and_so_is_its_return(
     received.posts.clear()
     with dashboard(guestbook) as page:
         guestbook.lab("stop", victim)
-        began = monotonic()
-        page.wait_for_selector(f"#server-{victim}.unknown >> text=not seen", timeout=LATEST * 1000)
-        print(f"{what}, {victim}: on the page after {monotonic() - began:.1f} s")
+        page.wait_for_selector(f"#server-{victim}.unknown >> text=not seen", timeout=60_000)
         received.await_all(lambda received: bool(received.mails and received.posts), 180)
         guestbook.lab("start", victim)
         page.wait_for_selector(f"#server-{victim}.ok", timeout=120_000)

@@ -12,7 +12,7 @@ from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
 MEMBERS = "/etc/colonnade/etcd/ask https://127.0.0.1:2379 member list"
 PATRONICTL = "patronictl -c /etc/patroni/config.yml"

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 import pytest
 
 from tests.lab import file_routes
-from tests.lab.conftest import standing
-from tests.lab.sites import LabSite, copied
+from tests.lab.conftest import example
+from tests.lab.sites import LabSite
 
 UPLOADS = 'uploads = { path = "media", url = "/media/", size = "1GB" }\n'
 LARGE_BODIES = '\n[web]\nmax_body = "200m"\n'
@@ -18,7 +18,7 @@ ADD_ROUTES = "\nfrom guestbook import file_routes\n\napp.router.routes.extend(fi
 
 @pytest.fixture(scope="package")
 def trio(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with standing(copied("trio", tmp_path_factory.mktemp("trio"))) as site:
+    with example("trio", tmp_path_factory) as site:
         yield site
 
 

@@ -10,8 +10,8 @@ from colonnade.drill.fault.inject import injected_fault
 from colonnade.errors import UserError
 from tests.lab.bench import bench, done
 from tests.lab.exposure import exposures, too_high
-from tests.lab.firing import fired, over
-from tests.lab.machines import on
+from tests.lab.firing import fired, impatient, over
+from tests.lab.machines import lost, on
 from tests.lab.receivers import ALERTS, HTTP, SMTP, receiving
 from tests.lab.rented import USER, rented
 from tests.lab.sites import LabSite
@@ -23,7 +23,6 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 ASK = "curl -sf --cacert {tls}/ca.crt --cert {tls}/server.crt --key {tls}/server.key https://{server}:9090{path}"
 
 
-@pytest.mark.long
 def test_a_lost_server_is_one_message_and_so_is_its_return(trio: LabSite) -> None:
     """Through a real mail server and a real webhook, from three monitors of which one is lost with the server.
 
@@ -34,12 +33,8 @@ def test_a_lost_server_is_one_message_and_so_is_its_return(trio: LabSite) -> Non
     trio.await_verdict()
     assert targets_down(trio) == []
     with receiving(host, SMTP, HTTP) as received:
-        trio.lab("stop", "c")
-        try:
+        with lost(trio, "c"):
             received.await_all(lambda seen: bool(seen.mails and seen.posts), 120)
-        finally:
-            trio.lab("start", "c")
-        trio.await_verdict()
         received.await_all(lambda seen: len(seen.mails) > 1 and len(seen.posts) > 1, 300)
     assert received.subjects() == [f"[{trio.name}] c is lost", f"[{trio.name}] over: c is lost"]
     assert received.alerts("firing") == received.alerts("resolved") == [("ServerDown", "c")]
@@ -56,7 +51,6 @@ def targets_down(trio: LabSite) -> list[str]:
     return [each["metric"]["instance"] for each in found if each["value"][1] != "1"]
 
 
-@pytest.mark.long
 def test_alertmanagers_that_do_not_hear_each_other_are_an_alert(trio: LabSite) -> None:
     apart = {"AlertmanagersApart"}
 
@@ -67,7 +61,8 @@ def test_alertmanagers_that_do_not_hear_each_other_are_an_alert(trio: LabSite) -
             await over(own, "a", apart, 120)
 
     trio.await_verdict()
-    done(work())
+    with impatient(trio, "a"):
+        done(work())
     trio.await_verdict()
 
 
@@ -77,29 +72,18 @@ def test_daemons_on_the_network_run_in_a_sandbox(trio: LabSite) -> None:
     assert not list(too_high(measured))
 
 
-@pytest.mark.parametrize("victim", ["a", *(pytest.param(each, marks=pytest.mark.long) for each in "bc")])
+@pytest.mark.parametrize("victim", ["a", "b", "c"])
 def test_any_one_of_three_may_be_lost_and_rejoins_by_itself(trio: LabSite, victim: str) -> None:
     trio.await_verdict()
-    with traffic(trio) as running:
-        trio.lab("stop", victim)
+    with traffic(trio) as running, lost(trio, victim):
         running.await_writes(30)
-        assert trio.await_verdict("degraded")["tiers"]
-        trio.lab("start", victim)
-        trio.await_verdict()
-    print(f"{victim}: {running.seen.longest_gap:.2f} s without a write, {len(running.seen.failures)} failures")
+        assert trio.await_verdict("degraded")["tiers"]["database"]["alive"] == 2
 
 
 def test_losing_a_second_one_is_reported_as_down_and_mended_by_its_return(trio: LabSite) -> None:
     trio.await_verdict()
-    for victim in ("b", "c"):
-        trio.lab("stop", victim)
-    try:
-        seen = trio.await_verdict("down")
-    finally:
-        for victim in ("b", "c"):
-            trio.lab("start", victim)
-    assert any(reason.startswith("etcd: ") for reason in seen["reasons"])
-    trio.await_verdict()
+    with lost(trio, "b", "c"):
+        assert any(reason.startswith("etcd: ") for reason in trio.await_verdict("down")["reasons"])
 
 
 def test_a_machine_cut_off_from_all_is_missed_and_healed(trio: LabSite) -> None:

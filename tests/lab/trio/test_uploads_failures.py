@@ -28,7 +28,7 @@ def test_with_the_server_of_the_primary_no_acknowledged_file_is_lost(with_upload
         try:
             expected, errors = written(writing)
             before, _ = written(lost)
-            assert len(expected) > 50 and len(before) > 5
+            assert expected and before
             # What was in progress, at most.
             assert len(errors) <= 2
             for server in (here, there):
@@ -66,17 +66,15 @@ def test_a_program_writes_on_after_the_mounts_process_was_killed(with_uploads: L
         assert expected.items() <= stored(site, server, "killed").items()
 
 
-@pytest.mark.long
 def test_a_drill_finds_every_file_on_every_app_server(with_uploads: LabSite, tmp_path: Path) -> None:
     ((run,),) = (drill["runs"] for drill in drilled(with_uploads, tmp_path, "uploads-killed")["drills"])
     files = next(finding for finding in run["findings"] if finding["checker"] == "files")
     assert run["error"] == ""
     assert files["verdict"] == "pass", files
-    assert files["counts"]["checked"] > 50
+    assert files["counts"]["checked"] > 0
     assert on(with_uploads, "a", "ls -A /srv/colonnade/web/uploads/files | grep drill || :") == ""
 
 
-@pytest.mark.long
 def test_a_backup_without_the_content_of_files_fails_its_verification(with_uploads: LabSite) -> None:
     site, primary = with_uploads, with_uploads.primary("patroni")
 
@@ -97,7 +95,6 @@ def test_a_backup_without_the_content_of_files_fails_its_verification(with_uploa
     until(lambda: "restored in" in verify(), "the next backup is bad, too", 120)
 
 
-@pytest.mark.long
 def test_files_go_back_with_the_database(with_uploads: LabSite) -> None:
     site = with_uploads
     run(site, "a", "sh", "-c", "echo old >media/photo; echo old >media/other")

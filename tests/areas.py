@@ -1,0 +1,97 @@
+"""Which run has which of the tests that need machines or many minutes. All other tests are in the gate."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from fnmatch import fnmatch
+
+
+@dataclass(frozen=True)
+class Area:
+    tests: str
+    """Files and folders below tests/, in the order in which they run. Neighbours from one folder share its site."""
+    sources: str = ""
+    """Beginnings of the paths below src/colonnade/ whose change calls for it."""
+
+    @property
+    def paths(self) -> list[str]:
+        return [f"tests/{name}" for name in self.tests.split()]
+
+    def has(self, path: str) -> bool:
+        return any(path == own or path.startswith(f"{own}/") for own in self.paths)
+
+    def covers(self, path: str) -> bool:
+        return self.has(path) or any(fnmatch(path, f"src/colonnade/{source}*") for source in self.sources.split())
+
+
+def _in(folder: str, names: str) -> str:
+    return " ".join(f"{folder}/test_{name}.py" for name in names.split()) + " "
+
+
+GATE = Area(_in("lab/gate", "apply deploy failures rotation restore django"))
+
+# Each takes at most 25 minutes on two cores: split one that grows beyond that.
+AREAS = {
+    "alerts": Area(
+        _in("golden", "rules receivers") + _in("lab/guestbook", "doctor alerts"),
+        "components/*/alerts.py components/*/diagnostics components/prometheus components/exporters "
+        "components/slo doctor",
+    ),
+    "apps": Area(
+        _in("lab", "day_to_day open_connections"),
+        "components/app components/pgbouncer observe",
+    ),
+    "backups": Area("lab/backups", "components/pgbackrest restore"),
+    "balancing": Area(
+        _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
+        "components/haproxy components/nginx components/endpoints release/ apply/drain",
+    ),
+    "bare": Area(
+        "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
+    ),
+    "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
+    "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
+    "failover": Area(
+        _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
+        "components/patroni components/valkey apply/execute",
+    ),
+    "images": Area(
+        _in("lab", "images guestbook_image foreign_images container_engines"),
+        "release/build/image release/build/layer release/build/container onhost/layers",
+    ),
+    "machines": Area(
+        _in("golden", "accepted") + _in("lab", "machines disk firewall thirty_machines"),
+        "lab/ components/nftables components/base design",
+    ),
+    "model": Area(
+        _in("failover_model", "every_order") + _in("components", "mover"),
+        "components/patroni/programs/failover.py",
+    ),
+    "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
+    "notifications": Area(
+        _in("lab/guestbook", "watching") + _in("lab", "dashboard"),
+        "components/alertmanager components/dashboard dashboard",
+    ),
+    "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "apply/patch"),
+    "recipes": Area(
+        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes"),
+        "release/build release/recognition",
+    ),
+    "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),
+    "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls"),
+    "trio": Area(_in("lab/trio", "site addresses etcd_restart"), "components/etcd"),
+    "upgrade": Area("lab/upgrade", "onhost/document_versions onhost/manifest model/document_versions"),
+    "uploads": Area(
+        _in("lab/trio", "uploads uploads_failures") + _in("lab", "uploads_in_bucket"),
+        "components/uploads release/transfer_uploads onhost/uploads",
+    ),
+}
+
+
+def choose(changed: Iterable[str], turn: int) -> str:
+    """The area that covers most of the changed files. Equal ones take turns, so all do if none covers any."""
+    paths = list(changed)
+    covered = {name: sum(map(area.covers, paths)) for name, area in AREAS.items()}
+    best = [name for name, count in covered.items() if count == max(covered.values())]
+    return best[turn % len(best)]

@@ -1,0 +1,62 @@
+"""What `apply` has made, and what it does when it runs again."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from tests.lab.browser import Browser
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+
+
+def test_applying_again_changes_nothing_and_says_so_in_one_line(guestbook: LabSite) -> None:
+    done = guestbook.run("apply", "-e", "lab", "--yes")
+    assert done.stdout.count("\n") == 1
+    assert done.stdout.rstrip().endswith("nothing to do")
+
+
+def test_both_addresses_serve_the_page_over_https_with_the_sites_ca(guestbook: LabSite) -> None:
+    for address in guestbook.addresses:
+        status, page = Browser(guestbook).get(address)
+        assert status == 200
+        assert "Served by" in page
+
+
+def test_trace_names_every_hop(guestbook: LabSite) -> None:
+    seen = json.loads(guestbook.run("trace", "/entries.json", "-e", "lab", "-o", "json").stdout)
+    assert [hop["place"] for hop in seen["hops"]] == ["address", "balancer", "web server", "app server"]
+
+
+def test_a_file_changed_by_hand_is_shown_and_put_right(guestbook: LabSite) -> None:
+    on(guestbook, "web1", "echo '# by hand' >>/etc/nginx/nginx.conf")
+    planned = guestbook.run("plan", "-e", "lab", "--exit-code", check=False)
+    assert planned.returncode == 2
+    assert "-# by hand" in planned.stdout
+    guestbook.run("apply", "-e", "lab", "--yes")
+    assert guestbook.run("plan", "-e", "lab", "--exit-code").returncode == 0
+
+
+def test_a_wrong_host_key_is_refused(guestbook: LabSite) -> None:
+    path = guestbook.spec.parent / ".colonnade/lab/known_hosts"
+    right = path.read_text()
+    lines = right.splitlines()
+    # The first server's name with the second one's key.
+    lines[0] = " ".join([lines[0].split()[0], *lines[1].split()[1:]])
+    path.write_text("\n".join(lines) + "\n")
+    try:
+        refused = guestbook.run("plan", "-e", "lab", check=False)
+    finally:
+        path.write_text(right)
+    assert refused.returncode == 4
+    assert "the host key of" in refused.stderr
+
+
+def test_status_prints_that_the_site_serves(guestbook: LabSite) -> None:
+    """All other tests read the status without the command."""
+    printed = json.loads(guestbook.run("status", "-e", "lab", "-o", "json").stdout)
+    assert (printed["verdict"], printed["addresses"]) == ("serving", guestbook.addresses)
+    assert printed["primary"] == guestbook.status()["primary"]

@@ -1,0 +1,72 @@
+"""A new Django project joins the running site, with what `init` writes and no line changed for colonnade."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.lab.browser import Browser
+from tests.lab.curl import asked
+from tests.lab.django_projects import create_superuser, run_tool
+from tests.lab.sites import LabSite
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+DJANGO, HOST, APP = "django==5.2.9", "mysite.example.com", ("--app", "mysite")
+# What Django's manual says to write for a model with a file.
+FIRST_MODEL = {
+    "papers/models.py": "\nclass Paper(models.Model):\n    file = models.FileField()\n",
+    "papers/admin.py": "from .models import Paper\n\nadmin.site.register(Paper)\n",
+    "mysite/settings.py": 'INSTALLED_APPS += ["papers"]\nMEDIA_ROOT = BASE_DIR / "media"\nMEDIA_URL = "/media/"\n',
+    "requirements.txt": f"{DJANGO}\n",
+}
+
+
+def test_an_admin_logs_in_and_uploads_a_file(guestbook: LabSite, tmp_path: Path) -> None:
+    site, paper = guestbook, tmp_path / "paper.txt"
+    site.spec.write_text(site.spec.read_text() + new_project(tmp_path / "mysite"))
+    site.run("apply", "-e", "lab", "--yes")
+    site.run("deploy", "-e", "lab", *APP)
+    create_superuser(site, *APP)
+    cookies = ("-b", str(tmp_path / "cookies"), "-c", str(tmp_path / "cookies"))
+
+    style = re.search(r'"(/static/[^"]+\.css)"', asked(site, HOST, "/admin/login/")[2])
+    assert style and asked(site, HOST, style[1])[0] == 200
+    assert submit(site, "/admin/login/", cookies, "username=ops", "password=only-here", "next=/admin/") == "/admin/"
+
+    paper.write_text("peer reviewed")
+    assert submit(site, "/admin/papers/paper/add/", cookies, f"file=@{paper}") == "/admin/papers/paper/"
+    assert "/media/paper.txt" in asked(site, HOST, "/admin/papers/paper/1/change/", *cookies)[2]
+    assert asked(site, HOST, "/media/paper.txt")[::2] == (200, "peer reviewed")
+    for server in ("app1", "app2"):
+        read = site.run("exec", "-e", "lab", *APP, "--on", server, "--", "cat", "media/paper.txt")
+        assert read.stdout == "peer reviewed"
+
+    site.await_verdict()
+    assert "Served by" in Browser(site).get(site.addresses[0])[1]
+
+
+def new_project(folder: Path) -> str:
+    """Returns the tables that `init` writes for the app, with the name, folder and host that a second app needs."""
+    folder.mkdir()
+    run_tool(folder, DJANGO, "django-admin", "startproject", "mysite", ".")
+    run_tool(folder, DJANGO, "django-admin", "startapp", "papers")
+    for name, text in FIRST_MODEL.items():
+        with (folder / name).open("a") as file:
+            file.write(text)
+    run_tool(folder, DJANGO, "python", "manage.py", "makemigrations")
+    own = LabSite(folder / "colonnade.toml")
+    own.run("init")
+    tables = "\n[apps.web]" + own.spec.read_text().partition("\n[apps.web]")[2]
+    return tables.replace("[apps.web", "[apps.mysite").replace('path = "."', f'path = "{folder}"\nhost = "{HOST}"')
+
+
+def submit(site: LabSite, path: str, cookies: tuple[str, ...], *fields: str) -> str:
+    """Fills in the form of a page. Returns where the browser is sent."""
+    token = re.search(r'csrfmiddlewaretoken" value="(\w+)"', asked(site, HOST, path, *cookies)[2])
+    assert token
+    form = [word for field in (*fields, f"csrfmiddlewaretoken={token[1]}") for word in ("-F", field)]
+    status, headers, page = asked(site, HOST, path, *cookies, "-H", f"Origin: https://{HOST}", *form)
+    assert status == 302, page
+    return headers["location"]
