@@ -12,10 +12,12 @@ from pathlib import Path
 from bench import (
     backup,
     bad_releases,
+    dashboard_page,
     deploy,
     edge,
     health_checks,
     idle,
+    judging,
     lab_site,
     load,
     path,
@@ -54,6 +56,8 @@ def edged(spec: Path) -> Iterable[Row]:
 
 PARTS: dict[str, Part] = {
     "design": designed,
+    "judging": judging.judged,
+    "page": dashboard_page.shown,
     "start": lab_site.start_up,
     "site": lab_site.running,
     "watching": watching.overhead,

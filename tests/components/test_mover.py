@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import os
+import re
+import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -15,7 +17,7 @@ from time import monotonic, sleep
 import pytest
 
 from colonnade.components.keepalived.probes import read_state
-from colonnade.components.keepalived.programs import mover
+from colonnade.components.keepalived.programs import claim, claim_aws, mover
 from colonnade.components.keepalived.programs.claim_aws import interface
 from colonnade.components.keepalived.programs.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
 from colonnade.lab.provider_api import Cloud, server
@@ -40,7 +42,7 @@ def cloud() -> Iterator[tuple[Cloud, str]]:
         lambda *it: routes.append(it),
     )
     with server(double, ("127.0.0.1", 0)) as http:
-        Thread(target=http.serve_forever, daemon=True).start()
+        Thread(target=http.serve_forever, args=(0.01,), daemon=True).start()
         yield double, f"http://127.0.0.1:{http.server_address[1]}"
         http.shutdown()
 
@@ -48,16 +50,17 @@ def cloud() -> Iterator[tuple[Cloud, str]]:
 Claim = Callable[[], tuple[int, str]]
 
 
-def claim_program(folder: Path, provider: str, url: str) -> Claim:
+def claim_program(folder: Path, provider: str, url: str, patience: float = 50) -> Claim:
     """As it is installed: the program beside its settings, the token as a credential."""
     name = "claim_aws.py" if provider == "aws" else "claim.py"
-    (folder / "claim").write_text((PROGRAMS / name).read_text())
+    program = re.sub(r"(?m)^SECONDS = .*", f"SECONDS = {patience}", (PROGRAMS / name).read_text())
+    (folder / "claim").write_text(program)
     settings = {"provider": provider, "api": url + PATHS[provider], "metadata": url, "listen": "127.0.0.1"}
     (folder / "settings.json").write_text(json.dumps({**settings, "addresses": {VIP: []}}))
     (folder / "token").write_text("secret")
 
     def run() -> tuple[int, str]:
-        command = [sys.executable, "-I", str(folder / "claim"), VIP]
+        command = [sys.executable, "-IS", str(folder / "claim"), VIP]
         environment = {**os.environ, "CREDENTIALS_DIRECTORY": str(folder)}
         done = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=60)
         return done.returncode, (done.stdout or done.stderr).strip()
@@ -96,10 +99,11 @@ def test_what_a_provider_refuses_is_said_in_its_words(tmp_path: Path, provider: 
 def test_a_provider_that_does_not_answer_is_not_waited_for(tmp_path: Path, provider: str) -> None:
     with cloud() as (double, url):
         double.answer = 0
-        began = monotonic()
-        code, text = claim_program(tmp_path, provider, url)()
-        assert (code, text) == (1, f"{provider}: timed out")
-        assert monotonic() - began < mover.CLAIM_SECONDS
+        assert claim_program(tmp_path, provider, url, patience=0.1)() == (1, f"{provider}: timed out")
+
+
+def test_a_claim_gives_up_before_the_mover_ends_it() -> None:
+    assert max(claim.SECONDS, claim_aws.SECONDS) < mover.CLAIM_SECONDS
 
 
 def test_the_provider_is_asked_every_ten_seconds_and_sooner_after_a_failure() -> None:
@@ -133,7 +137,8 @@ def test_of_two_balancers_that_hold_an_address_the_first_one_gets_it(
 
 
 def test_balancers_tell_each_other_what_they_hold() -> None:
-    port = 18406
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
     assert mover.ask("127.0.0.1", port, "127.0.0.1") == NO
     Thread(target=mover.answer_others, args=("127.0.0.1", port), daemon=True).start()
     deadline = monotonic() + 20

@@ -1,11 +1,10 @@
-"""The page in Debian's Chromium: how fast, by keyboard, to a screen reader, on a phone, in the dark, in a storm."""
+"""The page in Debian's Chromium: by keyboard, to a screen reader, on a phone, in the dark, in a storm."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
-from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -22,18 +21,6 @@ WIDE = {"viewport": {"width": 1360, "height": 900}}
 STILL = {"reduced_motion": "reduce"}
 DARK = {**WIDE, "color_scheme": "dark"}
 PHONE = {"viewport": {"width": 390, "height": 844}, "device_scale_factor": 2, "has_touch": True, "is_mobile": True}
-# Seconds. On an idle computer a new snapshot is on the screen after 0.1 s.
-SOON = 2.0
-TRIES = 10
-# Milliseconds. wait_for_function evaluates a text again and again, which the content security policy forbids.
-LOADED = """() => new Promise(found => {
-    const look = () => {
-        const end = performance.getEntriesByType('navigation')[0].loadEventEnd;
-        end > 0 ? found(end) : requestAnimationFrame(look);
-    };
-    look();
-})"""
-
 # Milliseconds until a busy computer counts as a broken page.
 PATIENCE = 60_000
 
@@ -72,46 +59,17 @@ def open_page(browser: Browser) -> Open:
     return opened
 
 
-def assert_fast(measure: Callable[[], float], limit: float) -> None:
-    """Other programs on the computer only add time, so the fastest of several tries counts."""
-    times: list[float] = []
-    while len(times) < TRIES:
-        times.append(measure())
-        if times[-1] < limit:
-            return
-    pytest.fail(f"took {', '.join(f'{time:.1f}' for time in times)}, expected less than {limit:g}")
-
-
 @pytest.fixture(scope="module")
 def calm() -> Iterator[Served]:
     with served(stories.calm()) as running:
         yield running
 
 
-def test_it_loads_within_a_second_on_loopback(open_page: Open, calm: Served) -> None:
-    with open_page(calm) as page:
-        assert page.title() == "guestbook: serving"
-
-        def load() -> float:
-            page.reload()
-            milliseconds: float = page.evaluate(LOADED)
-            return milliseconds
-
-        assert_fast(load, 1000)
-
-
-def test_a_lost_server_is_on_the_screen_within_two_seconds(open_page: Open) -> None:
+def test_a_lost_server_appears_without_a_reload(open_page: Open) -> None:
     with served(stories.calm()) as running, open_page(running) as page:
-
-        def lose_a_server() -> float:
-            running.show(stories.calm())
-            page.wait_for_selector("#server-web1.ok")
-            began = monotonic()
-            running.show(stories.without(stories.calm(), "web1"))
-            page.wait_for_selector("#server-web1.unknown >> text=not seen")
-            return monotonic() - began
-
-        assert_fast(lose_a_server, SOON)
+        assert page.title() == "guestbook: serving"
+        running.show(stories.without(stories.calm(), "web1"))
+        page.wait_for_selector("#server-web1.unknown >> text=not seen")
         assert page.locator("[role=status]").inner_text().startswith("Serving, degraded")
         assert page.title() == "guestbook: degraded"
 

@@ -6,10 +6,10 @@ import asyncio
 
 import pytest
 
-from colonnade.drill import error_budget as burning
 from colonnade.drill.clock import Clock
 from colonnade.drill.error_budget import WINDOW, budget_exceeded, within_budget
 from colonnade.drill.history import Operation, Result
+from tests import virtual_time
 
 
 def page(ended: float, result: Result = Result.OK, kind: str = "http.get") -> Operation:
@@ -44,9 +44,7 @@ def test_only_visitors_count() -> None:
     assert budget_exceeded([*pages(0, 30), *(page(100, Result.FAIL, "ledger.add") for _ in range(100))], 101, 5) is None
 
 
-def test_the_work_is_cancelled_and_may_mend(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(burning, "PAUSE", 0.01)
-    monkeypatch.setattr(burning, "WINDOW", 0.02)
+def test_the_work_is_cancelled_and_may_mend() -> None:
     reverted: list[bool] = []
 
     async def work() -> None:
@@ -56,10 +54,14 @@ def test_the_work_is_cancelled_and_may_mend(monkeypatch: pytest.MonkeyPatch) -> 
             reverted.append(True)
 
     with pytest.raises(ExceptionGroup, match="unhandled errors") as raised:
-        asyncio.run(within_budget(work(), [], Clock(), 5))
+        virtual_time.run(within_budget(work(), [], Clock(0.0), 5))
     assert reverted == [True]
     assert "error budget is exceeded" in str(raised.value.exceptions[0])
 
 
 def test_work_that_ends_in_time_ends_the_watch() -> None:
-    asyncio.run(within_budget(asyncio.sleep(0.01), [], Clock(), 5))
+    async def watched() -> set[asyncio.Task[object]]:
+        await within_budget(asyncio.sleep(1), [], Clock(0.0), 5)
+        return asyncio.all_tasks() - {asyncio.current_task()}
+
+    assert virtual_time.run(watched()) == set()

@@ -26,7 +26,7 @@ def failing(*_: object, **__: object) -> NoReturn:
 
 
 def slow(*_: object, **__: object) -> None:
-    time.sleep(0.2)
+    time.sleep(0.01)
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def test_only_a_missing_record_is_reported_as_missing(
     monkeypatch: pytest.MonkeyPatch, resolver: Callable[..., None], text: str
 ) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", resolver)
-    monkeypatch.setattr(dns_lookup, "TIMEOUT", 0.05)
+    monkeypatch.setattr(dns_lookup, "TIMEOUT", 0 if resolver is slow else 60)
     site = with_options(example("trio"), LETSENCRYPT)
     problems = [
         *asyncio.run(dns_problems(replace(site, vips=()))),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
@@ -57,16 +58,22 @@ def test_one_process_answers_all_requests_of_a_connection() -> None:
     assert len(set(asyncio.run(asked()))) == 1
 
 
-@pytest.mark.parametrize(("limit", "codes"), [({}, [0, 1]), ({"at_once": 1}, [0, 0])])
-def test_commands_run_side_by_side_or_in_turn(tmp_path: Path, limit: dict[str, int], codes: list[int]) -> None:
-    """The second one looks for what the first one makes after a while."""
-    commands = [f"sleep 0.3; touch {tmp_path}/made", f"test -e {tmp_path}/made"]
-
+def exit_codes(*commands: str, **limit: int) -> list[int]:
     async def asked() -> list[int]:
         async with connected() as remote:
             return [code for code, _ in await ask(remote, "probe", commands=commands, timeout=20, **limit)]
 
-    assert asyncio.run(asked()) == codes
+    return asyncio.run(asked())
+
+
+def test_commands_run_side_by_side(tmp_path: Path) -> None:
+    """Each waits for the other to open the pipe."""
+    os.mkfifo(tmp_path / "pipe")
+    assert exit_codes(f"cat {tmp_path}/pipe", f"echo >{tmp_path}/pipe") == [0, 0]
+
+
+def test_commands_run_in_turn_when_asked_to(tmp_path: Path) -> None:
+    assert exit_codes(f"sleep 0.1; touch {tmp_path}/made", f"test -e {tmp_path}/made", at_once=1) == [0, 0]
 
 
 def test_requests_at_the_same_time_have_a_process_each() -> None:

@@ -14,6 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.fault import Fault
 from colonnade.model.site import Access
 from colonnade.remote.fleet import Fleet
+from tests import virtual_time
 
 FAULT = Fault("nginx", "stop", "web1", "nginx is stopped", "systemctl stop nginx", "systemctl start nginx")
 
@@ -53,7 +54,7 @@ async def held(connection: Remembering, seconds: float = 0.0) -> FaultRun:
 
 def test_a_fault_is_in_force_inside_and_undone_after() -> None:
     connection = breaker()
-    fault_run = asyncio.run(held(connection))
+    fault_run = virtual_time.run(held(connection))
     assert connection.did == ["inject", "inside", "undo stop"]
     assert (fault_run.injected, fault_run.reverted) == (Injected(FAULT, 100.0, 105.0), Reverted(105.0, itself=False))
 
@@ -65,13 +66,13 @@ def test_an_error_inside_undoes_it() -> None:
 
     connection = breaker()
     with pytest.raises(ZeroDivisionError):
-        asyncio.run(crash(connection))
+        virtual_time.run(crash(connection))
     assert connection.did == ["inject", "undo stop"]
 
 
 def test_what_was_not_made_is_not_undone() -> None:
     connection = breaker(refuses=True)
-    fault_run = asyncio.run(held(connection))
+    fault_run = virtual_time.run(held(connection))
     assert connection.did == ["inject", "inside"]
     assert fault_run.injected == NotInjected(FAULT, "not here")
     assert fault_run.reverted is None
@@ -80,7 +81,7 @@ def test_what_was_not_made_is_not_undone() -> None:
 def test_what_may_have_been_made_is_undone() -> None:
     connection = breaker(fails=True)
     with pytest.raises(UserError, match="the connection was lost"):
-        asyncio.run(held(connection))
+        virtual_time.run(held(connection))
     assert connection.did == ["inject", "undo stop"]
 
 
@@ -96,7 +97,7 @@ def test_an_interruption_waits_for_the_request_under_way_and_undoes_it(after: fl
             await task
 
     connection = breaker(slow=0.15)
-    asyncio.run(interrupted(connection))
+    virtual_time.run(interrupted(connection))
     assert [each for each in connection.did if each != "inside"] == ["inject", "undo stop"]
 
 
@@ -109,7 +110,7 @@ def test_an_interruption_does_not_end_the_undoing() -> None:
             await task
 
     connection = breaker(slow=0.15)
-    asyncio.run(interrupted(connection))
+    virtual_time.run(interrupted(connection))
     assert connection.did[-1] == "undo stop"
 
 

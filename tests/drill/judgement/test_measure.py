@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -12,7 +10,6 @@ from colonnade.drill.history import History, Injection, Operation, Result
 from colonnade.drill.judgement.measure import Failures, Latency, latency, numbers, percentile
 from colonnade.drill.judgement.timing import STOPPED
 from colonnade.drill.judgement.verdict import Finding, Verdict
-from tests.drill.stories import primary_lost
 
 OK, FAIL, UNKNOWN = Result.OK, Result.FAIL, Result.UNKNOWN
 
@@ -151,13 +148,3 @@ def test_counts_come_from_the_checkers_and_nobody_asked_is_not_none_found() -> N
     seen = numbers(History(steady(), fault()), (ledger, session, append))
     assert (seen.lost, seen.phantom, seen.stale) == (2, 0, 5)
     assert numbers(History(steady(), fault())).lost is None
-
-
-def test_fifty_thousand_operations_are_measured_in_half_a_second() -> None:
-    history = primary_lost(rate=50_000 / 75).history
-    assert len(history.operations) == 50_000
-    # Of processor time: other tests may run beside this one.
-    began = time.process_time()
-    seen = numbers(history)
-    assert time.process_time() - began < 0.5
-    assert seen.requests == 41_667

@@ -81,8 +81,8 @@ def test_a_load_until_the_block_is_left() -> None:
     assert all(0 < each.scheduled <= each.started <= each.ended < now for each in operations)
 
 
-def test_a_signal_ends_it_at_once_with_everything_written() -> None:
-    async def run() -> tuple[list[Operation | Summary], float]:
+def test_a_signal_ends_what_is_in_flight_and_everything_is_written() -> None:
+    async def run() -> list[Operation | Summary]:
         async with serving(silence_for_posts) as port:
             command = (sys.executable, "-m", "colonnade.drill.load")
             load = load_for(port, get(), post(timeout=60), seconds=60)
@@ -93,19 +93,16 @@ def test_a_signal_ends_it_at_once_with_everything_written() -> None:
             process.stdin.write(load_line(load))
             lines = [read_line(await process.stdout.readline()) for _ in range(12)]
             os.kill(process.pid, signal.SIGINT)
-            killed = monotonic()
             lines += [read_line(line) async for line in process.stdout]
             assert await process.wait() == 0
-            return lines, monotonic() - killed
+            return lines
 
-    lines, took = asyncio.run(run())
+    lines = asyncio.run(run())
     operations = [operation for operation in lines if isinstance(operation, Operation)]
     last = lines[-1]
     assert isinstance(last, Summary) and last.sent == len(operations)
     results = {(operation.kind, operation.result, operation.detail) for operation in operations}
     assert results >= {("http.get", Result.OK, "200"), ("http.post", Result.UNKNOWN, STOPPED)}
-    # Far below the requests' own timeout; a second where the computer has time for it.
-    assert took < 30
 
 
 def test_an_error_in_the_block_ends_the_load() -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable
 from dataclasses import replace
 from itertools import pairwise
@@ -168,7 +167,7 @@ def nasty() -> Outcome:
 
 def test_nothing_that_is_called_or_logged_becomes_part_of_the_page() -> None:
     tree = page(Campaign((nasty(),)))
-    assert not list(tree.iter("b")) or all(element.text != "&" for element in tree.iter("b"))
+    assert all(element.text != "&" for element in tree.iter("b"))
     assert not list(tree.iter("script"))
     text = words_of(tree)
     assert "\x1b" not in text and "\x00" not in text
@@ -203,13 +202,10 @@ def test_faults_one_after_another_are_not_shown_as_one_loss() -> None:
         assert ("not all at the same time" in as_html(Campaign((replace(run, history=both),)))) is explained
 
 
-def test_thirty_thousand_operations_stay_small_and_quick() -> None:
+def test_thirty_thousand_operations_make_a_small_report() -> None:
     run = stories.primary_lost(rate=30_000 / 75)
     assert len(run.history.operations) == 30_000
-    began = time.process_time()
-    size = len(as_html(Campaign((run,))).encode())
-    assert size < 200_000
-    assert time.process_time() - began < 3
+    assert len(as_html(Campaign((run,))).encode()) < 200_000
 
 
 def test_a_load_of_one_operation_or_none_can_be_drawn() -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from time import monotonic
 from types import SimpleNamespace
 from typing import Any, NamedTuple, cast
 
@@ -11,6 +10,7 @@ from colonnade.drill.history import Result
 from colonnade.drill.sql.client import Answer, Client
 from colonnade.drill.sql.driver import Connection, Message
 from colonnade.drill.sql.routes import Route
+from tests import virtual_time
 from tests.drill.sql.fakes import FakeConnection, FakeRoute, empty
 from tests.drill.sql.test_classify import GONE, said
 
@@ -48,7 +48,7 @@ def statement(answer: Any, limit: float = LONG) -> Scene:
         await one.ready(NEVER())
         return Scene(one, route, await one.statement("INSERT"))
 
-    return asyncio.run(scene())
+    return virtual_time.run(scene())
 
 
 def transaction(answer: Any) -> Scene:
@@ -62,7 +62,7 @@ def transaction(answer: Any) -> Scene:
         await one.ready(NEVER())
         return Scene(one, route, await one.transaction("REPEATABLE READ", body))
 
-    return asyncio.run(scene())
+    return virtual_time.run(scene())
 
 
 def test_an_answer_is_ok_and_the_connection_stays() -> None:
@@ -140,7 +140,7 @@ def test_a_client_of_a_lost_server_rests_until_it_is_back() -> None:
         assert await waiting
         assert len(route.made) == 1
 
-    asyncio.run(scene())
+    virtual_time.run(scene())
 
 
 def test_a_client_without_a_connection_tries_with_growing_pauses_and_ends_when_told() -> None:
@@ -150,7 +150,7 @@ def test_a_client_without_a_connection_tries_with_growing_pauses_and_ends_when_t
         refuse = route.connect
 
         async def timed() -> FakeConnection:
-            times.append(monotonic())
+            times.append(asyncio.get_running_loop().time())
             if len(times) == 3:
                 until.set()
             return await refuse()
@@ -159,7 +159,7 @@ def test_a_client_without_a_connection_tries_with_growing_pauses_and_ends_when_t
         assert not await client(route).ready(until)
         return times
 
-    first, second, third = asyncio.run(scene())
+    first, second, third = virtual_time.run(scene())
     assert second - first >= 0.19
     assert third - second >= 0.39
 
@@ -176,4 +176,4 @@ def test_a_cancelled_operation_ends_its_session() -> None:
         assert asking.cancelled()
         assert route.made[0].is_closed()
 
-    asyncio.run(scene())
+    virtual_time.run(scene())

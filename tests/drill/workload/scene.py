@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from colonnade.drill.clock import Clock
 from colonnade.drill.history import Operation
 from colonnade.drill.workload.context import Context
+from tests import virtual_time
 from tests.drill.sql.fakes import FakeRoute, routes
 
 Run = Callable[[Context, asyncio.Event], Awaitable[None]]
@@ -22,16 +23,14 @@ def play(
     async def scene() -> list[Operation]:
         operations: list[Operation] = []
         until = asyncio.Event()
-        context = Context(routes(ways, ways), Clock(), operations.append, seed, clients, rate)
+        context = Context(routes(ways, ways), Clock(0.0), operations.append, seed, clients, rate)
         running = asyncio.ensure_future(run(context, until))
-        # Its timetable begins before the time that it gets, however long this computer takes to begin.
-        await asyncio.sleep(0)
         await meanwhile()
         until.set()
         await running
         return operations
 
-    return asyncio.run(scene())
+    return virtual_time.run(scene())
 
 
 def seconds(some: float) -> Meanwhile:
