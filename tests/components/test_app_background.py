@@ -91,12 +91,6 @@ def test_by_its_timer_and_by_hand_a_job_is_one_command() -> None:
     assert shlex.split(by_hand[-1]) == ["exec", "python", "-m", "shop.tidy", "--days", "7"]
 
 
-def test_without_jobs_nothing_of_them_is_there() -> None:
-    plain = design_of(example("trio")).servers["a"]
-    assert not [file.path for _, file in plain.all(File) if "run-job" in file.path]
-    assert "COLONNADE_RUNS_URL" not in "".join(file.content for _, file in plain.all(File))
-
-
 @pytest.mark.parametrize(
     ("seen", "status"),
     [

@@ -71,13 +71,13 @@ def test_only_servers_are_taken_for_servers(holder: Authority) -> None:
 
 
 def test_the_same_vault_gives_the_same_authorities_which_live_as_long_as_the_sites_own() -> None:
-    certificate = x509.load_pem_x509_certificate(VAULT.ca_cert.encode())
+    own = x509.load_pem_x509_certificate(VAULT.ca_cert.encode())
     for authority in Authority:
         assert trusted(VAULT, authority) == trusted(replace(VAULT), authority)
         certificate = x509.load_pem_x509_certificate(trusted(VAULT, authority).encode())
         assert (certificate.not_valid_before_utc, certificate.not_valid_after_utc) == (
-            certificate.not_valid_before_utc,
-            certificate.not_valid_after_utc,
+            own.not_valid_before_utc,
+            own.not_valid_after_utc,
         )
     assert trusted(VAULT, Authority.SITE) == VAULT.ca_cert
     assert len({trusted(VAULT, authority) for authority in Authority}) == len(Authority)

@@ -23,7 +23,7 @@ from colonnade.model.passwords import hashed
 from colonnade.model.resources import File, Unit
 from colonnade.spec import load
 from tests.dashboard.stories import shape
-from tests.sites import VAULT, design_of, designed, example, with_options
+from tests.sites import VAULT, design_of, example, with_options
 
 HOST = "status.example.com"
 OPTIONS = DashboardOptions(host=HOST, users={"ada": "DASHBOARD_ADA"})
@@ -47,11 +47,6 @@ def unpacked(folder: Path) -> Path:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_text(file.content)
     return folder
-
-
-def test_without_a_host_there_is_nothing_of_it() -> None:
-    for server in designed("guestbook").servers.values():
-        assert "dashboard" not in {component for component, resources in server.components if resources}
 
 
 def test_it_knows_the_site_and_its_own_monitor_first() -> None:

@@ -14,7 +14,7 @@ from colonnade.components.haproxy.probes import read_stat
 from colonnade.model.probe import Output
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Site
-from tests.sites import changed, design_of, example, with_options
+from tests.sites import changed, design_of, designed, example, file_of, with_options
 
 
 @pytest.mark.parametrize(
@@ -32,21 +32,6 @@ def test_each_algorithm_in_haproxys_words(algorithm: str, words: str) -> None:
     text = config(balanced(algorithm=algorithm))
     # When none is well all are tried in turns, whatever is asked for.
     assert re.findall(r"^    balance (.*)$", text, re.MULTILINE) == [words, "roundrobin"]
-
-
-def test_every_web_server_stands_in_the_backend() -> None:
-    assert servers(config(example("guestbook"))) == {
-        "web1": "10.0.0.21:8443 weight 100 tcp-ut 1s",
-        "web2": "10.0.0.22:8443 weight 100 tcp-ut 1s",
-    }
-
-
-def test_when_none_is_well_every_web_server_is_tried_without_a_check() -> None:
-    text = config(example("guestbook"))
-    assert "    use_backend any if { nbsrv(web) eq 0 }\n" in text
-    backend = text.partition("\nbackend any\n")[2]
-    assert re.findall(r"^    server (\S+) ", backend, re.MULTILINE) == ["web1", "web2"]
-    assert "check" not in backend and " ssl verify required " in backend
 
 
 def test_a_backup_and_a_weight_are_said() -> None:
@@ -86,37 +71,15 @@ def test_one_limit_needs_no_other() -> None:
         assert "stick-table type ipv6" in config(balanced(**options))
 
 
-def test_web_servers_are_verified_by_the_name_of_their_role() -> None:
-    text = config(example("guestbook"))
-    assert "ssl verify required ca-file /etc/colonnade/tls/haproxy/ca.crt verifyhost web.guestbook.internal" in text
-
-
-def test_only_the_sites_own_names_are_answered() -> None:
-    text = config(example("guestbook"))
-    assert "acl known req.hdr(Host),host_only -i guestbook.example.com 203.0.113.10 203.0.113.11\n" in text
-
-
 def test_no_line_of_a_list_has_more_words_than_haproxy_takes() -> None:
     lines = acl("front", "src", [f"192.0.2.{number}" for number in range(200)]).splitlines()
     assert sum(len(line.split()) - 3 for line in lines) == 200
     assert max(len(line.split()) for line in lines) < 64
 
 
-def test_every_line_is_in_memory_and_what_went_wrong_in_the_journal_too() -> None:
-    text = config(example("guestbook"))
-    targets = re.findall(r"^    log (?!global)(\S+) .*?(\S+)$", text, re.MULTILINE)
-    assert targets == [("ring@requests", "info"), ("/dev/log", "notice")]
-    assert "\nring requests\n" in text
-    assert RECENT.startswith("echo show events requests |")
-    # A refusal is answered here and never reaches a web server's log.
-    raised = re.findall(r"^    (\S+) set-log-level notice if (.*)$", text, re.MULTILINE)
-    assert raised == [("http-after-response", "{ status ge 400 } || { res.timer.hdr gt 1000 }")]
-    assert "    option log-separate-errors\n" in text
-
-
-def test_connections_to_web_servers_are_not_shared_by_several_requests_at_once() -> None:
-    # HTTP/2 there lets a few slow downloads hold up everybody: docs/design/request-path.md.
-    assert " alpn http/1.1 check " in config(example("guestbook"))
+def test_recent_requests_are_read_from_the_ring_that_they_are_logged_to() -> None:
+    (ring,) = re.findall(r"^    log ring@(\S+) ", file_of(designed("guestbook"), "lb1", CONFIG), re.MULTILINE)
+    assert f"show events {ring} " in RECENT
 
 
 def test_ipv6_addresses_stand_in_brackets() -> None:

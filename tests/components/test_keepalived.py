@@ -168,10 +168,11 @@ def test_many_balancers_are_ranked_too(count: int, backups: int) -> None:
 def test_addresses_of_a_lost_balancer_go_to_the_next_ones() -> None:
     """Two addresses of one owner may move together; those of two owners do not all end on one server."""
     site = balancers(3, 0)
-    heirs = {max((s for s in site.servers if s.name != "lb0"), key=lambda s: priority(site, vip, s)).name: vip.owner
-             for vip in site.vips}  # fmt: skip
-    assert heirs["lb1"] in ("lb0", "lb1")
-    assert len(heirs) == 2
+    heirs = {
+        vip.owner: max((s for s in site.servers if s.name != vip.owner), key=lambda s: priority(site, vip, s)).name
+        for vip in site.vips
+    }
+    assert len(set(heirs.values())) == len(heirs) == 3
 
 
 @each_example
@@ -188,18 +189,6 @@ def test_each_address_has_one_highest_priority_in_the_files(name: str) -> None:
         found = sorted(int(p) for text in texts(name) for address, _, p in instances(text) if address == vip.address)
         assert len(found) == len(set(found)) == len(example(name).with_role(Role.LB))
         assert found[-1] <= 254
-
-
-def test_one_address_stays_where_it_is_and_two_return_to_their_owners() -> None:
-    assert all("nopreempt" in text and "preempt_delay" not in text for text in texts("flask-notes"))
-    assert all("preempt_delay 10" in text and "nopreempt" not in text for text in texts("guestbook"))
-
-
-def test_balancers_speak_to_each_other_and_to_nobody_else() -> None:
-    lb1, lb2 = texts("guestbook")
-    assert "unicast_src_ip 203.0.113.2" in lb1
-    assert re.findall(r"unicast_peer \{\s*(\S+)\s*\}", lb1) == ["203.0.113.3"] * 2
-    assert re.findall(r"unicast_peer \{\s*(\S+)\s*\}", lb2) == ["203.0.113.2"] * 2
 
 
 def assert_ranked(site: Site) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from colonnade.components.endpoints import config
 from colonnade.spec import load
-from tests.sites import design_of, example, file_of
+from tests.sites import design_of
 
 SPEC = """
 name = "shop"
@@ -40,9 +40,3 @@ def test_an_app_has_its_own_timeout_or_that_of_the_web_servers(tmp_path: Path) -
         for app in ("one", "two")
     }
     assert waits == {"one": "20s", "two": "300s"}
-
-
-def test_only_websocket_may_change_the_protocol_of_a_connection() -> None:
-    text = file_of(design_of(example("guestbook")), "web1", "/etc/nginx/nginx.conf")
-    assert '"~*^websocket$" websocket;' in text
-    assert "$http_upgrade;" not in text

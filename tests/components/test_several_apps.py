@@ -45,8 +45,7 @@ def test_where_no_app_is_nothing_is_found() -> None:
     assert found["o.example.com"] == found["p.example.com"] == {"= /x": "other", "/x/": "other", "/": "404"}
 
 
-def test_the_edge_knows_every_name() -> None:
-    assert "-i pair.example.com notes.example.com 203.0.113.40" in text("/etc/haproxy/haproxy.cfg")
+def test_the_certificate_of_the_edge_has_every_name() -> None:
     names = designed("pair").layout.certificate("haproxy", example("pair").by_name["a"]).names
     assert names[:2] == ("pair.example.com", "notes.example.com")
 

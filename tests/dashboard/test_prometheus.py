@@ -65,8 +65,8 @@ def test_alerts_that_fire() -> None:
     text = json.dumps({"status": "success", "data": {"alerts": [{**FIRING, "state": "pending"}, watchdog, FIRING]}})
     (alert,) = alerts(text) or ()
     assert alert.since == pytest.approx(1_768_478_400.123, abs=0.001)
-    alert = Alert("ServerDown", "critical", "web1 is down", alert.since, "web1", "https://example.com/ServerDown")
-    assert alert == alert
+    runbook = "https://example.com/ServerDown"
+    assert alert == Alert("ServerDown", "critical", "web1 is down", alert.since, "web1", runbook)
     assert alerts(json.dumps({"data": {"alerts": []}})) == ()
 
 

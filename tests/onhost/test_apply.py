@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import multiprocessing
+import os
 from pathlib import Path
 from typing import Any
 
@@ -86,6 +87,7 @@ def test_a_lock_ends_with_its_process(tmp_path: Path) -> None:
     process = context.Process(target=hold, args=(lock,))
     process.start()
     process.join()
+    assert process.exitcode == 0
     host.exclusive(lock, 0).close()
 
 
@@ -126,7 +128,8 @@ def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytes
 
 
 def hold(lock: str) -> None:
-    host.exclusive(lock, 0)
+    with host.exclusive(lock, 0):
+        os._exit(0)
 
 
 def test_the_manifest_names_the_last_whole_apply(agent: Agent) -> None:
