@@ -13,15 +13,20 @@ ROOT = Path(__file__).parents[1]
 LINUX = ("src/colonnade/lab/", "src/colonnade/onhost/", "src/colonnade/drill/load/")
 ON_SERVERS = ("src/colonnade/components/", "src/colonnade/drill/fault/")
 """They hold commands and programs for servers."""
+# Imports of the modules of the standard library that offer more on Linux than on a Mac.
+VARYING = re.compile(
+    r"(?m)^ *(?:import|from) (?:errno|fcntl|mmap|os|resource|select|selectors|signal|socket|syslog|termios|time)\b"
+)
 
 
-def linux_only(*paths: str) -> list[str]:
-    """Calls that the standard library has on Linux alone, as its type stubs say."""
-    words = (sys.executable, "-m", "mypy", "--platform", "darwin", "--cache-dir", str(ROOT / ".mypy_cache/darwin"))
+def linux_only(*paths: Path) -> list[str]:
+    """The files that use what the standard library has on Linux alone, as its type stubs say."""
+    # Each file by itself: with the types of all that it imports, mypy takes five times as long.
+    alone = ("--config-file=", "--no-site-packages", "--follow-imports=skip", "--explicit-package-bases")
+    words = (sys.executable, "-m", "mypy", "--platform=darwin", f"--cache-dir={ROOT}/.mypy_cache/darwin", *alone)
     done = subprocess.run((*words, *paths), cwd=ROOT, capture_output=True, text=True, check=False)
-    assert done.returncode in (0, 1), done.stderr
-    errors = [line for line in done.stdout.splitlines() if ": error: " in line]
-    return [line for line in errors if not line.startswith(LINUX) and "/programs/" not in line]
+    assert done.returncode in (0, 1), done.stdout + done.stderr
+    return [line.partition(":")[0] for line in done.stdout.splitlines() if line.endswith("[attr-defined]")]
 
 
 @pytest.mark.slow
@@ -29,7 +34,14 @@ def test_no_call_that_only_linux_has(tmp_path: Path) -> None:
     """But the one in a module that shows that such calls are found."""
     module = tmp_path / "for_linux.py"
     module.write_text("import os\n\nos.sched_setaffinity(0, [1])\n")
-    assert [Path(line.partition(":")[0]).name for line in linux_only("src", str(module))] == [module.name]
+    sources = [
+        path
+        for path in (ROOT / "src").rglob("*.py")
+        if not path.relative_to(ROOT).as_posix().startswith(LINUX)
+        and path.parent.name != "programs"
+        and VARYING.search(path.read_text())
+    ]
+    assert [Path(path).name for path in linux_only(*sources, module)] == [module.name]
 
 
 def test_no_file_that_only_linux_has() -> None:

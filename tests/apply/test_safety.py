@@ -21,11 +21,12 @@ FREE = ("base", "nftables", "tls", "endpoints", "pgbouncer", "keepalived")
 @pytest.mark.parametrize("name", NAMES)
 def test_where_all_are_well_only_primaries_object(name: str) -> None:
     site = example(name)
+    readings = all_well(site)
     objecting = {
         (server.name, component)
         for server in site.servers
         for component, each in discover().items()
-        if each.on(server) and asked(site, all_well(site), server.name, component)
+        if each.on(server) and asked(site, readings, server.name, component)
     }
     first = "db1" if name == "guestbook" else "s1" if name == "flask-notes" else "a"
     assert objecting == {(first, "patroni"), (first, "valkey")}

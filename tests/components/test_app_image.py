@@ -15,7 +15,7 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.resources import File, Package
 from colonnade.release.run_command import exec_command, in_release
 from tests.components.test_app_commands import words_of_systemd
-from tests.sites import VAULT, design_of, example
+from tests.sites import VAULT, design_of, designed, example
 
 APP = App(
     "shop",
@@ -90,5 +90,5 @@ def test_a_command_by_hand_runs_in_the_image_without_its_entrypoint() -> None:
 
 def test_servers_have_a_shell_for_images_without_one() -> None:
     assert Package("busybox-static") in [package for _, package in server().all(Package)]
-    plain = design_of(example("trio")).servers["a"]
+    plain = designed("trio").servers["a"]
     assert Package("busybox-static") not in [package for _, package in plain.all(Package)]

@@ -17,7 +17,7 @@ from colonnade.model.component import Component
 from colonnade.model.design import ServerDesign
 from colonnade.model.resources import Directory, File, Package, Unit
 from colonnade.model.site import Role
-from tests.sites import NAMES, VAULT, design_of, designed, example, measured
+from tests.sites import NAMES, VAULT, designed, example, measured
 
 COMPONENTS = sorted(discover())
 # Files that a daemon can be asked about before they take the place of the old ones.
@@ -159,7 +159,7 @@ def test_no_daemon_is_upgraded_at_night(name: str) -> None:
 
 def test_a_component_on_no_server_of_a_role_leaves_nothing_there() -> None:
     for name in NAMES:
-        for server in design_of(example(name)).servers.values():
+        for server in designed(name).servers.values():
             having = {component for component, _ in server.components}
             assert having == {c.name for c in discover().values() if not c.roles or c.roles & server.server.roles}
 

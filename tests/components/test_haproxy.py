@@ -89,7 +89,7 @@ def test_ipv6_addresses_stand_in_brackets() -> None:
 
 
 def test_every_balancer_has_the_same_configuration() -> None:
-    design = design_of(example("guestbook"))
+    design = designed("guestbook")
     texts = {f.content for s in design.layout.with_role(Role.LB) for _, f in design.servers[s.name].all(File)
              if f.path == CONFIG}  # fmt: skip
     assert len(texts) == 1

@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Mapping
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from colonnade.components.base.probes import read_disk
@@ -38,20 +38,19 @@ garbled = st.text(max_size=50) | (documents | answers).map(json.dumps) | lines
 each_kind = pytest.mark.parametrize("probe", KINDS.values(), ids=KINDS.keys())
 
 
-@each_kind
-@settings(max_examples=25, deadline=None)
 @given(code=st.sampled_from([0, 1, 124]), text=garbled)
-def test_garbled_output_is_a_reading(probe: Probe, code: int, text: str) -> None:
-    reading = as_reading(probe, Output(code, text))
-    assert (reading.component, reading.name) == (probe.component, probe.name)
-    assert isinstance(reading.status, Status)
-    assert all(isinstance(each, str) for pair in reading.facts.items() for each in pair)
+def test_garbled_output_is_a_reading(code: int, text: str) -> None:
+    for probe in KINDS.values():
+        reading = as_reading(probe, Output(code, text))
+        assert (reading.component, reading.name) == (probe.component, probe.name)
+        assert isinstance(reading.status, Status)
+        assert all(isinstance(each, str) for pair in reading.facts.items() for each in pair)
 
 
 @each_kind
-@pytest.mark.parametrize("code", [1, 7, 28, 124, 127])
-def test_silence_after_a_failure_is_never_well(probe: Probe, code: int) -> None:
-    assert as_reading(probe, Output(code, "")).status in (Status.DOWN, Status.UNKNOWN)
+def test_silence_after_a_failure_is_never_well(probe: Probe) -> None:
+    for code in (1, 7, 28, 124, 127):
+        assert as_reading(probe, Output(code, "")).status in (Status.DOWN, Status.UNKNOWN), code
 
 
 @each_kind

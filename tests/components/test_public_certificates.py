@@ -22,7 +22,7 @@ from colonnade.components.public_certificates.programs import metrics, order, re
 from colonnade.components.shared.certificate_options import CertificateOptions
 from colonnade.model.probe import Output, Status
 from colonnade.model.public_certificate import METRIC
-from tests.sites import LETSENCRYPT, VAULT, design_of, example, file_of, with_options
+from tests.sites import LETSENCRYPT, VAULT, design_of, designed, example, file_of, with_options
 
 NAME = "shop.example.com"
 
@@ -159,7 +159,7 @@ def test_haproxy_answers_every_challenge_before_it_redirects() -> None:
     frontend = text.partition("\nfrontend http\n")[2]
     assert 0 < frontend.index("acme-challenge") < frontend.index("redirect scheme https")
     assert file_of(design, "lb1", CRT_LIST).splitlines()[0].endswith(" lb.guestbook.internal")
-    assert "acme-challenge" not in file_of(design_of(example("guestbook")), "lb1", CONFIG)
+    assert "acme-challenge" not in file_of(designed("guestbook"), "lb1", CONFIG)
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Callable, Iterable
+from functools import cache
 from typing import Any
 
 import pytest
@@ -81,7 +82,7 @@ def test_the_hunt_finds_a_planted_secret(leak: Callable[[str], Resource], monkey
         yield leak(layout.vault.password("valkey/health"))
 
     plant(Component("careless", resources), monkeypatch)
-    design, secrets = hunted("trio")
+    design, secrets = hunted_anew("trio")
     assert [where.split(": ")[:2] for where in leaks(design, secrets)] == [[n, "careless"] for n in ("a", "b", "c")]
 
 
@@ -90,15 +91,20 @@ def test_the_hunt_finds_a_secret_in_a_probe(monkeypatch: pytest.MonkeyPatch) -> 
         yield Probe("careless", "leak", f"ask {layout.vault.value('PAYMENT_KEY')}")
 
     plant(Component("careless", lambda layout, server: (), probes=probes), monkeypatch)
-    assert len(leaks(*hunted("trio"))) == 3
+    assert len(leaks(*hunted_anew("trio"))) == 3
 
 
 def test_the_hunt_finds_a_private_key(monkeypatch: pytest.MonkeyPatch) -> None:
     plant(Component("careless", lambda layout, server: [File("/etc/leak", layout.vault.ca_key)]), monkeypatch)
-    assert len(leaks(*hunted("trio"))) == 3
+    assert len(leaks(*hunted_anew("trio"))) == 3
 
 
+@cache
 def hunted(name: str) -> tuple[Design, frozenset[str]]:
+    return hunted_anew(name)
+
+
+def hunted_anew(name: str) -> tuple[Design, frozenset[str]]:
     vault: TellingVault = telling_vault()
     design = design_of(with_secrets(example(name)), vault)
     return design, secrets_of(vault, design)

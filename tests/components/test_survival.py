@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from itertools import combinations
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from colonnade.components import discover
 from colonnade.model.component import Tier
@@ -33,29 +32,29 @@ def test_everybody_serves_and_nobody_does_not(name: str, survives: Survives) -> 
 
 @each_example
 @each_tier
-@settings(max_examples=20, deadline=None)
-@given(data=st.data())
-def test_more_servers_never_serve_less(name: str, survives: Survives, data: st.DataObject) -> None:
+def test_more_servers_never_serve_less(name: str, survives: Survives) -> None:
     site = example(name)
-    more = frozenset(data.draw(st.sets(st.sampled_from(sorted(everyone(site))))))
-    fewer = frozenset(data.draw(st.sets(st.sampled_from(sorted(more))))) if more else more
-    many, few = survives(site, more), survives(site, fewer)
-    assert many and few
-    assert (many.serving, many.can_lose, many.alive) >= (few.serving, few.can_lose, few.alive)
-    assert many.can_lose >= few.can_lose
+    names = everyone(site)
+    tiers = {
+        frozenset(alive): survives(site, frozenset(alive))
+        for count in range(len(names) + 1)
+        for alive in combinations(names, count)
+    }
+    for alive, many in tiers.items():
+        for few in (tiers[alive - {lost}] for lost in alive):
+            assert (many.serving, many.can_lose, many.alive) >= (few.serving, few.can_lose, few.alive), alive
+            assert many.can_lose >= few.can_lose, alive
 
 
 @each_example
 @each_tier
-@settings(max_examples=20, deadline=None)
-@given(data=st.data())
-def test_it_may_lose_as_many_as_it_says_and_no_more(name: str, survives: Survives, data: st.DataObject) -> None:
+def test_it_may_lose_as_many_as_it_says_and_no_more(name: str, survives: Survives) -> None:
     site = example(name)
     tier = survives(site, everyone(site))
     assert tier
-    order = data.draw(st.permutations(sorted(members(site, survives))))
-    assert serving(survives(site, everyone(site) - set(order[: tier.can_lose])))
-    assert not serving(survives(site, everyone(site) - set(order[: tier.can_lose + 1])))
+    for count, serves in ((tier.can_lose, True), (tier.can_lose + 1, False)):
+        for lost in combinations(members(site, survives), count):
+            assert serving(survives(site, everyone(site) - set(lost))) == serves, lost
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -32,9 +32,10 @@ MAIL = SmtpTable(host="mail.example.com:587", sender="alerts@example.com")
 each_example = pytest.mark.parametrize("name", NAMES)
 
 
+@cache
 def content(name: str, path: str) -> Any:
     monitor = designed(name).layout.with_role(Role.MONITOR)[0]
-    return yaml.safe_load(file_of(designed(name), monitor.name, path))
+    return yaml.load(file_of(designed(name), monitor.name, path), yaml.CSafeLoader)
 
 
 def measured(layout: Layout) -> Iterator[Listener]:

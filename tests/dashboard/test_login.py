@@ -139,6 +139,7 @@ def test_logging_out_takes_the_cookie_away() -> None:
     assert (status, "Max-Age=0" in headers["set-cookie"]) == (303, True)
 
 
-def test_passwords_are_hashed_with_their_salt() -> None:
+def test_passwords_are_hashed_with_their_salt(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("colonnade.model.passwords.COST", 2)
     assert hashed("a", b"1") == hashed("a", b"1") != hashed("a", b"2")
     assert "right" not in repr(USERS)

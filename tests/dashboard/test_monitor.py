@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import cached_property
 from pathlib import Path
 from random import choice
 from time import monotonic, sleep
@@ -35,6 +36,8 @@ from tests.components.test_dashboard import HOST, OPTIONS, unpacked
 from tests.dashboard.test_metrics import answers
 from tests.sites import example, measured, with_options
 
+pytestmark = pytest.mark.slow
+
 # Seconds that a busy computer may take for what an idle one does at once.
 PATIENCE = 60.0
 # Below those that the kernel gives to outgoing connections, which would take one between its choice and its use.
@@ -52,7 +55,8 @@ class Monitor:
         connection.request(method, path, body, {"Host": HOST, **headers})
         return connection.getresponse()
 
-    def log_in(self) -> dict[str, str]:
+    @cached_property
+    def cookie(self) -> dict[str, str]:
         answer = self.ask("POST", "/login", "name=ada&password=correct+horse")
         assert answer.status == 303
         return {"Cookie": answer.headers["set-cookie"].partition(";")[0]}
@@ -190,19 +194,18 @@ def test_only_a_user_sees_the_site(monitor: Monitor) -> None:
     assert monitor.ask("GET", "/healthz").read() == b"ok\n"
     assert monitor.ask("GET", "/").headers["location"] == "/login"
     assert monitor.ask("GET", "/events").status == 401
-    text = monitor.await_page("Serving", monitor.log_in())
+    text = monitor.await_page("Serving", monitor.cookie)
     assert "database primary" in text
     assert "Prometheus on localhost" in text
 
 
 def test_it_shows_prometheus_its_certificate(monitor: Monitor) -> None:
-    monitor.await_page("Serving", monitor.log_in())
+    monitor.await_page("Serving", monitor.cookie)
     assert set(monitor.prometheus.shown) == {"dashboard-client"}
 
 
-@pytest.mark.slow
 def test_it_follows_what_prometheus_tells_and_says_when_that_ends(monitor: Monitor) -> None:
-    cookie = monitor.log_in()
+    cookie = monitor.cookie
     monitor.await_page("Serving", cookie)
     up = monitor.prometheus.answers["up"]
     gone = {each.labels["server"]: each for each in up}["web1"]

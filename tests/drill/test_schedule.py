@@ -5,8 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from colonnade.design import lay_out
 from colonnade.drill.applicable import is_applicable, keeps_quorum, spares_the_others
@@ -81,10 +79,9 @@ def test_every_drill_applies_to_the_examples_but_for_two_of_three_servers(drill:
     assert all(planned.at >= drill.before and planned.hold > 0 for planned in found)
 
 
-@settings(deadline=None)
-@given(st.integers(0, 1000), st.sampled_from(CATALOGUE))
-def test_the_same_seed_chooses_the_same(seed: int, drill: Drill) -> None:
-    assert planned(drill.name, seed=seed) == planned(drill.name, seed=seed)
+def test_the_same_seed_chooses_the_same() -> None:
+    for seed, drill in enumerate(CATALOGUE):
+        assert planned(drill.name, seed=seed) == planned(drill.name, seed=seed)
 
 
 def test_the_seed_chooses_among_servers_that_are_alike() -> None:

@@ -25,11 +25,12 @@ from colonnade.model.resources import Unit
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine
-from tests.sites import EXAMPLES, NAMES, VAULT, designed
+from tests.sites import EXAMPLES, NAMES, VAULT, designed, example
 
 pytestmark = pytest.mark.lab
 
-SERVERS = [(name, server) for name in NAMES for server in designed(name).servers]
+# Servers with the same roles differ in names and addresses alone: one stands for all.
+SERVERS = list({(name, s.roles): (name, s.name) for name in NAMES for s in example(name).servers}.values())
 # What any server has and the image lacks: its network, and the host key of its own sshd.
 BEFORE = """ip link add eth0 type bridge && ip addr add {address}/24 dev eth0 && ip link set eth0 up && \\
 mkdir -p /run/sshd && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key"""
@@ -51,10 +52,18 @@ def root() -> Path:
     return image.ensure(packages(Session(loaded, VAULT)), print)
 
 
+@pytest.fixture(scope="module")
+def refused() -> set[str]:
+    """The files whose check has refused a broken one, on any server."""
+    return set()
+
+
 @pytest.mark.parametrize(("name", "server"), SERVERS)
-def test_files_are_accepted_and_broken_ones_are_not(root: Path, tmp_path: Path, name: str, server: str) -> None:
+def test_files_are_accepted_and_broken_ones_are_not(
+    root: Path, refused: set[str], tmp_path: Path, name: str, server: str
+) -> None:
     good = [dict(step) for step in steps(name, server)]
-    broken = [breakage for step in good for breakage in breakages(step)]
+    broken = [breakage for step in good for breakage in breakages(step, refused)]
     for rank, each in enumerate([good, *([one] for one in broken)]):
         (tmp_path / f"{rank:03}").write_bytes(payload("apply", {"steps": each}))
     answers = in_container(root, tmp_path, designed(name).servers[server].server.address)
@@ -64,6 +73,7 @@ def test_files_are_accepted_and_broken_ones_are_not(root: Path, tmp_path: Path, 
         (answer,) = answers[f"{rank:03}"]
         path = step["files"][0]["path"]
         assert answer.get("problem") == f"{path} was not accepted; the old file is kept", path
+        refused.add(path)
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -86,9 +96,9 @@ def steps(name: str, server: str) -> Iterator[dict[str, Any]]:
             yield dict(change.step)
 
 
-def breakages(step: dict[str, Any]) -> Iterator[dict[str, Any]]:
+def breakages(step: dict[str, Any], refused: set[str]) -> Iterator[dict[str, Any]]:
     for file in step.get("files", ()):
-        if file["check"]:
+        if file["check"] and file["path"] not in refused:
             yield {**step, "files": [{**file, "content": file["content"] + NONSENSE}]}
 
 

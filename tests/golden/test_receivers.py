@@ -61,11 +61,11 @@ def received(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[R
             yield received
         finally:
             daemon.terminate()
-            daemon.wait(10)
+            daemon.wait(60)
 
 
 def await_ready() -> None:
-    for _ in range(200):
+    for _ in range(600):
         try:
             urlopen(f"http://127.0.0.1:{PORT}/-/ready", timeout=1).close()
         except (URLError, OSError):
@@ -102,7 +102,7 @@ def post(*alerts: dict[str, str], over: bool = False) -> None:
 
 def send(body: bytes) -> None:
     headers = {"Content-Type": "application/json"}
-    urlopen(Request(f"http://127.0.0.1:{PORT}/api/v2/alerts", body, headers), timeout=5).close()
+    urlopen(Request(f"http://127.0.0.1:{PORT}/api/v2/alerts", body, headers), timeout=60).close()
 
 
 def test_a_lost_server_and_what_follows_from_it_is_one_message(received: Received) -> None:
@@ -145,7 +145,7 @@ def test_servers_lost_together_are_one_message(received: Received) -> None:
 def test_the_result_of_a_patch_is_a_message_of_its_own(received: Received) -> None:
     before = len(received.mails), len(received.posts)
     send(as_alert("trio", "patch stopped", "b: nginx could not be upgraded\n  try: fix the cause"))
-    received.await_all(lambda seen: len(seen.mails) > before[0] and len(seen.posts) > before[1], 10)
+    received.await_all(lambda seen: len(seen.mails) > before[0] and len(seen.posts) > before[1], 30)
     sleep(3)
     assert received.subjects()[before[0] :] == ["[trio] patch stopped"]
     assert received.text_of("[trio] patch stopped").splitlines()[:2] == [

@@ -10,6 +10,7 @@ import random
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any, cast
 
@@ -81,7 +82,12 @@ SQL = random.Random(1).randbytes(600_000).hex().encode()
 
 @pytest.mark.parametrize(
     "compress",
-    [gzip.compress, lzma.compress, bz2.compress, pytest.param(zstd, marks=needs_zstd)],
+    [
+        partial(gzip.compress, compresslevel=1),
+        partial(lzma.compress, preset=0),
+        partial(bz2.compress, compresslevel=1),
+        pytest.param(zstd, marks=needs_zstd),
+    ],
     ids=["gz", "xz", "bz2", "zst"],
 )
 def test_a_compressed_dump_is_unpacked_on_the_way_and_committed_only_when_it_is_whole(

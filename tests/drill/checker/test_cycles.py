@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from itertools import pairwise
-
-from hypothesis import given, settings
-from hypothesis import strategies as st
+from random import Random
 
 from colonnade.drill.checker.cycles import Arc, cheapest_cycle, components
 
 Costs = dict[tuple[int, int], int]
-GRAPHS = st.dictionaries(st.tuples(st.integers(0, 7), st.integers(0, 7)), st.integers(1, 9), max_size=20)
+
+
+def random_graph(seed: int) -> Costs:
+    chance = Random(seed)
+    return {(chance.randrange(8), chance.randrange(8)): chance.randint(1, 9) for _ in range(chance.randrange(21))}
+
+
+GRAPHS = [random_graph(seed) for seed in range(300)]
 
 
 def arcs(costs: Costs) -> dict[int, list[Arc[str]]]:
@@ -33,26 +38,24 @@ def distances(costs: Costs) -> Costs:
     return found
 
 
-@settings(max_examples=200, deadline=None)
-@given(GRAPHS)
-def test_components_are_the_nodes_that_reach_each_other(costs: Costs) -> None:
-    there = distances(costs)
-    together = {frozenset({a, *(b for b in range(8) if (a, b) in there and (b, a) in there)}) for a in range(8)}
-    assert {frozenset(component) for component in components(arcs(costs))} == {
-        each for each in together if len(each) > 1
-    }
+def test_components_are_the_nodes_that_reach_each_other() -> None:
+    for costs in GRAPHS:
+        there = distances(costs)
+        together = {frozenset({a, *(b for b in range(8) if (a, b) in there and (b, a) in there)}) for a in range(8)}
+        assert {frozenset(component) for component in components(arcs(costs))} == {
+            each for each in together if len(each) > 1
+        }
 
 
-@settings(max_examples=200, deadline=None)
-@given(GRAPHS)
-def test_the_cycle_found_is_one_and_there_is_no_cheaper(costs: Costs) -> None:
-    there = distances(costs)
-    for group in components(arcs(costs)):
-        labels = cheapest_cycle(arcs(costs), group[0], set(group))
-        steps = [(int(label[0]), int(label[1])) for label in labels]
-        assert steps[0][0] == steps[-1][1] == group[0]
-        assert all(one[1] == other[0] for one, other in pairwise(steps))
-        assert sum(costs[step] for step in steps) == there[group[0], group[0]]
+def test_the_cycle_found_is_one_and_there_is_no_cheaper() -> None:
+    for costs in GRAPHS:
+        there = distances(costs)
+        for group in components(arcs(costs)):
+            labels = cheapest_cycle(arcs(costs), group[0], set(group))
+            steps = [(int(label[0]), int(label[1])) for label in labels]
+            assert steps[0][0] == steps[-1][1] == group[0]
+            assert all(one[1] == other[0] for one, other in pairwise(steps))
+            assert sum(costs[step] for step in steps) == there[group[0], group[0]]
 
 
 def test_a_long_chain_needs_no_deep_stack() -> None:
