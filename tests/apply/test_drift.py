@@ -36,7 +36,7 @@ def test_a_plan_names_what_differs_and_nothing_else(disturbance: Disturbance, da
     assert named_by(list(plan.changes)) == named
     assert {change.server for change in plan.changes} <= {server}
     carry_out(plan, world)
-    assert make_plan(design, read(world)).changes == ()
+    assert make_plan(design, {server: world[server].actual()}).changes == ()
     assert world[server].stale() == {}
 
 

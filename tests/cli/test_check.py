@@ -65,6 +65,7 @@ def test_a_requirement_that_does_not_exist(spec: Path) -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_package_that_needs_a_compiler(spec: Path) -> None:
     source_package(spec.parent / "shop/index", "native", before=COMPILES)
     require(spec, f"{LOCAL}native==1\n")
@@ -79,6 +80,7 @@ def test_an_index_that_does_not_answer_is_a_warning(spec: Path, capsys: pytest.C
     assert warning in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_second_check_asks_no_index(spec: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     source_package(spec.parent / "shop/index", "plain")
     require(spec, f"{LOCAL}plain==1\n")
@@ -87,6 +89,7 @@ def test_a_second_check_asks_no_index(spec: Path, monkeypatch: pytest.MonkeyPatc
     check(spec)
 
 
+@pytest.mark.slow
 def test_a_module_of_a_required_package(spec: Path) -> None:
     source_package(spec.parent / "shop/index", "plain")
     source_package(spec.parent / "shop/index", "granian")

@@ -37,6 +37,7 @@ def _way(came_from: dict[Cluster, tuple[Cluster, str] | None], cluster: Cluster)
     return way[::-1]
 
 
+@pytest.mark.slow
 def test_a_primary_that_only_etcd_hears() -> None:
     assert way_to_a_loss(cluster_of_three(Budget(), ALONE)) == []
 
@@ -49,6 +50,7 @@ def changed(monkeypatch: pytest.MonkeyPatch) -> Iterator[pytest.MonkeyPatch]:
     next_call_of.cache_clear()
 
 
+@pytest.mark.slow
 def test_clocks_that_were_set_back(changed: pytest.MonkeyPatch) -> None:
     """Every fence is from the future. It is reviewed all the same, and nothing is lost."""
     changed.setattr(Outside, "fence_age", -3600.0)
@@ -56,6 +58,7 @@ def test_clocks_that_were_set_back(changed: pytest.MonkeyPatch) -> None:
     assert way_to_a_loss(cluster_of_three(Budget(), ALONE)) == []
 
 
+@pytest.mark.slow
 def test_it_finds_what_a_fence_is_for(changed: pytest.MonkeyPatch) -> None:
     changed.setattr(Outside, "fence", lambda *_: None)
     way = way_to_a_loss(cluster_of_three(Budget(repairs=1), ALONE))

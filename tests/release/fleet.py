@@ -11,6 +11,7 @@ import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
@@ -186,8 +187,10 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     # The agent's program is in this process already; tests/onhost sends it.
     patch.setattr(agent, "_source", lambda name: "")
     patch.setattr(gate, "get", get)
-    patch.setattr(gate, "BETWEEN", 0.001)
-    patch.setattr(gate, "SOON", 0.001)
+    # Time passes only as the gate looks at its clock, however busy this computer is.
+    patch.setattr(gate, "monotonic", count(step=0.05).__next__)
+    patch.setattr(gate, "BETWEEN", 0)
+    patch.setattr(gate, "SOON", 0)
     return world
 
 

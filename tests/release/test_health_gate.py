@@ -19,6 +19,7 @@ from tests.sites import designed
 
 LAYOUT = designed("guestbook").layout
 APP = LAYOUT.site.apps[0]
+CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
 @pytest.mark.parametrize(
@@ -37,7 +38,7 @@ def test_only_the_workers_own_good_answer_counts(status: int, by: str, problem: 
 
 def test_the_workers_of_a_server_have_the_endpoints_names() -> None:
     servers = LAYOUT.with_role(Role.APP)
-    gate = HealthGate(LAYOUT, APP, ssl.create_default_context())
+    gate = HealthGate(LAYOUT, APP, CONTEXT)
     assert gate.names(servers[1], ("1b", "2b")) == ("app2-1b", "app2-2b")
 
 
@@ -64,9 +65,9 @@ def passes(monkeypatch: pytest.MonkeyPatch, statuses: list[int], hold: float = 0
     monkeypatch.setattr(module, "get", get)
     # Each request takes 10 ms, however busy this computer is.
     monkeypatch.setattr(module, "monotonic", lambda: len(asked) / 100)
-    monkeypatch.setattr(module, "BETWEEN", 0.01)
-    monkeypatch.setattr(module, "SOON", 0.01)
-    gate = HealthGate(LAYOUT, APP, ssl.create_default_context())
+    monkeypatch.setattr(module, "BETWEEN", 0)
+    monkeypatch.setattr(module, "SOON", 0)
+    gate = HealthGate(LAYOUT, APP, CONTEXT)
 
     async def watch() -> None:
         await gate.wait_healthy(("app1-1",), 0.3, broken)
@@ -118,7 +119,7 @@ def test_a_lost_balancer_is_no_unhealthy_release(monkeypatch: pytest.MonkeyPatch
     publics = {"lb1": ("203.0.113.2", "203.0.113.4"), "lb2": ("203.0.113.3",)}
     servers = tuple(replace(server, public=publics.get(server.name, ())) for server in LAYOUT.site.servers)
     layout = replace(LAYOUT, site=replace(LAYOUT.site, vips=(), servers=servers))
-    asyncio.run(HealthGate(layout, APP, ssl.create_default_context()).stay_healthy(("app1-1",), 0.05))
+    asyncio.run(HealthGate(layout, APP, CONTEXT).stay_healthy(("app1-1",), 0.05))
 
 
 def test_the_last_answer_has_to_be_a_good_one(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -137,6 +138,6 @@ def test_a_worker_that_ends_again_and_again_is_not_waited_for(monkeypatch: pytes
     monkeypatch.setattr(module, "get", get)
     monkeypatch.setattr(module, "BETWEEN", 0.01)
     monkeypatch.setattr(module, "SOON", 0.01)
-    gate = HealthGate(LAYOUT, APP, ssl.create_default_context())
+    gate = HealthGate(LAYOUT, APP, CONTEXT)
     with pytest.raises(Unhealthy, match="keeps exiting"):
         asyncio.run(gate.wait_healthy(("app1-1",), 60, broken))

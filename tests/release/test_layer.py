@@ -142,6 +142,7 @@ def test_an_image_gets_the_apps_user_and_keeps_its_own(folder: Path, monkeypatch
     assert lacking(folder, layer("root", [*members, Member("b.py", b"x = 1\n")])) == []
 
 
+@pytest.mark.slow
 def test_a_changed_line_among_30000_files_sends_under_100_kb(folder: Path) -> None:
     """With the program that answers, which each of the two connections gets."""
     names = [f"usr/lib/node_modules/package-{number // 40}/dist/file-{number}.js" for number in range(30_000)]

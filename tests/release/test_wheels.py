@@ -10,6 +10,8 @@ from colonnade.errors import UserError
 from tests.release.conftest import Build, Write
 from tests.release.source_packages import COMPILES, source_package
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def require(write: Write, folder: Path) -> Write:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager, closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -24,9 +24,10 @@ async def started(process: asyncssh.SSHServerProcess[bytes]) -> None:
     child = await asyncio.create_subprocess_exec("sh", "-c", str(process.command), stdin=pipe, stdout=pipe, stderr=pipe)
     assert child.stdin and child.stdout and child.stderr
     task = asyncio.create_task(passed(process.stdin, child.stdin))
-    await asyncio.gather(passed(child.stdout, process.stdout), passed(child.stderr, process.stderr))
-    task.cancel()
-    with suppress(OSError):
+    # Also when the loop ends first: a child that outlives it is a warning in some later test.
+    with closing(child._transport), suppress(OSError):
+        await asyncio.gather(passed(child.stdout, process.stdout), passed(child.stderr, process.stderr))
+        task.cancel()
         process.exit(await child.wait())
 
 

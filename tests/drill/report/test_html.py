@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import replace
+from functools import cache
 from itertools import pairwise
 from xml.etree.ElementTree import Element
 
@@ -28,9 +29,14 @@ CAMPAIGNS: dict[str, Callable[[], Campaign]] = {
 NASTY = """<b>&"'</td></script><script>alert(1)</script>\x1b[31m\x00{{ 7 * 7 }}"""
 
 
-@pytest.fixture(scope="module", params=CAMPAIGNS)
+@cache
+def report(name: str) -> str:
+    return as_html(CAMPAIGNS[name]())
+
+
+@pytest.fixture(params=CAMPAIGNS)
 def html(request: pytest.FixtureRequest) -> str:
-    return as_html(CAMPAIGNS[request.param]())
+    return report(request.param)
 
 
 @pytest.fixture
@@ -78,7 +84,7 @@ def test_every_picture_has_words_or_is_hidden(tree: Element) -> None:
 
 
 def test_verdicts_are_told_by_word_and_shape() -> None:
-    tree = page(stories.campaign())
+    tree = parse(report("each"))
     elements = [element for element in tree.iter("span") if (element.get("class") or "").startswith("verdict")]
     assert {words_of(element) for element in elements} == {"pass", "fail", "unknown"}
     for element in elements:
@@ -89,11 +95,11 @@ def test_verdicts_are_told_by_word_and_shape() -> None:
 def test_only_what_html_itself_leaves_empty_is_closed_at_once() -> None:
     """`<td />` is one element to XML and an open one to HTML."""
     shapes = {"circle", "g", "line", "path", "rect", "use"}
-    assert set(re.findall(r"<(\w+)[^<>]*/>", as_html(stories.campaign()))) <= {"meta", *shapes}
+    assert set(re.findall(r"<(\w+)[^<>]*/>", report("each"))) <= {"meta", *shapes}
 
 
 def test_the_verdict_stands_on_top_and_every_drill_in_the_summary() -> None:
-    tree = page(stories.campaign())
+    tree = parse(report("each"))
     assert words_of(next(tree.iter("h1"))) == "6 drills: 1 failed, 2 unknown, 3 passed"
     (summary,) = tables(tree, "Each drill")
     rows = {row[0]: row[1:] for row in summary[1:]}
