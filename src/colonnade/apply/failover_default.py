@@ -11,11 +11,11 @@ from colonnade.model.site import Role, Site
 
 TURNS_ON = (
     "fast_failover will be turned on, the default with three database servers: a primary whose server is lost is "
-    "replaced after about 4 s instead of 22 s. To keep it off, set `fast_failover = false` in [postgres]"
+    "replaced before its lease of 20 s ends. To keep it off, set `fast_failover = false` in [postgres]"
 )
 TURNS_OFF = (
     'fast_failover will be turned off, because it needs three database servers and durability "quorum" or "sync": '
-    "a primary whose server is lost is replaced after about 22 s instead of 4 s"
+    "a primary whose server is lost is replaced only after its lease of 20 s"
 )
 
 

@@ -22,7 +22,7 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.restore.moments import describe_moment
 
-app = typer.Typer(help="List the database's backups, and make one.", no_args_is_help=True)
+app = typer.Typer(help="List, make and verify backups of the database.", no_args_is_help=True)
 VERSION = 1
 ROW = "{:<22}{:<8}{:<12}{:>12}"
 OFF = UserError("backups", "this site has no backups", "add [backups] with days = 14 to the spec, and apply")
@@ -32,7 +32,7 @@ OFF = UserError("backups", "this site has no backups", "add [backups] with days 
 def list_backups(
     file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None, output: OutputOption = "text"
 ) -> None:
-    """List the backups, and say how far back the database can go."""
+    """List the backups, and the earliest time that can be restored."""
     session = open_session(file, environment)
     backups, since = asyncio.run(_read(session))
     if output == "json":
@@ -62,7 +62,7 @@ def now(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) 
 
 @app.command()
 def verify(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
-    """Restore the newest backup beside the database, check it, and say how long that took."""
+    """Restore the newest backup beside the database and check it. Prints how long that took."""
     asyncio.run(_verify(open_session(file, environment)))
 
 
@@ -72,7 +72,7 @@ def sheet(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Print the page that brings the site back after the loss of everything. It contains secrets: put it in a safe."""
+    """Print the recovery sheet, for the loss of all servers. It contains secrets: keep it in a safe place."""
     session = open_session(file, environment)
     if not session.site.option(BackupOptions).bucket:
         problem = "the backups are on the site's own servers, and are lost with them"

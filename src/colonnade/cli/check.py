@@ -31,7 +31,7 @@ def check(
     connect: ConnectOption = False,
     output: OutputOption = "text",
 ) -> None:
-    """Validate the spec and its apps, and print what it describes. Connects to servers with --connect alone."""
+    """Validate the spec and its apps. Connects to the servers only with --connect."""
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
     check_apps(session)

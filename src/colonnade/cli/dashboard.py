@@ -37,7 +37,7 @@ def dashboard(
     port: PortOption = 0,
     browser: BrowserOption = True,
 ) -> None:
-    """Serve the dashboard on this computer until Ctrl-C. It only looks, and only this computer can open it."""
+    """Show the site in a browser, until Ctrl-C. The page is read-only, and only this computer can open it."""
     session = open_session(file, environment)
     with suppress(KeyboardInterrupt):
         asyncio.run(_serve(session, port, browser))

@@ -28,6 +28,7 @@ from colonnade.restore.follow import copied, finish, follow
 SourceArgument = Annotated[
     str, typer.Argument(metavar="DUMP_OR_URL", help="a file of pg_dump, or postgresql://USER:PASSWORD@HOST/DATABASE")
 ]
+UrlArgument = Annotated[str, typer.Argument(metavar="URL", help="postgresql://USER:PASSWORD@HOST/DATABASE")]
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
 
 app = typer.Typer(help="Import an app's database, or export it to a file.", no_args_is_help=True)
@@ -71,7 +72,7 @@ async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
 
 @app.command("follow")
 def follow_database(
-    source: SourceArgument,
+    source: UrlArgument,
     app: AppOption = None,
     finish: Annotated[
         bool, typer.Option("--finish", help="stop following, after writes to the old database have stopped")

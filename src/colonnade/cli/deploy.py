@@ -63,7 +63,7 @@ def deploy(
     again: AgainOption = False,
     output: OutputOption = "text",
 ) -> None:
-    """Build a release on this computer and deploy it to one server after the other."""
+    """Build a release and deploy it, one server at a time. Rolls back if it is unhealthy."""
     session = open_session(file, environment)
     lower_priority(session)
     deployed = list[Deployed]()

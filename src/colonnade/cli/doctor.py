@@ -22,7 +22,7 @@ from colonnade.remote.fleet import open_fleet
 def doctor(
     file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None, output: OutputOption = "text"
 ) -> None:
-    """Print what will break, the soonest first, and what to do. Exits 1 if something breaks within 14 days."""
+    """Print what will break soon, and what to do. Exits 1 if something breaks within 14 days."""
     session = open_session(file, environment)
     findings = asyncio.run(_diagnose(session))
     if output == "json":

@@ -34,7 +34,7 @@ def drain(
     environment: EnvironmentOption = None,
     within: WithinOption = 60,
 ) -> None:
-    """Take a server out of rotation: it gets no new requests, requests in flight end, its primaries move."""
+    """Take a server out of rotation. It gets no new requests, in-flight requests finish, and its primaries move."""
     session = open_session(file, environment)
     asyncio.run(_drain(session, _server(session, name), within))
 

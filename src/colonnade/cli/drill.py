@@ -58,7 +58,7 @@ ReportOption = Annotated[
     Path | None, typer.Option("--report", help="folder for report.html and report.json; beside the spec when not set")
 ]
 
-app = typer.Typer(help="Inject faults under load, and verify that the site survives them.", no_args_is_help=True)
+app = typer.Typer(help="Inject faults under load, and check the outcome.", no_args_is_help=True)
 
 
 @app.command("list")
@@ -85,7 +85,7 @@ def run_drills(
     output: OutputOption = "text",
     report: ReportOption = None,
 ) -> None:
-    """Run drills. The exit code is 1 if one fails or is inconclusive."""
+    """Run drills. Exits 1 if one fails or is inconclusive."""
     session = open_session(file, environment)
     target = drill_target(session)
     _require_permission(target, on_production)

@@ -20,5 +20,5 @@ def execute(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Run a command in the live release's environment: colonnade exec -- python -m shop.tool"""
+    """Run a command in the live release. Example: `colonnade exec -- python -m shop.tool`"""
     raise typer.Exit(run_in_app(file, environment, app, on, lambda chosen: in_release(chosen, command)))

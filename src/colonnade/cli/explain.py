@@ -10,7 +10,7 @@ from colonnade.spec.tables import schema
 
 
 def explain(
-    key: Annotated[str, typer.Argument(help="As in balance.algorithm; every table when left out.")] = "",
+    key: Annotated[str, typer.Argument(help="Such as balance.algorithm; default: list all tables.")] = "",
 ) -> None:
     """Explain a key of colonnade.toml: meaning, type, default."""
     typer.echo(schema.explain(key))

@@ -12,6 +12,7 @@ from typing import Annotated, NoReturn
 
 import typer
 
+from colonnade.cli.common.command_list import CommandList
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.verbs import VERBS
 from colonnade.errors import Exit, UserError
@@ -34,7 +35,9 @@ def build(verbs: dict[str, str]) -> typer.Typer:
     """The command line with these verbs."""
     app = typer.Typer(
         name="colonnade",
+        cls=CommandList,
         help="High availability for a web application on a few plain Debian servers, from one file.",
+        epilog="Begin with `colonnade init`. `colonnade COMMAND --help` has the options of a command.",
         no_args_is_help=True,
         add_completion=len(verbs) > 1,
         pretty_exceptions_enable=False,
@@ -44,7 +47,7 @@ def build(verbs: dict[str, str]) -> typer.Typer:
         module, _, name = target.partition(":")
         function = getattr(import_module(f"colonnade.cli.{module}"), name)
         if isinstance(function, typer.Typer):
-            app.add_typer(function, name=verb)
+            app.add_typer(function, name=verb, cls=CommandList)
         else:
             app.command(verb)(function)
     # With a single command Typer would drop its name.

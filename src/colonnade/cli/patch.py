@@ -56,7 +56,7 @@ def patch(
     environment: EnvironmentOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """Install Debian's updates on all servers, one after the other, and reboot or restart what needs it."""
+    """Install Debian's updates, one server at a time. Reboots or restarts what needs it."""
     session = open_session(file, environment)
     servers = selected_servers(session.site, role, on or (), without or ())
     design = session.known_design()

@@ -26,9 +26,9 @@ def plan(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     output: OutputOption = "text",
-    exit_code: Annotated[bool, typer.Option("--exit-code", help="exit code 2 if changes are pending")] = False,
+    exit_code: Annotated[bool, typer.Option("--exit-code", help="exit with 2 if changes are pending")] = False,
 ) -> None:
-    """Print what apply would change: file diffs, and the effect of each step on the site."""
+    """Print what apply would change. Shows file diffs, and the effect of each step on the site."""
     session = open_session(file, environment)
     raise typer.Exit(asyncio.run(_plan(session, output, exit_code)))
 

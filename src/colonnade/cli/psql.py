@@ -27,12 +27,14 @@ def psql(
     arguments: ArgumentsArgument = None,
     app: AppOption = None,
     replica: Annotated[bool, typer.Option("--replica", help="read from a replica")] = False,
-    beside: Annotated[bool, typer.Option("--beside", help="the copy that `colonnade restore` has made")] = False,
+    beside: Annotated[
+        bool, typer.Option("--beside", help="the copy that `colonnade restore --beside` has made")
+    ] = False,
     admin: Annotated[bool, typer.Option("--admin", help="as the superuser, not as the app")] = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Open a shell in an app's database: colonnade psql -- -c "SELECT count(*) FROM orders" """
+    """Open psql in an app's database. Example: `colonnade psql -- -c "SELECT count(*) FROM orders"`"""
     session = open_session(file, environment)
     name = selected_app(session.site, app).name
     role = "" if admin else f"env PGOPTIONS='-c role={name}' "

@@ -21,7 +21,7 @@ def releases(
     app: AppOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """List the releases that rollback can use: who deployed them, when, which revision, where they are live."""
+    """List the releases that rollback can use. Shows who deployed them, when, and where they are live."""
     session = open_session(file, environment)
     which = selected_app(session.site, app)
     state = asyncio.run(_survey(session, which))

@@ -61,7 +61,7 @@ def restore(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Restore the database of an earlier moment: in place of the running one, or with --beside as a copy to read."""
+    """Restore the database to an earlier time. Replaces the running one, or with --beside makes a read-only copy."""
     if [bool(to), end_beside, undo, from_nothing].count(True) != 1:
         expected = "expected one of --to, --undo, --end-beside and --from-nothing"
         raise UserError("restore", expected, "colonnade restore --help", exit_code=Exit.USAGE)

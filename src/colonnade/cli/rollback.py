@@ -30,7 +30,7 @@ def rollback(
     ] = False,
     reachable: ReachableOption = False,
 ) -> None:
-    """Return to an earlier release, one server after the other. Also reverts an interrupted deploy."""
+    """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
     session = open_session(file, environment)
     lower_priority(session)
     asyncio.run(_roll_back(session, selected_app(session.site, app), release, across, reachable))

@@ -25,7 +25,7 @@ def run_once(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Run a job of the spec now, on one server. Exits 75 while the site runs it already."""
+    """Run a scheduled job now, on one server. Exits 75 if it is already running."""
     raise typer.Exit(run_in_app(file, environment, app, on, lambda chosen: job_command(chosen, job)))
 
 

@@ -41,7 +41,7 @@ def scale(
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
-    """Add or remove servers: edits the spec and applies it. In the lab it creates and deletes machines."""
+    """Add or remove servers. Edits the spec and applies it. In the lab it creates and deletes machines."""
     loaded = load(file, environment)
     order = _addressed(loaded, _parse_order(loaded, targets or [], add or [], remove or []))
     path = _role_name(loaded, order)

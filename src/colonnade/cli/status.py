@@ -36,7 +36,7 @@ def status(
     output: OutputOption = "text",
     watch: WatchOption = False,
 ) -> None:
-    """Print whether the site serves, and how many servers each tier can lose. Exits 1 when it is down or unknown."""
+    """Print the site's health. Shows how many servers each tier can lose. Exits 1 if it is down or unknown."""
     session = open_session(file, environment)
     status = asyncio.run(_watch(session, output) if watch else _once(session, output))
     raise typer.Exit(Exit.OK if status.verdict in (SERVING, DEGRADED) else Exit.FAILED)

@@ -24,7 +24,7 @@ def trace(
     environment: EnvironmentOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """Send one request and print its path: address, load balancer, web server, app server and worker, with times."""
+    """Send one request and print each hop. Shows load balancer, web server and worker, with their times."""
     session = open_session(file, environment)
     trace = asyncio.run(_trace(session, url))
     if output == "json":

@@ -33,7 +33,7 @@ def import_uploads(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Copy a folder's files to the site, but none that is newer there. Run it again to go on."""
+    """Copy a folder's files to the site, except those that are newer there. Run it again to resume."""
     if not folder.is_dir():
         raise UserError(str(folder), "is not a folder", exit_code=Exit.USAGE)
     session = open_session(file, environment)
@@ -50,7 +50,7 @@ def export_uploads(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Copy the site's files to a folder, but none that is newer there. Run it again to go on."""
+    """Copy the site's files to a folder, except those that are newer there. Run it again to resume."""
     session = open_session(file, environment)
     chosen = app_with_uploads(session.site, app)
     try:

@@ -100,7 +100,7 @@ class DatabaseReplacement:
         """Returns when they lead or stream."""
         if late := await self._start(names, READY):
             problem = f"does not follow the primary {READY:.0f} s after its start"
-            raise UserError(" and ".join(late), problem, "colonnade logs patroni")
+            raise UserError(" and ".join(late), problem, "colonnade logs -u patroni")
 
     async def _follow(self) -> None:
         """If a failover began shortly after the moment, PostgreSQL gives the new timeline a wrong beginning.

@@ -9,7 +9,7 @@ import typer
 
 FileOption = Annotated[Path, typer.Option("-f", "--file", help="Path of the spec.", show_default=True)]
 EnvironmentOption = Annotated[
-    str | None, typer.Option("-e", "--environment", help="Environment: lays colonnade.NAME.toml over the spec.")
+    str | None, typer.Option("-e", "--environment", help="Merge colonnade.NAME.toml into the spec; `lab` is built in.")
 ]
 OutputOption = Annotated[str, typer.Option("-o", "--output", help="text or json.", callback=lambda v: _known_output(v))]
 YesOption = Annotated[bool, typer.Option("-y", "--yes", help="Do not ask for confirmation.")]

@@ -95,7 +95,7 @@ def database_fleet(site: Site, fleet: Fleet) -> Fleet:
     """Raises UserError unless all of them answer: one that returns later would bring its newer data back."""
     names = [server.name for server in site.with_role(Role.DB)]
     if away := [name for name in names if name in fleet.failures]:
-        hint = "bring it back, or remove it: colonnade scale db"
+        hint = f"bring it back, or remove it: colonnade scale --remove {away[0]}"
         raise UserError(" and ".join(away), "cannot be reached; nothing was changed", hint, exit_code=Exit.UNREACHABLE)
     return Fleet({name: fleet.remotes[name] for name in names})
 

@@ -2,37 +2,50 @@
 
 from __future__ import annotations
 
-# Verb: the module under colonnade.cli and the function or sub-app in it.
-VERBS = {
-    "init": "init:init",
-    "check": "check:check",
-    "plan": "plan:plan",
-    "apply": "apply:apply",
-    "status": "status:status",
-    "doctor": "doctor:doctor",
-    "trace": "trace:trace",
-    "logs": "logs:logs",
-    "exec": "exec:execute",
-    "run-once": "run_once:run_once",
-    "dashboard": "dashboard:dashboard",
-    "deploy": "deploy:deploy",
-    "rollback": "rollback:rollback",
-    "releases": "releases:releases",
-    "backup": "backup:app",
-    "restore": "restore:restore",
-    "psql": "psql:psql",
-    "db": "db:app",
-    "uploads": "uploads:app",
-    "scale": "scale:scale",
-    "drain": "drain:drain",
-    "undrain": "drain:undrain",
-    "patch": "patch:patch",
-    "maintenance": "maintenance:maintenance",
-    "drill": "drill:app",
-    "lab": "lab:app",
-    "secrets": "secrets:app",
-    "schema": "schema:schema",
-    "explain": "explain:explain",
+# By the headings of --help. Verb: the module under colonnade.cli and the function or sub-app in it.
+TOPICS = {
+    "Write the spec": {
+        "init": "init:init",
+        "check": "check:check",
+        "explain": "explain:explain",
+        "schema": "schema:schema",
+        "secrets": "secrets:app",
+    },
+    "Change the servers": {
+        "plan": "plan:plan",
+        "apply": "apply:apply",
+        "scale": "scale:scale",
+        "drain": "drain:drain",
+        "undrain": "drain:undrain",
+        "patch": "patch:patch",
+    },
+    "Run apps": {
+        "deploy": "deploy:deploy",
+        "rollback": "rollback:rollback",
+        "releases": "releases:releases",
+        "exec": "exec:execute",
+        "run-once": "run_once:run_once",
+        "maintenance": "maintenance:maintenance",
+    },
+    "Watch the site": {
+        "status": "status:status",
+        "doctor": "doctor:doctor",
+        "logs": "logs:logs",
+        "trace": "trace:trace",
+        "dashboard": "dashboard:dashboard",
+    },
+    "Manage data": {
+        "backup": "backup:app",
+        "restore": "restore:restore",
+        "psql": "psql:psql",
+        "db": "db:app",
+        "uploads": "uploads:app",
+    },
+    "Test failures": {
+        "lab": "lab:app",
+        "drill": "drill:app",
+    },
 }
+VERBS = {verb: target for verbs in TOPICS.values() for verb, target in verbs.items()}
 GROUPS = tuple(verb for verb, target in VERBS.items() if target.endswith(":app"))
 """Verbs that have verbs of their own."""
