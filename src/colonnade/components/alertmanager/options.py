@@ -82,7 +82,7 @@ class AlertsOptions(Table):
     watchdog: Url | None = Field(
         default=None,
         examples=["https://watch.example.net/shop"],
-        description="URL of an external service that expects a POST each minute and alerts if none arrives",
+        description="URL of an external service that expects a POST every two minutes and alerts if none arrives",
     )
 
     @field_validator("smtp")

@@ -15,7 +15,7 @@ class PrometheusOptions(Table):
         default="docs/runbooks",
         pattern=r"^[^\s\"]+[^/\s\"]$",
         examples=["https://wiki.example.com/runbooks"],
-        description="where your copy of the pages in docs/runbooks is; every alert names its own",
+        description="URL of your copy of docs/runbooks; without a URL, each alert carries its runbook's steps",
     )
     disk: str = Field(
         default="2GB",

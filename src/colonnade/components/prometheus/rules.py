@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
+from colonnade.components.prometheus.runbooks import runbook_annotations
 from colonnade.model.rules import AlertRule, Recording, Rule
 
 # An alert that waits so long is evaluated once a minute, not after each scrape.
@@ -51,6 +52,6 @@ def _alert(rule: AlertRule, runbooks: str) -> dict[str, Any]:
         "annotations": {
             "summary": rule.summary,
             "description": rule.description,
-            "runbook_url": f"{runbooks}/{rule.name}.md",
+            **runbook_annotations(rule.name, runbooks),
         },
     }

@@ -16,7 +16,7 @@ from colonnade.spec.servers import ServerEntries
 
 DNS_ONLY = Note(
     "info",
-    # docs/networks/rented.md
+    # Measured with the first address silent.
     "no vip: DNS names every balancer; when one is lost, browsers use another within 1 s, and programs such as curl "
     "wait up to 137 s",
 )

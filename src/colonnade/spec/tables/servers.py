@@ -42,7 +42,7 @@ class ServersTable(Table):
     """Servers by role, then by name. A role may also be a list of names defined under other roles."""
 
     all: RoleTable | None = Field(
-        default=None, description="every role; but etcd, cache and monitor only where not listed"
+        default=None, description="servers with every role; etcd, cache and monitor can be listed separately"
     )
     lb: RoleTable | None = Field(default=None, description="load balancers: HAProxy, keepalived, the virtual addresses")
     web: RoleTable | None = Field(default=None, description="web servers: nginx, static files")

@@ -54,6 +54,17 @@ groups:
         == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
         }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
       runbook_url: docs/runbooks/TierDown.md
+      steps: 'Look at:
+
+        - Run `colonnade status`.
+
+        - For the database and etcd: did the servers crash, or are they partitioned? A majority must be connected.
+
+        Do:
+
+        - Bring back one server of that tier.
+
+        - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
   - alert: TierAtMinimum
     expr: tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0
     for: 1m
@@ -66,6 +77,16 @@ groups:
         site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier }}:
         {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
       runbook_url: docs/runbooks/TierAtMinimum.md
+      steps: 'Look at:
+
+        - `colonnade status` names the missing server.
+
+        - Usually ServerDown or UnitDown fires too and shows the cause.
+
+        Do:
+
+        - Bring back the missing server before you change any other server of the tier. `colonnade apply` refuses to stop
+        one now.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1h])))
       > 0.0144 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[5m])) /
@@ -81,6 +102,19 @@ groups:
       description: '{{ $value | humanizePercentage }} of the requests of 1h were answered 5xx; the objective is 99.9% availability.
         At this rate a month''s error budget is used up in 2 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h])))
       > 0.006 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[30m])) /
@@ -96,6 +130,19 @@ groups:
       description: '{{ $value | humanizePercentage }} of the requests of 6h were answered 5xx; the objective is 99.9% availability.
         At this rate a month''s error budget is used up in 5 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1h])) / sum(rate(colonnade_request_duration_seconds_count[1h])))
       > 0.144 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[5m])) / sum(rate(colonnade_request_duration_seconds_count[5m])))
@@ -111,6 +158,17 @@ groups:
       description: '{{ $value | humanizePercentage }} of the answers of 1h began later than 1s; the objective is that 99%
         do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
       > 0.06 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[30m])) / sum(rate(colonnade_request_duration_seconds_count[30m])))
@@ -126,6 +184,17 @@ groups:
       description: '{{ $value | humanizePercentage }} of the answers of 6h began later than 1s; the objective is that 99%
         do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
 - name: monitor
   rules:
   - alert: AlertsNotSent
@@ -138,6 +207,15 @@ groups:
       summary: '{{ $labels.server }} cannot send by {{ $labels.integration }}'
       description: The receiver refuses or does not answer. Where there is another receiver, this reached you by that one.
       runbook_url: docs/runbooks/AlertsNotSent.md
+      steps: 'Look at:
+
+        - Run `journalctl -u prometheus-alertmanager -n 20` on the monitor. It shows the receiver''s response.
+
+        Do:
+
+        - If a password or URL is wrong: `colonnade secrets set NAME`, then `colonnade apply`.
+
+        - If a secret URL has another port than 443, add the port to `egress` in `[firewall]`.'
   - alert: Watchdog
     expr: vector(1)
     for: 0s
@@ -148,6 +226,15 @@ groups:
       summary: monitoring is running
       description: Always fires. If an external service stops receiving it, the site is no longer monitored.
       runbook_url: docs/runbooks/Watchdog.md
+      steps: 'Look at:
+
+        - The dashboard shows it under *info*.
+
+        Do:
+
+        - Nothing, while it fires.
+
+        - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
 - name: app
   rules:
   - alert: WorkerOut
@@ -162,6 +249,21 @@ groups:
       summary: worker {{ $labels.exported_server }} gets no requests
       description: It has failed its health checks for a minute; the other workers take its requests.
       runbook_url: docs/runbooks/WorkerOut.md
+      steps: 'Look at:
+
+        - Run `journalctl -u ''colonnade-APP@N*'' -n 50` on the server. Of the two instances of a worker, `N` and `Nb`, one
+        runs.
+
+        - Does the `health` page need the database or another service? It should not.
+
+        - Are all workers of one server out? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`. An app
+        server is not ready while it alone cannot reach the primary, or misses its uploaded files.
+
+        Do:
+
+        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''`.
+
+        - If it started with a deploy: `colonnade rollback`.'
   - alert: QueriesWait
     expr: sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
       > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)
@@ -173,6 +275,21 @@ groups:
       summary: queries to {{ $labels.database }} wait on {{ $labels.server }}
       description: '{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.'
       runbook_url: docs/runbooks/QueriesWait.md
+      steps: 'Look at:
+
+        - Does NoPrimary fire?
+
+        - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
+        it, and has no effect otherwise.
+
+        - Which queries are slow? In `colonnade psql --admin`: `SELECT pid, now() - query_start, query FROM pg_stat_activity
+        WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
+
+        Do:
+
+        - End the slow query: `SELECT pg_terminate_backend(pid)`.
+
+        - If there are many fast queries, use larger database servers. They get larger pools.'
 - name: etcd
   rules:
   - alert: EtcdNoLeader
@@ -185,6 +302,20 @@ groups:
       summary: etcd on {{ $labels.server }} has no leader
       description: It cannot reach a majority of the members, so no primary can be elected through it.
       runbook_url: docs/runbooks/EtcdNoLeader.md
+      steps: 'Look at:
+
+        - Run `journalctl -u etcd -n 30` on a member.
+
+        - Which members run? `colonnade status`
+
+        Do:
+
+        - Bring back enough members for a majority: two of three.
+
+        - Do not create a new cluster while the old disks exist.
+
+        - If the majority is lost for good, no command repairs the site. Keep the surviving disks, and restore from the bucket
+        on new servers.'
 - name: server
   rules:
   - alert: ServerDown
@@ -200,6 +331,24 @@ groups:
         == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
         }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
       runbook_url: docs/runbooks/ServerDown.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which tier cannot lose another server.
+
+        - Look at the server''s console at your provider: is it on, and what did it print last?
+
+        Do:
+
+        - If it is a load balancer and the site has no `vip`, remove its DNS records until it is back. `colonnade check` prints
+        them. Some programs wait for minutes before they try the next address.
+
+        - Power it on, or repair its network. It rejoins by itself. A database server that was away for over two hours may
+        need ReplicaNotStreaming.
+
+        - If it is lost for good, give `colonnade.toml` a server with a new name and address in its place. Then run `colonnade
+        plan` and `colonnade apply --reachable`.
+
+        - Before you stop another server, look at `can lose` of its tiers. At 0 the next failure is an outage.'
   - alert: TargetDown
     expr: up == 0
     for: 1m
@@ -210,6 +359,17 @@ groups:
       summary: '{{ $labels.component }} on {{ $labels.server }} exports no metrics'
       description: '{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, hung, or unreachable.'
       runbook_url: docs/runbooks/TargetDown.md
+      steps: 'Look at:
+
+        - `colonnade status`: is the daemon healthy?
+
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+
+        Do:
+
+        - Restart it: `systemctl restart UNIT`.
+
+        - If it answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
   - alert: UnitDown
     expr: label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
       "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)") == 0
@@ -221,6 +381,17 @@ groups:
       summary: '{{ $labels.name }} does not run on {{ $labels.server }}'
       description: systemd on {{ $labels.server }} has not had {{ $labels.name }} active for a minute.
       runbook_url: docs/runbooks/UnitDown.md
+      steps: 'Look at:
+
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+
+        - Did one of its files change? `colonnade plan`
+
+        Do:
+
+        - Run `colonnade apply`. It starts all units that should run. If a restore has failed, run that restore again instead.
+
+        - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.'
   - alert: DiskFull
     expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.05
     for: 1m
@@ -231,6 +402,21 @@ groups:
       summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} is full
       description: '{{ $value | humanizePercentage }} of it is left; databases stop when nothing is.'
       runbook_url: docs/runbooks/DiskFull.md
+      steps: 'Look at:
+
+        - What is large? `du -xh --max-depth=2 / | sort -h | tail`, with the disk''s path in place of `/`
+
+        - How large are the logs? `journalctl --disk-usage`, and on web servers `du -h /var/log/colonnade-nginx`
+
+        - Does the primary keep WAL for a missing replica? See SlotKeepsWal.
+
+        Do:
+
+        - Free some space: `journalctl --vacuum-size=100M`, `apt-get clean`, your own old files.
+
+        - Never delete files below `/var/lib/postgresql`.
+
+        - Then give the server a larger disk.'
   - alert: ClockSkew
     expr: abs(node_time_seconds - timestamp(node_time_seconds)) > 1
     for: 2m
@@ -241,6 +427,15 @@ groups:
       summary: the clock of {{ $labels.server }} is wrong
       description: It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates depend on it.
       runbook_url: docs/runbooks/ClockSkew.md
+      steps: 'Look at:
+
+        - Run `chronyc tracking` and `chronyc sources` on the server.
+
+        Do:
+
+        - Run `systemctl restart chrony`, then `chronyc makestep`.
+
+        - If no time source answers, allow UDP port 123, or set `ntp` in `[base]` to servers that you can reach.'
 - name: web
   rules:
   - alert: WebServerOut
@@ -254,6 +449,18 @@ groups:
       summary: the balancers send nothing to {{ $labels.server }}
       description: '{{ $labels.server }} has failed its health checks for a minute; the other web servers take its requests.'
       runbook_url: docs/runbooks/WebServerOut.md
+      steps: 'Look at:
+
+        - Run `colonnade status`, then `systemctl status nginx` and `journalctl -u nginx -n 50` on the server.
+
+        - `journalctl -u haproxy` on a load balancer names the step of the check that failed. Step 1 is the TCP connection.
+        Step 4 is the answer: it also fails when TLS does.
+
+        - `colonnade trace URL` shows each hop of a request.
+
+        Do:
+
+        - Run `systemctl restart nginx` on the server. `nginx -t` shows errors in its configuration.'
 - name: balancer
   rules:
   - alert: AddressHeldTwice
@@ -267,6 +474,19 @@ groups:
       summary: '{{ $labels.address }} is held by {{ $value }} balancers'
       description: 'The balancers cannot reach each other, so each has claimed the address: visitors reach either.'
       runbook_url: docs/runbooks/AddressHeldTwice.md
+      steps: 'Look at:
+
+        - `colonnade status` names both load balancers.
+
+        - Run `journalctl -u keepalived -n 20` on both.
+
+        - Does your provider''s firewall allow IP protocol 112 between them?
+
+        Do:
+
+        - Repair the network between them. One of them then gives the address up at once.
+
+        - If that takes long, run `systemctl stop keepalived` on the one with fewer clients. Start it again afterwards.'
   - alert: AddressUnheld
     expr: absent(node_network_address_info{address="203.0.113.10"})
     for: 20s
@@ -278,6 +498,26 @@ groups:
       summary: no balancer holds 203.0.113.10
       description: 'No balancer that answers has 203.0.113.10: visitors who use it reach nothing.'
       runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
+        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or the network between them. The addresses return within 2 s.
+
+        - If that takes long and the site may serve without database writes, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, point the DNS records to the other virtual address only.'
   - alert: AddressUnheld
     expr: absent(node_network_address_info{address="203.0.113.11"})
     for: 20s
@@ -289,6 +529,26 @@ groups:
       summary: no balancer holds 203.0.113.11
       description: 'No balancer that answers has 203.0.113.11: visitors who use it reach nothing.'
       runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
+        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or the network between them. The addresses return within 2 s.
+
+        - If that takes long and the site may serve without database writes, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, point the DNS records to the other virtual address only.'
   - alert: AddressMoved
     expr: (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"}) unless
       count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"} offset 5m))
@@ -302,6 +562,13 @@ groups:
       summary: '{{ $labels.address }} moved to {{ $labels.server }}'
       description: '{{ $labels.server }} has taken {{ $labels.address }} over from another balancer within five minutes.'
       runbook_url: docs/runbooks/AddressMoved.md
+      steps: 'Look at:
+
+        - Did the former load balancer crash, or did its HAProxy restart? With two addresses, the address moves back by itself.
+
+        Do:
+
+        - Nothing.'
 - name: database
   rules:
   - alert: NoPrimary
@@ -314,6 +581,22 @@ groups:
       summary: the database has no primary
       description: 'No reachable PostgreSQL is primary: nothing can be written.'
       runbook_url: docs/runbooks/NoPrimary.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
+
+        - Run `journalctl -u patroni -n 50`. The usual reason is that Patroni cannot reach etcd: see EtcdNoLeader.
+
+        Do:
+
+        - First bring back a majority of etcd. Without it there is no primary.
+
+        - Then bring back the server that was primary last. If the replicas log `exceeds maximum replication lag`, it was
+        lost during a bulk write, and neither is promoted by itself.
+
+        - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
+
+        - If one server is left, writes wait for a second one: see NoSynchronousStandby.'
   - alert: TwoPrimaries
     expr: sum(patroni_primary) > 1
     for: 20s
@@ -324,6 +607,15 @@ groups:
       summary: '{{ $value }} PostgreSQL servers claim to be primary'
       description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
       runbook_url: docs/runbooks/TwoPrimaries.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
+
+        Do:
+
+        - Run `systemctl restart patroni` on the other one. It returns as a replica.
+
+        - Do not write to it.'
   - alert: PrimaryChanged
     expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
     for: 0s
@@ -334,6 +626,13 @@ groups:
       summary: '{{ $labels.server }} became the primary'
       description: '{{ $labels.server }} has taken over within five minutes: a failover or a switchover.'
       runbook_url: docs/runbooks/PrimaryChanged.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml history`.
+
+        Do:
+
+        - Nothing, if you know the reason. Otherwise read `journalctl -u patroni` on the former primary.'
   - alert: FailsafeMode
     expr: max(patroni_failsafe_mode_is_active) == 1
     for: 30s
@@ -344,6 +643,15 @@ groups:
       summary: the database runs without etcd
       description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
       runbook_url: docs/runbooks/FailsafeMode.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the state of etcd.
+
+        - Run `journalctl -u etcd -n 50` on the etcd members.
+
+        Do:
+
+        - Bring back a majority of etcd. Do not restart a database server before that.'
   - alert: NoSynchronousStandby
     expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
     for: 1m
@@ -354,6 +662,17 @@ groups:
       summary: no replica confirms writes
       description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
       runbook_url: docs/runbooks/NoSynchronousStandby.md
+      steps: 'Look at:
+
+        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
+
+        Do:
+
+        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
+
+        - If all replicas are lost for good and writes must continue, set `durability = "none"` in `[postgres]` and run `colonnade
+        apply --reachable`. Add servers, then set it back. This needs a majority of etcd: if that was on the lost servers,
+        see EtcdNoLeader.'
   - alert: ReplicaNotStreaming
     expr: patroni_replica == 1 and on (server) patroni_postgres_streaming == 0
     for: 2m
@@ -364,6 +683,18 @@ groups:
       summary: '{{ $labels.server }} does not follow the primary'
       description: 'Its PostgreSQL has not streamed for two minutes: it falls behind and cannot take over.'
       runbook_url: docs/runbooks/ReplicaNotStreaming.md
+      steps: 'Look at:
+
+        - Run `journalctl -u patroni -n 50` on the replica.
+
+        - Is it being created? Then `patronictl -c /etc/patroni/config.yml list` shows `creating replica`.
+
+        Do:
+
+        - If it is being created, wait.
+
+        - If it logs `requested WAL segment has already been removed`, it cannot catch up. Run `patronictl -c /etc/patroni/config.yml
+        reinit SITE SERVER`. This copies from another replica, so it helps only while that one streams.'
   - alert: ReplicationLag
     expr: scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216
     for: 2m
@@ -374,6 +705,18 @@ groups:
       summary: '{{ $labels.server }} lags behind the primary'
       description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and it could not take over.'
       runbook_url: docs/runbooks/ReplicationLag.md
+      steps: 'Look at:
+
+        - Is its disk or processor slower than the primary''s?
+
+        - Does a long query delay it? `SELECT pid, now() - xact_start, query FROM pg_stat_activity ORDER BY 2 DESC LIMIT 5;`
+
+        Do:
+
+        - End that query, or wait for it.
+
+        - If a bulk load causes the lag, slow it down or let it finish. While all replicas lag, a lost primary is not replaced,
+        and at 4 GB they stop streaming.'
 - name: cache
   rules:
   - alert: NoCachePrimary
@@ -386,6 +729,16 @@ groups:
       summary: the cache has no primary
       description: 'No reachable Valkey is primary: sessions cannot be written.'
       runbook_url: docs/runbooks/NoCachePrimary.md
+      steps: 'Look at:
+
+        - Which server do the Sentinels name? Run `/etc/colonnade/valkey/ask-sentinel SENTINEL PRIMARY APP` on a cache server.
+        APP is the name of the app.
+
+        - How many Sentinels run? Two of three are needed.
+
+        Do:
+
+        - Bring back a majority of the cache servers. The Sentinels then promote one of them within seconds.'
   - alert: TwoCachePrimaries
     expr: sum by (app) (redis_instance_info{role="master"}) > 1
     for: 1m
@@ -396,6 +749,13 @@ groups:
       summary: '{{ $value }} Valkey servers claim to be primary'
       description: The endpoints use the one that has replicas; what is written to the other is lost.
       runbook_url: docs/runbooks/TwoCachePrimaries.md
+      steps: 'Look at:
+
+        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both. APP is the name of the app.
+
+        Do:
+
+        - Run `systemctl restart valkey-server@APP` on the one without replicas. It then asks the Sentinels for the primary.'
   - alert: CachePrimaryChanged
     expr: redis_instance_info{role="master"} and on (server, app) redis_instance_info{role="slave"} offset 5m
     for: 0s
@@ -406,6 +766,13 @@ groups:
       summary: '{{ $labels.server }} became the cache''s primary'
       description: '{{ $labels.server }} has taken over within five minutes.'
       runbook_url: docs/runbooks/CachePrimaryChanged.md
+      steps: 'Look at:
+
+        - Did the former primary crash or restart?
+
+        Do:
+
+        - Nothing.'
   - alert: CacheReplicaAlone
     expr: redis_master_link_up == 0
     for: 2m
@@ -416,6 +783,14 @@ groups:
       summary: Valkey on {{ $labels.server }} does not follow its primary
       description: 'Its link has been down for two minutes: its data is becoming stale.'
       runbook_url: docs/runbooks/CacheReplicaAlone.md
+      steps: 'Look at:
+
+        - Which primary does it use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica. APP is the name
+        of the app.
+
+        Do:
+
+        - Run `systemctl restart valkey-server@APP` on the replica. It then asks the Sentinels for the primary.'
 - name: slow
   interval: 1m
   rules:
@@ -429,6 +804,8 @@ groups:
       summary: the disk of {{ $labels.server }} is slow for etcd
       description: One write in a hundred takes more than {{ $value | humanizeDuration }}; leaders change for no reason.
       runbook_url: docs/runbooks/EtcdDiskSlow.md
+      steps: "Look at:\n- What else writes to that disk? Run `iotop -o`, or look at the graph of disk use.\nDo:\n- Move the
+        other program to another disk.\n- Or give etcd its own servers: `etcd = { \u2026 }` in `[servers]`."
   - alert: EtcdFull
     expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
     for: 4m
@@ -439,6 +816,14 @@ groups:
       summary: etcd on {{ $labels.server }} is nearly full
       description: '{{ $value | humanizePercentage }} of its quota is used; past it, it refuses to write.'
       runbook_url: docs/runbooks/EtcdFull.md
+      steps: 'Look at:
+
+        - Which keys? On a member, with its address: `/etc/colonnade/etcd/ask https://ADDRESS:2379 get / --prefix --keys-only
+        | cut -d/ -f2-3 | sort | uniq -c`
+
+        Do:
+
+        - Stop the program. Then run the same script with `compact REVISION`, and with `defrag`.'
   - alert: DiskFills
     expr: predict_linear(node_filesystem_avail_bytes{mountpoint!~"/boot.*"}[6h], 86400) < 0 and node_filesystem_avail_bytes{mountpoint!~"/boot.*"}
       / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.4
@@ -450,6 +835,15 @@ groups:
       summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} will be full within a day
       description: At the pace of the last six hours it lacks {{ $value | humanize1024 }}B in a day.
       runbook_url: docs/runbooks/DiskFills.md
+      steps: 'Look at:
+
+        - What grows? Run `du -xh --max-depth=3 /var | sort -h | tail` now and in ten minutes.
+
+        - Does the graph show one large file or a steady increase?
+
+        Do:
+
+        - Follow DiskFull. You have more time.'
   - alert: MemoryShort
     expr: node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.05
     for: 4m
@@ -461,6 +855,10 @@ groups:
       description: '{{ $value | humanizePercentage }} of its memory is free or could be freed; the kernel kills a daemon when
         nothing is.'
       runbook_url: docs/runbooks/MemoryShort.md
+      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Has the kernel killed a process? `journalctl
+        -k | grep -i oom`\nDo:\n- If it is the app, set fewer `workers` or fix its memory leak. A restart frees the memory
+        for a while.\n- If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server
+        in the spec.\n- Otherwise use a larger server."
   - alert: ProcessorBusy
     expr: avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[5m])) < 0.05
     for: 14m
@@ -471,6 +869,17 @@ groups:
       summary: the processors of {{ $labels.server }} are busy
       description: '{{ $value | humanizePercentage }} of their time was idle in the last minutes: work waits for its turn.'
       runbook_url: docs/runbooks/ProcessorBusy.md
+      steps: 'Look at:
+
+        - Which process? Run `top` on the server.
+
+        - Does the site have more requests than usual, or does each request need more time?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it is the app, add an app server: `colonnade scale app --add NAME=ADDRESS`.'
   - alert: ConnectionTableFull
     expr: node_nf_conntrack_entries / node_nf_conntrack_entries_limit > 0.8
     for: 4m
@@ -482,6 +891,17 @@ groups:
       description: '{{ $value | humanizePercentage }} of the kernel''s table is in use; once it is full, new connections are
         dropped.'
       runbook_url: docs/runbooks/ConnectionTableFull.md
+      steps: 'Look at:
+
+        - Compare `cat /proc/sys/net/netfilter/nf_conntrack_count /proc/sys/net/netfilter/nf_conntrack_max`.
+
+        - Which clients have most connections? `ss -tan | awk ''{print $5}'' | sort | uniq -c | sort -n | tail`
+
+        Do:
+
+        - If one client has most of them, lower `rate` and `connections` in `[balance]`.
+
+        - If the traffic is legitimate, raise `net.netfilter.nf_conntrack_max` or add a load balancer.'
   - alert: PatchOverdue
     expr: bottomk(1, colonnade_patched_timestamp_seconds) < time() - 1814400
     for: 59m
@@ -492,6 +912,15 @@ groups:
       summary: '{{ $labels.server }} lacks updates'
       description: No `colonnade patch` has succeeded there since {{ $value | humanizeTimestamp }}.
       runbook_url: docs/runbooks/PatchOverdue.md
+      steps: 'Look at:
+
+        - Does cron or CI still run it? The last run''s output says what stopped it.
+
+        - `colonnade patch --dry-run` lists what is missing, and what is in the way.
+
+        Do:
+
+        - Remove the cause, then run `colonnade patch`. It goes on where it stopped. See Updates.'
   - alert: BalancerFull
     expr: haproxy_frontend_current_sessions{proxy="https"} / haproxy_frontend_limit_sessions{proxy="https"} > 0.8
     for: 4m
@@ -502,6 +931,18 @@ groups:
       summary: '{{ $labels.server }} is near its connection limit'
       description: '{{ $value | humanizePercentage }} of the connections that it may have are in use.'
       runbook_url: docs/runbooks/BalancerFull.md
+      steps: 'Look at:
+
+        - Which clients have most connections? `echo ''show table per_address'' | socat stdio /run/haproxy/admin.sock | sort
+        -t= -k4 -n | tail`
+
+        - Which packets does the firewall drop? `nft list chain inet colonnade limit_80`
+
+        Do:
+
+        - If one address has most of them, lower `rate` and `connections` in `[balance]`.
+
+        - If the traffic is legitimate, add a load balancer and a virtual address.'
   - alert: SlotKeepsWal
     expr: max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > 2147483648
     for: 4m
@@ -512,6 +953,13 @@ groups:
       summary: the primary keeps much WAL for {{ $labels.slot_name }}
       description: '{{ $value | humanize1024 }}B wait for it; at 4 GB the slot is invalidated and the replica must be rebuilt.'
       runbook_url: docs/runbooks/SlotKeepsWal.md
+      steps: 'Look at:
+
+        - Which replica? The replication slot has the name of its server.
+
+        Do:
+
+        - Bring back the replica, or remove it: `colonnade scale --remove SERVER`.'
   - alert: FailoverPaused
     expr: max(patroni_is_paused) == 1
     for: 9m
@@ -522,6 +970,13 @@ groups:
       summary: Patroni is paused
       description: 'Automatic failover is off: a lost primary is not replaced.'
       runbook_url: docs/runbooks/FailoverPaused.md
+      steps: 'Look at:
+
+        - Who paused it? `journalctl -u patroni | grep -i pause`
+
+        Do:
+
+        - Run `patronictl -c /etc/patroni/config.yml resume SITE`.'
   - alert: RestartPending
     expr: patroni_pending_restart == 1
     for: 14m
@@ -532,6 +987,16 @@ groups:
       summary: PostgreSQL on {{ $labels.server }} waits for a restart
       description: A changed setting requires a restart, which has been pending for 15 minutes.
       runbook_url: docs/runbooks/RestartPending.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`.
+
+        Do:
+
+        - Run `colonnade apply`. For settings of the whole cluster, it restarts the replicas and then the primary.
+
+        - If the restart is still pending, as for `shared_buffers`, take one server at a time, replicas first: `colonnade
+        drain SERVER`, `patronictl -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
   - alert: DatabaseConnectionsFull
     expr: sum by (server) (pg_stat_activity_count) / 100 > 0.8
     for: 4m
@@ -542,6 +1007,9 @@ groups:
       summary: PostgreSQL on {{ $labels.server }} is near its connection limit
       description: '{{ $value | humanizePercentage }} of 100 connections are in use.'
       runbook_url: docs/runbooks/DatabaseConnectionsFull.md
+      steps: "Look at:\n- In `colonnade psql --admin`: `SELECT usename, state, count(*) FROM pg_stat_activity GROUP BY 1,
+        2 ORDER BY 3 DESC;`\nDo:\n- End sessions that are idle in a transaction: `SELECT pg_terminate_backend(pid) \u2026`.\n-
+        With more memory on the database servers, the next `colonnade apply` raises the limit."
   - alert: BackupStorageDown
     expr: max(colonnade_backup_storage_up) == 0
     for: 14m
@@ -554,6 +1022,17 @@ groups:
         query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first | value | humanizeTimestamp
         }}{{ end }}.
       runbook_url: docs/runbooks/BackupStorageDown.md
+      steps: 'Look at:
+
+        - What does pgBackRest say? `colonnade backup list`.
+
+        - Are the bucket''s keys still valid, and is the bucket full?
+
+        Do:
+
+        - Renew the keys: `colonnade secrets set NAME`, then `colonnade apply`.
+
+        - Make room in the bucket, or lower `days` in `[backups]`.'
   - alert: BackupOverdue
     expr: time() - max by (server) (colonnade_backup_newest_timestamp_seconds{server=~"db1|db2"}) > 50 * 3600
     for: 4m
@@ -564,6 +1043,15 @@ groups:
       summary: there is no new backup on {{ $labels.server }}
       description: The last one is {{ $value | humanizeDuration }} old; one is made each day.
       runbook_url: docs/runbooks/BackupOverdue.md
+      steps: 'Look at:
+
+        - Why did the last one fail? On the first two database servers: `journalctl -u colonnade-backup -n 20`.
+
+        - Is there room on the disk? A server needs room for another copy of the database.
+
+        Do:
+
+        - Remove the cause, then make one: `colonnade backup now`.'
   - alert: ArchiveBehind
     expr: time() - max(colonnade_backup_archived_timestamp_seconds) > 1200
     for: 4m
@@ -574,6 +1062,18 @@ groups:
       summary: the last commits are not archived
       description: Nothing of the last {{ $value | humanizeDuration }} can be restored.
       runbook_url: docs/runbooks/ArchiveBehind.md
+      steps: 'Look at:
+
+        - Does the storage answer? `colonnade backup list`.
+
+        - What does pgBackRest say on the primary? `colonnade logs -u patroni`, lines with `archive-push`.
+
+        Do:
+
+        - Bring the storage back: the bucket and its keys, or the database server that keeps the backups.
+
+        - Afterwards there is nothing to repair. WAL that waited is archived. If some was dropped, a new backup begins within
+        five minutes.'
   - alert: RecoveryGrows
     expr: colonnade_backup_recovery_seconds > 600 and colonnade_backup_recovery_seconds > 2 * min_over_time(colonnade_backup_recovery_seconds[14d])
     for: 4m
@@ -584,6 +1084,17 @@ groups:
       summary: restoring the database takes twice as long as two weeks ago
       description: The last test of a backup took {{ $value | humanizeDuration }} until the database answered.
       runbook_url: docs/runbooks/RecoveryGrows.md
+      steps: 'Look at:
+
+        - Has the database grown? `colonnade backup list` shows the sizes.
+
+        - Was the server busy during the test? Look at its graphs for that night.
+
+        Do:
+
+        - Delete or move data that the app does not need, or use servers with faster disks.
+
+        - If the time is acceptable, do nothing: the alert ends after two weeks.'
   - alert: BackupNotRestorable
     expr: min(colonnade_backup_verified) == 0
     for: 4m
@@ -594,6 +1105,17 @@ groups:
       summary: a backup could not be restored
       description: A server restores the newest backup each week and checks it. The last time it failed.
       runbook_url: docs/runbooks/BackupNotRestorable.md
+      steps: 'Look at:
+
+        - Why did it fail? On that server: `journalctl -u colonnade-backup-verification -n 40`.
+
+        - Was there only too little room on the disk for the copy?
+
+        Do:
+
+        - Make a new full backup, and check it: `colonnade backup now`, then `colonnade backup verify`.
+
+        - If it fails again, save the database at once: `colonnade db export FILE`.'
   - alert: RulesFail
     expr: increase(prometheus_rule_evaluation_failures_total[4m]) > 0
     for: 4m
@@ -604,6 +1126,15 @@ groups:
       summary: a rule on {{ $labels.server }} cannot be computed
       description: '{{ $value | humanize }} evaluations of {{ $labels.rule_group }} failed within four minutes.'
       runbook_url: docs/runbooks/RulesFail.md
+      steps: 'Look at:
+
+        - Run `journalctl -u prometheus -n 20` on the monitor. It names the rule and the reason.
+
+        Do:
+
+        - If an exporter was upgraded, report a bug with that line.
+
+        - If you added rules to `/etc/prometheus/rules`, correct them.'
   - alert: ReleaseMismatch
     expr: count by (app) (count by (app, release) (colonnade_release_info)) > 1
     for: 14m
@@ -614,6 +1145,13 @@ groups:
       summary: '{{ $labels.app }} runs in {{ $value }} releases'
       description: 'The servers have run different releases for 15 minutes: a deploy ended half-way.'
       runbook_url: docs/runbooks/ReleaseMismatch.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the release of each server.
+
+        Do:
+
+        - Run `colonnade deploy` again. It continues the interrupted deploy.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1d])))
       > 0.003 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[2h])) /
@@ -629,6 +1167,19 @@ groups:
       description: '{{ $value | humanizePercentage }} of the requests of 1d were answered 5xx; the objective is 99.9% availability.
         At this rate a month''s error budget is used up in 10 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[3d])))
       > 0.001 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) /
@@ -644,6 +1195,19 @@ groups:
       description: '{{ $value | humanizePercentage }} of the requests of 3d were answered 5xx; the objective is 99.9% availability.
         At this rate a month''s error budget is used up in 30 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1d])) / sum(rate(colonnade_request_duration_seconds_count[1d])))
       > 0.03 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[2h])) / sum(rate(colonnade_request_duration_seconds_count[2h])))
@@ -659,6 +1223,17 @@ groups:
       description: '{{ $value | humanizePercentage }} of the answers of 1d began later than 1s; the objective is that 99%
         do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[3d])) / sum(rate(colonnade_request_duration_seconds_count[3d])))
       > 0.01 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
@@ -674,6 +1249,17 @@ groups:
       description: '{{ $value | humanizePercentage }} of the answers of 3d began later than 1s; the objective is that 99%
         do not.'
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
   - alert: CertificateEnds
     expr: colonnade_certificate_end_timestamp_seconds - time() < 7776000
     for: 4m
@@ -684,6 +1270,13 @@ groups:
       summary: a certificate of {{ $labels.server }} ends soon
       description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
       runbook_url: docs/runbooks/CertificateEnds.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the days that are left.
+
+        Do:
+
+        - Run `colonnade secrets rotate ca`. No connection is dropped.'
   - alert: CertificateEnds
     expr: colonnade_certificate_end_timestamp_seconds - time() < 1209600
     for: 4m
@@ -694,6 +1287,13 @@ groups:
       summary: a certificate of {{ $labels.server }} ends soon
       description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
       runbook_url: docs/runbooks/CertificateEnds.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the days that are left.
+
+        Do:
+
+        - Run `colonnade secrets rotate ca`. No connection is dropped.'
   - alert: CacheFull
     expr: redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
     for: 9m
@@ -705,3 +1305,12 @@ groups:
       description: '{{ $value | humanizePercentage }} of the memory that it may have is used; what has an expiry is dropped
         next.'
       runbook_url: docs/runbooks/CacheFull.md
+      steps: 'Look at:
+
+        - Run `/etc/colonnade/valkey/ask APP INFO memory`. APP is the name of the app.
+
+        Do:
+
+        - If the servers have free memory, raise `max_memory` in `[apps.APP.cache]`, or in `[cache]` for all apps.
+
+        - Otherwise store less: shorter sessions, or smaller values.'
