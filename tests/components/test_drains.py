@@ -169,13 +169,21 @@ def test_one_that_does_not_run_finds_it_in_the_file(shell: Shell, backend: Backe
     assert shell(backend.is_drained) == 0
 
 
-@pytest.mark.parametrize(("answer", "code"), [("No such server.\n", "0"), ("", "124")])
+@pytest.mark.parametrize(("answer", "code"), [("Permission denied\n", "0"), ("", "124")])
 def test_one_that_refuses_or_hangs_is_a_failure(
     shell: Shell, backend: Backend, tmp_path: Path, answer: str, code: str
 ) -> None:
     (tmp_path / "answer").write_text(answer)
     (tmp_path / "code").write_text(code)
     assert shell(backend.drain) != 0
+
+
+def test_one_that_haproxy_does_not_know_yet_is_drained_after_the_reload(
+    shell: Shell, backend: Backend, tmp_path: Path
+) -> None:
+    (tmp_path / "answer").write_text("No such server.\n\nNo such backend.\n")
+    assert shell(backend.drain) == 0
+    assert shell(backend.is_drained) == 0
 
 
 def test_one_that_has_left_the_site_can_be_undrained(shell: Shell, backend: Backend, tmp_path: Path) -> None:

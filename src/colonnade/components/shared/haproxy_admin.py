@@ -58,12 +58,11 @@ class Backend:
     @property
     def drain(self) -> str:
         added = "; ".join(f"echo '{LINE.format(backend=self.name, **asdict(member))}'" for member in self.members)
-        return f"{self._file(f'{self._others}; {added}')} && {self._set('drain')} && {SILENT}"
+        return f"{self._file(f'{self._others}; {added}')} && {self._set('drain')}"
 
     @property
     def undrain(self) -> str:
-        # One that has left the site, or has another name by now, needs no more.
-        return f"{self._file(self._others)} && {self._set('ready')} && said=$({KNOWN}) && {SILENT}"
+        return f"{self._file(self._others)} && {self._set('ready')}"
 
     @property
     def is_idle(self) -> str:
@@ -86,10 +85,11 @@ class Backend:
         return f"mkdir -p {FOLDER} && {{ {content}; }} >{self.file}.new && mv {self.file}.new {self.file}"
 
     def _set(self, state: str) -> str:
+        """A server that the running HAProxy does not know gets no traffic: it is new in the design, or was removed."""
         answer = admin_command(
             self.socket, "; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members)
         )
-        return f"{{ said=$({answer} 2>/dev/null); {RUNS}; }}"
+        return f"{{ said=$({answer} 2>/dev/null); {RUNS}; }} && said=$({KNOWN}) && {SILENT}"
 
 
 def admin_command(socket: str, words: str) -> str:
