@@ -74,7 +74,7 @@ def test_a_worker_gets_its_port_number_and_server() -> None:
 
 
 def test_workers_of_all_apps_have_ports_of_their_own() -> None:
-    apps = [replace(APP, position=rank, workers=49) for rank in range(20)]
+    apps = [replace(APP, position=rank, workers=64) for rank in range(20)]
     ports = [port(app, *instance) for app in apps for instance in instances(app)]
     assert len(ports) == len(set(ports))
     assert ports[0] == 8001

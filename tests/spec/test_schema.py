@@ -62,7 +62,7 @@ def patterns(node: object) -> Iterator[str]:
         ),
         (
             "apps.web.workers",
-            ["  instances on each app server", "  type     a whole number from 1 to 49", "  default  2"],
+            ["  instances on each app server", "  type     a whole number from 1 to 64", "  default  2"],
         ),
         ("servers.db.db1.backup", ["  type     true or false", "  default  false"]),
         ("ssh.allow", ["  type     a list of text in quotes", "  default  not set"]),

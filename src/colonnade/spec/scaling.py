@@ -15,7 +15,7 @@ from colonnade.spec.toml import edit as editing
 
 ALL = "all"
 WORKERS = "workers"
-MOST_WORKERS = 49
+MOST_WORKERS = 64
 # Where each commit must be on two servers, one of three may be lost.
 DURABLE = 3
 Listed = Mapping[str, Sequence[str]]

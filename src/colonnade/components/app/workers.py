@@ -10,14 +10,18 @@ FIRST_PORT = 8000
 # Monitors, exporters and others have ports from 9000 on.
 LATER_APPS, LATER_PORT = 10, 20000
 PATRONI = 8008
+# Workers from the fiftieth on do not fit into their app's hundred. No app has more than 64.
+LATER_WORKERS, LATER_WORKERS_PORT = 50, 17000
 
 
 def port(app: App, worker: int, generation: int = 0) -> int:
     """8001, 8002, … and 8051, 8052, … for the first app of the site; each app has a hundred."""
+    if worker >= LATER_WORKERS:
+        return LATER_WORKERS_PORT + 30 * app.position + 15 * generation + worker - LATER_WORKERS
     later = app.position - LATER_APPS
     block = FIRST_PORT + 100 * app.position if later < 0 else LATER_PORT + 100 * later
     at = block + 50 * generation + worker
-    # No app has fifty workers.
+    # No other worker has this port.
     return block + 50 if at == PATRONI else at
 
 

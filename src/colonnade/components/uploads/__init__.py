@@ -103,5 +103,4 @@ COMPONENT = Component(
     faults=faults,
     journals=(restarts_journal("colonnade-uploads-*.service"),),
     # The socket of the file servers has this name, among those of the apps.
-    reserved_names=("uploads",),
 )

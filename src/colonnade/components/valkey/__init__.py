@@ -170,5 +170,5 @@ COMPONENT = Component(
     manual_upgrades=("valkey",),
     primary=Primary("cache", required=False),
     loss_budget=loss_budget,
-    reserved_names=("default", *cache.OWN_USERS),
+    reserved_names=cache.OWN_USERS,
 )

@@ -26,8 +26,13 @@ def memory(layout: Layout, server: Server) -> dict[str, int]:
 
 
 def shares(total: int, apps: Iterable[App]) -> dict[str, int]:
-    """Bytes for each app's Valkey: what it asks for, or an equal part of what the others leave of `total`."""
+    """Bytes for each app's Valkey: what it asks for, or an equal part of what the others leave of `total`.
+
+    0 is no limit, as in Valkey.
+    """
     stated = {app.name: size(app.cache.max_memory) if app.cache.max_memory else None for app in apps}
+    if not total:
+        return {name: share or 0 for name, share in stated.items()}
     others = list(stated.values()).count(None)
     rest = total - sum(filter(None, stated.values()))
     return {name: share or max(LEAST, rest // others >> 20 << 20) for name, share in stated.items()}

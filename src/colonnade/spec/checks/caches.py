@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from colonnade.components.valkey.memory import shares, size
 from colonnade.components.valkey.options import ValkeyOptions
+from colonnade.model.design import Note
 from colonnade.model.site import Site
 from colonnade.spec.checks.problems import Problem
 
@@ -27,10 +28,22 @@ def _ports(site: Site) -> Iterator[Problem]:
 
 def _memory(site: Site) -> Iterator[Problem]:
     """Where `[cache]` sets a limit, the apps' own ones must leave room for those without one."""
-    limit = site.option(ValkeyOptions).max_memory
-    if not limit:
-        return
-    needed = sum(shares(size(limit), site.apps).values())
-    if needed > size(limit):
-        text = f"{limit} is too little for the caches of all apps, which need {needed >> 20}mb"
+    if any(app.cache.max_memory for app in site.apps) and (text := _shortage(site)):
         yield Problem(("cache", "max_memory"), text, "raise it, or lower max_memory in [apps.NAME.cache]")
+
+
+def notes(site: Site) -> Iterator[Note]:
+    limit = site.option(ValkeyOptions).max_memory
+    if limit and not size(limit):
+        yield Note("warning", f"the cache has no limit and can take all memory: max_memory in [cache] is {limit}")
+    if text := _shortage(site):
+        yield Note("warning", f"{text} and get that much: raise max_memory in [cache]")
+
+
+def _shortage(site: Site) -> str | None:
+    limit = site.option(ValkeyOptions).max_memory
+    if not limit or not size(limit):
+        return None
+    needed = sum(shares(size(limit), site.apps).values())
+    text = f"{limit} is too little for the caches of all apps, which need {needed >> 20}mb"
+    return text if needed > size(limit) else None

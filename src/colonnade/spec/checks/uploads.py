@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
+from colonnade.model.app import App
+from colonnade.model.design import Note
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.paths import resolve
 from colonnade.spec.sqlite_files import sqlite_file, sqlite_url
@@ -12,6 +14,13 @@ from colonnade.spec.tables.apps import AppTable, UploadsTable
 from colonnade.spec.toml.positions import Keys
 
 SQLITE = "is a SQLite database, which loses changes where several servers write to it"
+
+NAME = "uploads"
+
+
+def notes(apps: Iterable[App]) -> Iterator[Note]:
+    if any(app.name == NAME for app in apps):
+        yield Note("warning", f'no app of this site can have uploaded files while one is called "{NAME}"')
 
 
 def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
@@ -28,6 +37,9 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
         for other in apps.keys() & {f"{name}_uploads", f"{name}_uploads_blocks"}:
             text = f"the uploads of {name} have a database of this name"
             yield Problem(("apps", other), text, "take another", at_key=True)
+        if NAME in apps:
+            text = f"the app {NAME} has the names that the units of uploaded files need"
+            yield Problem(keys, text, f"give [apps.{NAME}] another name")
         url = app.uploads.url
         if url and url in urls:
             yield Problem(keys, f"{urls[url]} has its uploads under {url} too", "choose another url")

@@ -230,7 +230,7 @@ class AppTable(Table):
         examples=["200m"],
         description="largest request body, which it then gets as it comes; as in [web] when not set",
     )
-    workers: int = Field(default=2, ge=1, le=49, description="instances on each app server")
+    workers: int = Field(default=2, ge=1, le=64, description="instances on each app server")
     drain: int = Field(
         default=30, ge=1, le=600, description="seconds a stopping instance has to finish in-flight requests"
     )
