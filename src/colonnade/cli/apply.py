@@ -26,6 +26,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
 from colonnade.release.fetch_programs import fetch_programs
 from colonnade.spec.environments import LAB
+from colonnade.spec.secrets.store import store_vault
 
 ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")]
 
@@ -68,6 +69,7 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
         async with lock, recorded_run(session.site, state.fleet, "apply"):
             if not yes:
                 await _require_same(session, plan)
+            store_vault(session.loaded, session.vault)
             await execute(state, plan)
     print(f"{session.site.name}: applied {len(plan.changes)} changes in {perf_counter() - started:.1f} s")
 

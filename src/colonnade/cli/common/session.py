@@ -23,7 +23,7 @@ from colonnade.spec import Loaded, load
 from colonnade.spec.atomic_files import rewrite
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import save_lab_host_numbers
-from colonnade.spec.secrets.store import open_vault
+from colonnade.spec.secrets.store import open_vault, read_vault
 
 # Of 19; the servers' processes have 0.
 NICENESS = 10
@@ -71,11 +71,13 @@ class Session:
 
 
 def open_session(file: Path, environment: str | None) -> Session:
-    """Loads the spec and opens its secrets, made on first use; leaves the CA's certificate for curl and browsers."""
+    """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
     loaded = load(file, environment)
     if environment == LAB:
         save_lab_host_numbers(loaded.state, loaded.site)
-    return Session(loaded, open_vault(loaded, datetime.now(UTC))).with_ca()
+    # A lab's secrets are not shared, and its machines need them before the first apply.
+    is_new_lab = environment == LAB and not loaded.secrets_path.exists()
+    return Session(loaded, (open_vault if is_new_lab else read_vault)(loaded, datetime.now(UTC))).with_ca()
 
 
 def lower_priority(session: Session) -> None:

@@ -1,4 +1,4 @@
-"""Generated secrets: the site's key and its certificate authority, and the passphrase of its backups."""
+"""Generated secrets: the site's key and its certificate authority."""
 
 from __future__ import annotations
 
@@ -15,11 +15,6 @@ from colonnade.components.tls.authorities import LIFE, SKEW, ca_certificate
 def create_site_key() -> bytes:
     """32 bytes; passwords inside the site follow from them."""
     return secrets.token_bytes(32)
-
-
-def create_passphrase() -> str:
-    """256 bits, for the encryption of backups."""
-    return secrets.token_urlsafe(32)
 
 
 def create_ca(site: str, now: datetime) -> tuple[str, str]:

@@ -13,8 +13,8 @@ PRIVATE = "AGE-SECRET-KEY-"
 
 
 def operators(loaded: Loaded) -> Mapping[str, str]:
-    """Names by public key."""
-    return open_contents(loaded).operators
+    """Names by public key; none while there is no file."""
+    return open_contents(loaded).operators if loaded.secrets_path.exists() else {}
 
 
 def share(loaded: Loaded, key: str, name: str) -> None:

@@ -1,4 +1,4 @@
-"""The secrets file: made on first use, opened with the operator's key, changed one name at a time."""
+"""The secrets file: made by the first command that changes something, opened with the operator's key."""
 
 from __future__ import annotations
 
@@ -23,16 +23,25 @@ from colonnade.spec.toml.positions import Keys
 
 
 def open_vault(loaded: Loaded, now: datetime) -> Vault:
-    """The site's secrets as of `now` (UTC); the file and the operator's key are made when there are none.
+    """As `read_vault`; the file and the operator's key are made when there are none."""
+    open_contents(loaded, now)
+    vault = read_vault(loaded, now)
+    store_vault(loaded, vault)
+    return vault
+
+
+def read_vault(loaded: Loaded, now: datetime) -> Vault:
+    """The site's secrets as of `now` (UTC). Writes nothing: what the file lacks is generated, for `store_vault`.
 
     Raises UserError when the file cannot be opened, lacks a secret that the spec names, or has the wrong key for a
     certificate.
     """
-    contents = open_contents(loaded, now)
+    exists = loaded.secrets_path.exists()
+    contents = open_contents(loaded) if exists else Contents(root=_new_root(loaded, now), operators={})
     if backup_servers(loaded.site) and PASSPHRASE not in contents.values:
-        from colonnade.spec.secrets.generate import create_passphrase
-
-        contents = change(loaded, lambda old: _with_value(old, PASSPHRASE, create_passphrase()))
+        # Derived, so that a recovery sheet from before the apply has the passphrase that the apply stores.
+        passphrase = contents.root.vault().derive("backups/passphrase").hex()
+        contents = _with_value(contents, PASSPHRASE, passphrase)
     vault = contents.vault(now)
     require_secrets(loaded, vault)
     if loaded.site.option(CertificateOptions).files:
@@ -40,6 +49,18 @@ def open_vault(loaded: Loaded, now: datetime) -> Vault:
 
         fail_on(certificates.problems(loaded.site, vault), loaded.positions)
     return vault
+
+
+def store_vault(loaded: Loaded, vault: Vault) -> None:
+    """Saves what `read_vault` has generated, before servers get it. Raises UserError if the file has other secrets."""
+    if not loaded.secrets_path.exists():
+        _make(loaded, Root(site_key=vault.site_key, ca_key=vault.ca_key, ca_cert=vault.ca_cert))
+    contents, passphrase = open_contents(loaded), vault.value(PASSPHRASE)
+    if contents.root.site_key != vault.site_key or contents.values.get(PASSPHRASE, passphrase) != passphrase:
+        problem = "another command has changed the file meanwhile; no server was changed"
+        raise UserError(loaded.secrets_path.name, problem, "run the command again")
+    if passphrase and PASSPHRASE not in contents.values:
+        change(loaded, lambda old: _with_value(old, PASSPHRASE, passphrase))
 
 
 def doubtful_certificates(loaded: Loaded, vault: Vault) -> tuple[Problem, ...]:
@@ -124,7 +145,7 @@ def open_contents(loaded: Loaded, now: datetime | None = None) -> Contents:
     from colonnade.spec.secrets import encrypted_file as sealed
 
     if not loaded.secrets_path.exists():
-        _make(loaded, now or datetime.now(UTC))
+        _make(loaded, _new_root(loaded, now or datetime.now(UTC)))
     return sealed.unseal(loaded.secrets_path)
 
 
@@ -139,13 +160,17 @@ def change(loaded: Loaded, work: Callable[[Contents], Contents]) -> Contents:
     return changed
 
 
-def _make(loaded: Loaded, now: datetime) -> None:
-    from colonnade.spec.secrets import encrypted_file as sealed
-    from colonnade.spec.secrets import operator_key as keyring
+def _new_root(loaded: Loaded, now: datetime) -> Root:
     from colonnade.spec.secrets.generate import create_ca, create_site_key
 
     ca_key, ca_cert = create_ca(loaded.site.name, now)
-    root = Root(site_key=create_site_key(), ca_key=ca_key, ca_cert=ca_cert)
+    return Root(site_key=create_site_key(), ca_key=ca_key, ca_cert=ca_cert)
+
+
+def _make(loaded: Loaded, root: Root) -> None:
+    from colonnade.spec.secrets import encrypted_file as sealed
+    from colonnade.spec.secrets import operator_key as keyring
+
     contents = Contents(root=root, operators={keyring.public_key(): keyring.own_name()})
     files.private_folder(loaded.secrets_path.parent)
     files.create(loaded.secrets_path, sealed.seal(contents))
