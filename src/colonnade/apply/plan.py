@@ -9,6 +9,7 @@ from typing import Any
 
 from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
+from colonnade.apply.shared_cache import convert_shared_cache
 from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
@@ -31,7 +32,8 @@ def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
     changes += missing_releases(design.layout.site, actual)
     changes += missing_state_files(design.layout.site, actual)
     marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)
-    return Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (RETIRE,)), marked)
+    plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (RETIRE,)), marked)
+    return convert_shared_cache(plan, design.layout, actual)
 
 
 def _first(change: Change, actual: Actual) -> bool:

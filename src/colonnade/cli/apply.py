@@ -16,6 +16,7 @@ from colonnade.apply.lock import site_lock
 from colonnade.apply.preconditions import require_free_ports, require_packages_of_image, require_supported_debian
 from colonnade.apply.run_metrics import recorded_run
 from colonnade.apply.secrets_revision import require_newest
+from colonnade.apply.shared_cache import require_same_members
 from colonnade.apply.uploads_room import require_room_for_uploads
 from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
@@ -58,6 +59,7 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
         if not plan.changes:
             print(as_text(session.site, plan, perf_counter() - started, len(state.actual)))
             return
+        require_same_members(session.site, state.actual)
         require_free_ports(state.design, state.actual)
         if session.loaded.environment == LAB:
             require_packages_of_image(plan)

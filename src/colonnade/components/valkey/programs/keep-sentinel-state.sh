@@ -6,8 +6,6 @@ set -eu
 here=${0%/*}
 . "$here/settings"
 state=$STATE/sentinel.conf
-# Sessions and passwords of the Valkey that all apps shared in earlier versions.
-rm -rf /var/lib/valkey/appendonlydir /var/lib/valkey/sentinel.conf
 [ -f "$state" ] || install -m 600 /dev/null "$state"
 umask 077
 # First the old state, then the managed file, whose groups keep the primary that the Sentinels agreed on.
