@@ -1,0 +1,57 @@
+"""A site that a release of colonnade has set up with its own code, from its own example."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from colonnade import lab
+from colonnade.cli.lab import spec_of
+from tests.lab.connections import complete
+from tests.lab.sites import LabSite, copied
+from tests.promises.releases import check_out, command_of
+
+SECOND_APP = """
+[apps.uploads]
+path = "files"
+command = "python3 -m http.server $PORT"
+host = "files.example.com"
+workers = 1
+"""
+
+
+@contextmanager
+def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
+    """With the release's command, and with uploads if it has them. Otherwise with a second app of that name."""
+    if os.geteuid() != 0:
+        pytest.fail("lab tests need root: sudo make test")
+    release = check_out(commit, folder / "release")
+    site = replace(copied("trio", folder / "site", examples=release / "examples"), command=command_of(release))
+    if has_command(site, "uploads"):
+        site.spec.write_text(site.spec.read_text().replace("[apps.web]\n", '[apps.web]\nuploads = "media"\n'))
+    else:
+        (site.spec.parent / "files").mkdir()
+        (site.spec.parent / "files/index.html").write_text("second app\n")
+        site.spec.write_text(site.spec.read_text() + SECOND_APP)
+    # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
+    twin = copied("trio", folder / "twin", examples=folder / "site")
+    twin.spec.write_text(site.spec.read_text())
+    twin.lab("down")
+    try:
+        lab.up(replace(spec_of(twin.session), state=site.state), print)
+        site.run("apply", "-e", "lab", "--yes")
+        site.run("deploy", "-e", "lab")
+        site.await_verdict()
+        yield site
+    finally:
+        complete(site.connections.close())
+        twin.lab("down")
+
+
+def has_command(site: LabSite, name: str) -> bool:
+    return site.run(name, "--help", check=False).returncode == 0

@@ -1,0 +1,98 @@
+"""This version takes over a running site of each release, with all that it has stored."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from tests.lab.backups.queries import ask
+from tests.lab.curl import asked
+from tests.lab.releases import rewritten
+from tests.lab.sites import COMMAND, LabSite
+from tests.lab.traffic import traffic
+from tests.lab.upgrade.old_site import has_command, old_site
+from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
+from tests.lab.uploaded_files import run
+from tests.promises.releases import RELEASES
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+
+# b61844d resets what is sent in the moment in which an address moves: one request of each of the two clients, while
+# each of three balancers gives its address away and gets it back.
+RESETS = {RELEASES[0]: 2 * 3 * 2}
+# A worker loses its connection to the cache when the cache's primary changes: six workers, up to three changes.
+FAILED_VISITS = 6 * 3
+
+
+@pytest.mark.parametrize("commit", RELEASES, ids=lambda commit: commit[:7])
+def test_the_site_of_a_release_is_taken_over_under_load(commit: str, tmp_path: Path) -> None:
+    with old_site(commit, tmp_path) as old:
+        take_over(old, RESETS.get(commit, 0))
+
+
+def take_over(old: LabSite, resets: int) -> None:
+    site, session = replace(old, command=COMMAND), new_session()
+    has_uploads, has_backups = has_command(old, "uploads"), has_command(old, "backup")
+    with traffic(site) as before:
+        before.await_writes(20)
+    assert [visit(site, session), visit(site, session)] == [1, 2]
+    if has_uploads:
+        run(old, "a", "sh", "-c", "echo kept >media/photo")
+    else:
+        assert ask_cache(old, "uploads", "INCR counter") == ":1"
+    if has_backups:
+        old.run("backup", "now", "-e", "lab")
+        moment = ask(old, "SELECT clock_timestamp()")
+
+    apply_under_load(site, resets)
+    assert set(before.seen.acknowledged) <= keys(site)
+    assert visit(site, session) == 3
+    if not has_uploads:
+        assert ask_cache(site, "uploads", "INCR counter") == ":2"
+        assert asked(site, "files.example.com", "/")[2] == "second app\n"
+    deploy_and_roll_back(site)
+
+    if has_uploads:
+        assert run(site, "b", "sh", "-c", "cat media/photo && rm media/photo") == "kept\n"
+    if has_backups:
+        site.run("restore", "-e", "lab", "--to", moment, "--yes")
+        site.await_verdict()
+        assert keys(site) == set(before.seen.acknowledged)
+    else:
+        assert "BACKUP_PASSPHRASE" in site.run("secrets", "list", "-e", "lab").stdout
+        site.run("backup", "now", "-e", "lab")
+    if has_uploads:
+        assert run(site, "c", "cat", "media/photo") == "kept\n"
+
+
+def keys(site: LabSite) -> set[str]:
+    return set(ask(site, "SELECT key FROM entries", "--app", "web").split())
+
+
+def apply_under_load(site: LabSite, resets: int) -> None:
+    with traffic(site) as running, counted_visits(site) as visits:
+        print(site.run("apply", "-e", "lab", "--yes", timeout=900).stderr)
+        running.await_writes(30)
+    print(running.seen.failures, visits)
+    failures = [failure for _, failure in running.seen.failures]
+    assert all(failure.split()[1].startswith("ClientOSError") for failure in failures), failures
+    assert len(failures) <= resets, failures
+    numbers = [number for number in visits if number]
+    assert numbers and numbers == sorted(set(numbers)), "the session lost visits"
+    assert visits.count(None) <= FAILED_VISITS
+    site.await_verdict()
+    assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+
+
+def deploy_and_roll_back(site: LabSite) -> None:
+    """Back to the release that the older colonnade has built."""
+    api = site.spec.parents[1] / "guestbook/guestbook/api.py"
+    with traffic(site) as running:
+        with rewritten(api, api.read_text().replace('"ok\\n"', '"deployed\\n"')):
+            site.run("deploy", "-e", "lab", "--app", "web")
+        assert asked(site, "trio.example.com", "/healthz")[2] == "deployed\n"
+        site.run("rollback", "-e", "lab", "--app", "web")
+        assert asked(site, "trio.example.com", "/healthz")[2] == "ok\n"
+    assert not running.seen.failures
