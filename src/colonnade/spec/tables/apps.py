@@ -219,7 +219,7 @@ class AppTable(Table):
         default=None,
         pattern=FOLDER,
         examples=["maintenance.html"],
-        description="page in the application's folder that visitors get during `colonnade maintenance`",
+        description="HTML file that clients get during `colonnade maintenance`",
     )
     timeout: int | None = Field(
         default=None, ge=1, le=3600, description="seconds it may take to answer; as in [web] when not set"

@@ -1276,7 +1276,7 @@ groups:
 
         Do:
 
-        - Run `colonnade secrets rotate ca`. No connection is dropped.'
+        - Run `colonnade secrets rotate ca`. The site serves meanwhile.'
   - alert: CertificateEnds
     expr: colonnade_certificate_end_timestamp_seconds - time() < 1209600
     for: 4m
@@ -1293,7 +1293,7 @@ groups:
 
         Do:
 
-        - Run `colonnade secrets rotate ca`. No connection is dropped.'
+        - Run `colonnade secrets rotate ca`. The site serves meanwhile.'
   - alert: CacheFull
     expr: redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
     for: 9m
