@@ -20,6 +20,7 @@ from colonnade.errors import Exit
 from colonnade.model.rules import AlertRule
 from tests.promises.json_keys import json_keys
 
+SOURCE = Path(colonnade.__file__).parent
 # One word after the prefix is the name of a table or a header.
 METRIC = re.compile(r"\bcolonnade_[a-z]+(?:_[a-z]+)+\b")
 
@@ -37,7 +38,7 @@ def surface(sites, vault):
         "JSON keys": json_keys(),
         "metrics": _metrics(rules),
         "alerts": (rule.name for rule in rules if isinstance(rule, AlertRule)),
-        "variables": (*_references(), *(name for layout in layouts for name in _variables(layout))),
+        "variables": (*_common_variables(), *(name for layout in layouts for name in _variables(layout))),
     }
     return {kind: sorted(set(found)) for kind, found in names.items()}
 
@@ -96,20 +97,18 @@ def _options(command):
 
 def _metrics(rules):
     """colonnade's own, and the series that monitors record. Those of the daemons are Debian's."""
-    files = (file for file in Path(colonnade.__file__).parent.rglob("*") if file.suffix in (".py", ".sh", ".j2"))
+    files = (file for file in SOURCE.rglob("*") if file.suffix in (".py", ".sh", ".j2"))
     for text in (*(file.read_text() for file in files), *(rule.expr for rule in rules)):
         yield from METRIC.findall(text)
     yield from (rule.name for rule in rules if not isinstance(rule, AlertRule))
 
 
-def _references():
-    """What a value of `env` can refer to."""
-    modules = (import_module(f"colonnade.components.app.{file.stem}") for file in _app_modules())
-    return {f"${{{name}}}" for module in modules for name in getattr(module, "REFERENCES", ())}
-
-
-def _app_modules():
-    return (Path(colonnade.__file__).parent / "components/app").glob("[a-z]*.py")
+def _common_variables():
+    """What a value of `env` can refer to, and what a deploy writes beside each release."""
+    for file in (SOURCE / "components/app").glob("[a-z]*.py"):
+        references = getattr(import_module(f"colonnade.components.app.{file.stem}"), "REFERENCES", ())
+        yield from (f"${{{name}}}" for name in references)
+    yield from re.findall(r"\b(COLONNADE_[A-Z_]+)=", (SOURCE / "onhost/release.py").read_text())
 
 
 def _variables(layout):
@@ -120,5 +119,6 @@ def _variables(layout):
         if path.endswith(".env"):
             yield from set(re.findall(r"^([A-Z_]+)=", text, re.MULTILINE)) - own
         elif path.endswith(".service"):
-            yield from re.findall(r"\b([A-Z_]+)=", " ".join(re.findall(r"^Environment=(.*)", text, re.MULTILINE)))
-            yield from re.findall(r"\$(COLONNADE_[A-Z_]+)", text)
+            names = re.findall(r"\b([A-Z_]+)=", " ".join(re.findall(r"^Environment=(.*)", text, re.MULTILINE)))
+            kind = next((kind for kind in ("job", "process") if f"COLONNADE_{kind.upper()}" in names), "worker")
+            yield from (f"{name} of a {kind}" for name in names)

@@ -44,8 +44,9 @@ def test_specs_pass_check_and_no_name_is_gone(commit, tmp_path):
             check(app, Target("3.13", "x86_64"), print, tmp_path / "cache")
     today = surface(sites, VAULT)
     today["spec keys"] += [name for name in recorded(commit)["names"]["spec keys"] if is_renamed(name)]
-    gone = {kind: sorted(set(names) - set(today[kind])) for kind, names in recorded(commit)["names"].items()}
-    assert not any(gone.values()), {kind: names for kind, names in gone.items() if names}
+    before = recorded(commit)["names"].items()
+    gone = [f"{kind}: {name}" for kind, names in before for name in names if name not in today[kind]]
+    assert not gone, "\n".join(gone)
 
 
 @each_release
