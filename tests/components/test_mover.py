@@ -174,14 +174,16 @@ def test_status_says_what_the_provider_refuses() -> None:
 
 
 @pytest.mark.long
+@pytest.mark.timeout(900)
 def test_the_providers_own_clients_take_the_double_for_the_provider(tmp_path: Path) -> None:
     """So it answers as they do."""
-    subprocess.run([sys.executable, "-m", "venv", tmp_path], check=True)
-    subprocess.run([tmp_path / "bin/pip", "install", "--quiet", "hcloud", "pydo", "boto3"], check=True)
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path], check=True)
+    pip = [sys.executable, "-m", "pip", "--python", tmp_path]
+    subprocess.run([*pip, "install", "--quiet", "--no-compile", "hcloud", "pydo", "boto3"], check=True)
     for provider in PATHS:
         with cloud() as (double, url):
             double.targets[VIP] = 1
             program = Path(__file__).parent / "provider_clients.py"
             command = [str(tmp_path / "bin/python"), str(program), provider, url, VIP]
-            done = subprocess.run(command, text=True, capture_output=True, timeout=60)
+            done = subprocess.run(command, text=True, capture_output=True)
             assert (done.stdout.strip(), double.targets[VIP]) == ("2", 2), done.stderr

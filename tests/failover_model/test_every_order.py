@@ -68,7 +68,8 @@ def test_it_finds_what_a_fence_is_for(changed: pytest.MonkeyPatch) -> None:
 @pytest.mark.long
 def test_it_finds_a_vote_that_outlives_its_fence(changed: pytest.MonkeyPatch) -> None:
     """A replica boots anew within the 5 s for which its vote counts."""
-    changed.setattr(failover, "withdraw_after_boot", lambda cluster: None)
+    # The model needs one call in each run: this one changes nothing.
+    changed.setattr(failover, "withdraw_after_boot", lambda cluster: cluster.followed_primary())
     way = way_to_a_loss(cluster_of_three(Budget(repairs=1, reboots=1), ALONE))
     assert any(step.endswith("reboots") for step in way)
 
