@@ -7,7 +7,6 @@ import os
 import subprocess
 from grp import getgrgid
 from pathlib import Path
-from pwd import getpwuid
 
 import pytest
 
@@ -15,6 +14,7 @@ from colonnade.apply.new_servers.execute import PACK, UNPACK, make_current
 from colonnade.components.app.image_sandbox import adopt_image
 from colonnade.components.app.sandbox import restrict_code
 from colonnade.errors import UserError
+from tests.own_account import own_account
 from tests.release.fleet import world
 from tests.sites import example
 
@@ -57,7 +57,7 @@ def test_an_image_gets_the_number_that_the_apps_user_has_here(tmp_path: Path) ->
         (image / "etc").mkdir(exist_ok=True)
         (image / ".colonnade" / name).write_text("node:x:1000:\n")
         (image / "etc" / name).write_text("theirs:x:1:\nnode:x:1000:\n")
-    own = getpwuid(os.getuid()).pw_name
+    own = own_account()
     for _ in range(2):
         subprocess.run(["/bin/sh", "-c", adopt_image(own)], cwd=tmp_path, check=True)
     first, second = (image / "etc/passwd").read_text().splitlines()

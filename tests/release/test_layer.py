@@ -8,7 +8,6 @@ import os
 import sys
 from grp import getgrgid
 from pathlib import Path
-from pwd import getpwuid
 from types import SimpleNamespace
 
 import pytest
@@ -19,6 +18,7 @@ from colonnade.release.build import archive
 from colonnade.release.build.archive import Member
 from colonnade.release.build.layer import Layer, layer
 from colonnade.remote import agent
+from tests.own_account import own_account
 
 
 def lacking(folder: Path, kind: Layer) -> list[str] | None:
@@ -126,7 +126,7 @@ def test_what_no_release_uses_goes(folder: Path, monkeypatch: pytest.MonkeyPatch
 
 
 def test_an_image_gets_the_apps_user_and_keeps_its_own(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    own = getpwuid(os.getuid()).pw_name
+    own = own_account()
     users = Member(".colonnade/passwd", b"node:x:1000:1000::/home/node:/bin/sh\n")
     members = [users, Member(".colonnade/group", b""), Member("tmp", b"", folder=True), Member("a.py", b"x = 1\n")]
     image = layer("root", members)

@@ -90,7 +90,10 @@ def test_addresses_are_asked_in_turn_and_judged_alone() -> None:
 
 
 @pytest.mark.parametrize("connection", ["new", "kept"])
-def test_the_next_address_is_tried_where_that_is_asked_for(connection: str) -> None:
+def test_the_next_address_is_tried_where_that_is_asked_for(monkeypatch: pytest.MonkeyPatch, connection: str) -> None:
+    # The dead address refuses at once. A handshake with the other one may take seconds on a busy computer.
+    monkeypatch.setattr("colonnade.drill.load.http.connect.CONNECT_TIMEOUT", 60)
+
     async def run() -> list[Operation]:
         async with serving(ok) as port:
             addresses = ("127.0.0.2", "127.0.0.1")
