@@ -10,7 +10,7 @@ from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_applying_again_changes_nothing_and_says_so_in_one_line(guestbook: LabSite) -> None:

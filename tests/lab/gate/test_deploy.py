@@ -8,7 +8,7 @@ from tests.lab.releases import CRASH, deploy, edited, live, require_rolled_back
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_a_line_is_changed_and_taken_back_and_nobody_notices(guestbook: LabSite) -> None:

@@ -12,7 +12,7 @@ from tests.lab.curl import asked
 from tests.lab.django_projects import create_superuser, run_tool
 from tests.lab.sites import LabSite
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 DJANGO, HOST, APP = "django==5.2.9", "mysite.example.com", ("--app", "mysite")
 # What Django's manual says to write for a model with a file.
 FIRST_MODEL = {

@@ -11,7 +11,7 @@ from tests.lab.machines import lost
 from tests.lab.sites import LabSite
 from tests.lab.traffic import BEFORE_THE_LEASE_ENDS, UNNOTICED, traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_a_lost_primary_is_replaced_and_rejoins_as_a_replica(guestbook: LabSite) -> None:

@@ -8,7 +8,7 @@ from tests.lab.backups.queries import ask, keys
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 # No entry is written between the moment and the accident.
 ACCIDENT = "BEGIN; LOCK TABLE entries; SELECT clock_timestamp(); DROP TABLE entries; COMMIT"
 

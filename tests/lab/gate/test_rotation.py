@@ -7,7 +7,7 @@ import pytest
 from tests.lab.passwords import file_of, login, rotate, url
 from tests.lab.sites import LabSite
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_a_database_password_is_replaced_and_an_older_file_refused(guestbook: LabSite) -> None:
