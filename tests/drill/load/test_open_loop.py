@@ -115,7 +115,7 @@ def test_stop_waits_for_what_is_in_flight() -> None:
             return OK
 
         async with serving(slow) as port:
-            generator = Generator(load_for(port, get(), seconds=None), operations.append)
+            generator = Generator(load_for(port, get(rate=5, timeout=60), seconds=None), operations.append)
             await generator.run()
         return operations
 
