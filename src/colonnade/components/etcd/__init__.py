@@ -30,7 +30,8 @@ DROP_IN = "/etc/systemd/system/etcd.service.d/50-colonnade.conf"
 ROOT = "/etc/colonnade/etcd"
 JOIN, BEFORE_STOP, FORGET = f"{ROOT}/join", f"{ROOT}/before-stop", f"{ROOT}/forget"
 FOUND = "/run/colonnade-etcd/members.env"
-DATA = "/var/lib/etcd/colonnade"
+HOME = "/var/lib/etcd"
+DATA = f"{HOME}/colonnade"
 HEALTH = f"curl -sf -m 2 {HEALTH_URL}"
 JOURNAL = Journal(
     "etcd",
@@ -62,6 +63,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(ENVIRONMENT, render("etcd", ENVIRONMENT, join=JOIN, found=FOUND, **context))
     yield File(DROP_IN, render("etcd", DROP_IN, join=JOIN, before_stop=BEFORE_STOP, found=FOUND))
     yield Directory(ROOT)
+    # The package leaves it to root if it exists already, as the mount point of a data disk does.
+    yield Directory(HOME, "etcd", "etcd", 0o700)
     yield from shell_programs("etcd", ROOT, "ask", "join", "before-stop", "forget", **program_settings(layout, server))
     yield Unit(
         "etcd.service",
