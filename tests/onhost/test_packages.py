@@ -178,3 +178,36 @@ def test_jobs_are_not_begun_anew(monkeypatch: pytest.MonkeyPatch) -> None:
     types = {"job.service": {"Type": "oneshot"}, "nginx.service": {"Type": "forking"}}
     monkeypatch.setattr(needs_restart, "shown_by_systemd", lambda units, _: {name: types[name] for name in units})
     assert needs_restart.lasting(["job.service", "nginx.service"]) == ["nginx.service"]
+
+
+@pytest.mark.parametrize(
+    ("status", "text"),
+    [
+        ("", "apt: installing"),
+        ("dlstatus:3:41.5000:Retrieving file 3 of 9\n", "apt: installing, downloaded 41%"),
+        (
+            "pmstatus:libc6:amd64:20.0000:Unpacking libc6:amd64 (amd64)\npmstatus:nginx:25.0000:Prep",
+            "apt: installing, 20% done: Unpacking libc6:amd64 (amd64)",
+        ),
+    ],
+)
+def test_the_last_whole_line_of_apts_status_is_the_activity(status: str, text: str) -> None:
+    assert packages.activity("installing", status) == text
+
+
+@pytest.mark.parametrize("error", [None, BrokenPipeError])
+def test_progress_is_sent_while_apt_runs_and_apt_outlives_the_operator(tmp_path, monkeypatch, error):
+    """This apt ends only when its progress has been read."""
+    read = tmp_path / "read"
+    script = f'echo dlstatus:1:50.0:x >/dev/fd/"${{2#*=}}"; until [ -e {read} ]; do sleep 0.01; done; echo installed'
+
+    def reply(answer):
+        if answer == {"activity": "apt: installing, downloaded 50%"}:
+            read.touch()
+            if error:
+                raise error
+
+    monkeypatch.setattr(packages, "APT", ("timeout", "20", "sh", "-c", script, "apt"))
+    monkeypatch.setattr(packages, "ACTIVITY_SECONDS", 0.01)
+    monkeypatch.setattr(packages, "reply", reply)
+    assert packages.apt_with_activity("installing", "install").stdout == "installed\n"

@@ -36,7 +36,8 @@ LEASE_SECONDS = 300.0
 
 # Called for each step when it begins to wait and when it is done: (server, component, text).
 Report = Callable[[str, str, str], None]
-
+# Called every second while a long step runs: (server, what it is doing).
+ReportActivity = Callable[[str, str], None]
 
 Changes = Mapping[str, tuple[Change, ...]]
 
@@ -55,6 +56,7 @@ class Execution:
     plan: Plan
     fleet: Fleet
     report: Report
+    report_activity: ReportActivity = lambda server, text: None
     outcome: Outcome = field(default_factory=Outcome)
 
     async def run(self) -> Outcome:
@@ -117,6 +119,9 @@ class Execution:
         name = remote.server.name
 
         def on_answer(answer: dict[str, Any]) -> None:
+            if "activity" in answer:
+                self.report_activity(name, answer["activity"])
+                return
             change = changes[answer["step"]]
             if not answer["ok"]:
                 raise UserError(name, answer["problem"], "fix the cause and apply again", detail=answer["detail"])

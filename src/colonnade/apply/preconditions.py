@@ -8,7 +8,6 @@ from colonnade.apply.debian_versions import DEBIAN, version_problem
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
-from colonnade.model.plan import Plan
 from colonnade.model.resources import Unit
 
 
@@ -41,11 +40,3 @@ def used_ports(design: Design, name: str, actual: Actual) -> list[tuple[str, str
             problem = f"port {listener.port}, which {listener.component} needs, is held by {holder} (process {process})"
             problems.append((name, problem, f"disable it: systemctl disable --now {holder}"))
     return problems
-
-
-def require_packages_of_image(plan: Plan) -> None:
-    """For machines of the lab, which reach no mirror: UserError when their image lacks what the spec needs by now."""
-    lacking = {name for change in plan.changes if change.step.get("op") == "install" for name in change.step["names"]}
-    if lacking:
-        problem = f"the machines' image has no {', '.join(sorted(lacking))}; nothing was changed"
-        raise UserError("lab", problem, "machines with another image: colonnade lab down, then colonnade lab up")

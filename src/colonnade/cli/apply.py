@@ -13,7 +13,7 @@ from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
 from colonnade.apply.lock import site_lock
-from colonnade.apply.preconditions import require_free_ports, require_packages_of_image, require_supported_debian
+from colonnade.apply.preconditions import require_free_ports, require_supported_debian
 from colonnade.apply.run_metrics import recorded_run
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.shared_cache import require_same_members
@@ -61,9 +61,7 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
             return
         require_same_members(session.site, state.actual)
         require_free_ports(state.design, state.actual)
-        if session.loaded.environment == LAB:
-            require_packages_of_image(plan)
-        else:
+        if session.loaded.environment != LAB:
             # Machines of a lab have no disks of their own.
             await require_room_for_uploads(session.site, state.fleet, state.actual, plan)
         _confirm(session, state, plan, perf_counter() - started, yes)
@@ -118,10 +116,12 @@ async def execute(state: SiteState, plan: Plan) -> None:
     fetch_programs(plan, state.actual)
     with ApplyProgress(plan) as progress:
         if state.removals:
-            decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress.report)
+            decommission = Decommission(
+                state.transition, state.design, state.removals, state.fleet, progress.report, progress.report_activity
+            )
             outcome = await decommission.run(state.actual)
         else:
-            outcome = await Execution(state.design, plan, state.fleet, progress.report).run()
+            outcome = await Execution(state.design, plan, state.fleet, progress.report, progress.report_activity).run()
     if not outcome.failures:
         await record_apply(state.fleet, state.design.servers, state.spec)
         return

@@ -5,11 +5,13 @@ from __future__ import annotations
 import os
 import re
 import subprocess
+import tempfile
+import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
-from colonnade.onhost.shared import Failed, run, write_atomically
+from colonnade.onhost.shared import Failed, reply, run, write_atomically
 
 POLICY = "/usr/sbin/policy-rc.d"
 MARK = "# colonnade: daemons start when they are configured, not when they are unpacked"
@@ -27,6 +29,9 @@ SILENT = {
 JOURNAL = "/var/lib/dpkg/updates"
 LOCKED, LOCK_SECONDS = "Could not get lock", 120
 FAILED = re.compile(r"^dpkg: error processing (?:package|archive) (\S+)", re.MULTILINE)
+# Of APT::Status-Fd: `dlstatus:3:41.5:Retrieving file 3 of 9`, `pmstatus:libc6:amd64:20.0:Unpacking libc6 (amd64)`.
+STATUS = re.compile(r"^(dl|pm)status:.*?:(\d+)\.\d+:(.*)\n", re.MULTILINE)
+ACTIVITY_SECONDS = 1.0
 # Debian's own file: other programs read it too, and it ends with the boot.
 REBOOT_REQUIRED = "/run/reboot-required"
 
@@ -57,6 +62,37 @@ def apt(*words: str) -> subprocess.CompletedProcess:
     return run([*APT, *words], env={**os.environ, **SILENT})
 
 
+def apt_with_activity(stage: str, *words: str) -> subprocess.CompletedProcess:
+    """The same, while the operator gets apt's progress; `stage` until there is any."""
+    # A file, not a pipe: apt must not stall or die in mid-install when the operator has disconnected.
+    with tempfile.TemporaryFile() as status:
+        ended, descriptor = threading.Event(), status.fileno()
+        reporter = threading.Thread(target=_report_activity, args=(stage, descriptor, ended))
+        reporter.start()
+        try:
+            command = [*APT, "-o", f"APT::Status-Fd={descriptor}", *words]
+            return run(command, env={**os.environ, **SILENT}, pass_fds=[descriptor])
+        finally:
+            ended.set()
+            reporter.join()
+
+
+def _report_activity(stage: str, descriptor: int, ended: threading.Event) -> None:
+    with suppress(BrokenPipeError):
+        while not ended.wait(ACTIVITY_SECONDS):
+            tail = os.pread(descriptor, 4096, max(0, os.fstat(descriptor).st_size - 4096))
+            reply({"activity": activity(stage, tail.decode(errors="replace"))})
+
+
+def activity(stage: str, status: str) -> str:
+    """One line for the last whole line of apt's status."""
+    lines = STATUS.findall(status)
+    if not lines:
+        return f"apt: {stage}"
+    kind, percent, text = lines[-1]
+    return f"apt: {stage}, downloaded {percent}%" if kind == "dl" else f"apt: {stage}, {percent}% done: {text}"
+
+
 def apt_in_background(*words: str) -> subprocess.CompletedProcess:
     """The same on a server that serves: requests come first."""
     return run([*IN_BACKGROUND, *APT, *words], env={**os.environ, **SILENT})
@@ -82,9 +118,9 @@ def finish_interrupted() -> None:
 def install_packages(names: list[str]) -> None:
     finish_interrupted()
     with without_restarts():
-        done = fetch_lists(apt)
+        done = fetch_lists(lambda *words: apt_with_activity("updating package lists", *words))
         if done.returncode == 0:
-            done = apt(*KEEP, "--no-install-recommends", "install", *names)
+            done = apt_with_activity("installing packages", *KEEP, "--no-install-recommends", "install", *names)
         if done.returncode:
             raise Failed("apt-get could not install {}".format(" ".join(names)), done.stdout)
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from colonnade.apply.decommission.plan import Removal, plan_additions
 from colonnade.apply.drain.execute import drain_servers, wait_until_idle
-from colonnade.apply.execute import DRAIN_SECONDS, LEASE_SECONDS, Execution, Outcome, Report
+from colonnade.apply.execute import DRAIN_SECONDS, LEASE_SECONDS, Execution, Outcome, Report, ReportActivity
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.errors import UserError
@@ -32,6 +32,7 @@ class Decommission:
     removals: tuple[Removal, ...]
     fleet: Fleet
     report: Report
+    report_activity: ReportActivity
 
     async def run(self, actual: Mapping[str, Actual]) -> Outcome:
         """Outcome of the last part that did anything; the first failure ends it."""
@@ -49,7 +50,7 @@ class Decommission:
         return await self._execute(self.target, memory)
 
     async def _execute(self, design: Design, plan: Plan) -> Outcome:
-        return await Execution(design, plan, self.fleet, self.report).run()
+        return await Execution(design, plan, self.fleet, self.report, self.report_activity).run()
 
     async def _remove(self, removal: Removal) -> None:
         if removal.stops:

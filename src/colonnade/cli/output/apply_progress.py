@@ -11,6 +11,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 
+from colonnade.cli.output.upload_progress import EVERY
 from colonnade.model.plan import Plan
 
 
@@ -25,6 +26,7 @@ class ApplyProgress:
         self._done = dict.fromkeys(self._total, 0)
         self._last = dict.fromkeys(self._total, "")
         self._started = monotonic()
+        self._next_activity: dict[str, float] = {}
         live = self._console.is_terminal and "CI" not in os.environ
         self._live = Live(self._table(), console=self._console, refresh_per_second=8) if live else None
 
@@ -32,10 +34,20 @@ class ApplyProgress:
         """A step is done (`text` says which), or a component's steps begin (no text)."""
         # A removal has more steps than the plan.
         self._done[server] = self._done.get(server, 0) + bool(text)
-        self._last[server] = f"{component} {text}".strip()[:100]
+        self._show(server, f"{component} {text}".strip(), prints=bool(text))
+
+    def report_activity(self, server: str, text: str) -> None:
+        """What a long step is doing. Where lines stay, each server gets one now and then."""
+        is_due = monotonic() >= self._next_activity.get(server, 0.0)
+        if is_due:
+            self._next_activity[server] = monotonic() + EVERY
+        self._show(server, text, prints=is_due)
+
+    def _show(self, server: str, text: str, *, prints: bool) -> None:
+        self._last[server] = text[:100]
         if self._live:
             self._live.update(self._table())
-        elif text:
+        elif prints:
             print(f"{monotonic() - self._started:6.1f} s  {server}: {self._last[server]}", file=sys.stderr, flush=True)
 
     def _table(self) -> Table:
