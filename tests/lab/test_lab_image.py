@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import os
+import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from colonnade.errors import UserError
 from colonnade.lab import apt_sources as mirror
-from colonnade.lab import image
+from colonnade.lab import image, root_filesystem, spec
 
 ONE_LINE = """
 # deb http://example.org/commented bookworm main
@@ -115,6 +117,52 @@ def test_the_newest_images_and_those_in_use_are_kept(tmp_path: Path, monkeypatch
         os.utime(tmp_path / name, (1000 - age, 1000 - age))
     image.prune({"used"})
     assert {path.name for path in tmp_path.iterdir()} == {"new", "before", "used"}
+
+
+def test_more_images_are_kept_while_they_take_turns(tmp_path, monkeypatch):
+    monkeypatch.setattr(image, "CACHE", tmp_path)
+    names = [f"image{hours}" for hours in range(image.KEPT_IF_RECENT + 1)]
+    for hours, name in enumerate(names):
+        (tmp_path / name).mkdir()
+        os.utime(tmp_path / name, (0, time.time() - 3600 * hours))
+    image.prune(set())
+    assert {path.name for path in tmp_path.iterdir()} == set(names[:-1])
+
+
+@pytest.fixture
+def shop(tmp_path, monkeypatch):
+    """A lab whose machine `old` has nginx alone, and whose spec needs HAProxy too. No image has to be built."""
+    monkeypatch.setattr(image, "CACHE", tmp_path / "images")
+    for module in (spec, root_filesystem):
+        monkeypatch.setattr(module, "LABS", tmp_path / "labs")
+    for packages in (("nginx",), ("haproxy", "nginx"), image.BARE):
+        (image.CACHE / image.key(packages)).mkdir(parents=True)
+    machines = (("old", "192.0.2.11"), ("new", "192.0.2.12"))
+    lab = spec.LabSpec("shop", "cn-shop", "192.0.2.1", machines, ("haproxy", "nginx"), tmp_path)
+    lab.named("old").folder.mkdir(parents=True)
+    (lab.named("old").folder / "image").write_text(image.key(["nginx"]))
+    return lab
+
+
+def image_of(lab, name):
+    return root_filesystem.image_for(lab, lab.named(name), print).name
+
+
+def test_a_machine_keeps_its_image_when_the_spec_needs_more_packages(shop):
+    assert image_of(shop, "old") == image.key(["nginx"])
+    assert image_of(shop, "new") == image.key(["haproxy", "nginx"])
+
+
+def test_only_a_new_machine_can_be_bare(shop):
+    bare = replace(shop, bare=("old", "new"))
+    assert image_of(bare, "new") == image.key(image.BARE)
+    with pytest.raises(UserError, match="not created bare"):
+        image_of(bare, "old")
+
+
+def test_a_machine_cannot_change_its_debian(shop):
+    with pytest.raises(UserError, match="another Debian"):
+        image_of(replace(shop, suites={"old": ("forky", ("nginx",))}), "old")
 
 
 def test_nothing_but_the_way_in_is_enabled() -> None:

@@ -7,6 +7,7 @@ import json
 import os
 import shutil
 import threading
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,7 @@ import pytest
 from colonnade.cli.common.session import Session
 from colonnade.cli.lab import packages
 from colonnade.errors import UserError
-from colonnade.lab import cgroups, host, keys, locks, network, processes, spec
+from colonnade.lab import cgroups, host, keys, locks, network, owner, processes, spec
 from colonnade.spec import load
 from tests.sites import EXAMPLES, VAULT
 
@@ -66,6 +67,36 @@ def test_known_hosts_has_a_line_for_each_machine_with_a_key(tmp_path: Path, monk
     keys.write_known_hosts(lab)
     (line,) = lab.known_hosts.read_text().splitlines()
     assert line.startswith("192.0.2.11 ssh-ed25519 ")
+
+
+@pytest.fixture
+def left_lab(tmp_path, monkeypatch):
+    """What `lab up` leaves of the clone `first`."""
+    monkeypatch.setattr(spec, "LABS", tmp_path / "labs")
+    lab = lab_spec(tmp_path / "first", "web1")
+    authorized = lab.named("web1").upper / keys.AUTHORIZED
+    authorized.parent.mkdir(parents=True)
+    owner.claim(lab)
+    authorized.write_text(keys.operator_key(lab) + "\n")
+    return lab
+
+
+@pytest.mark.parametrize("clone", ["first", "second"])
+def test_the_lab_of_a_deleted_clone_is_named_with_the_way_to_remove_it(left_lab, tmp_path, clone):
+    shutil.rmtree(tmp_path / "first")
+    new = lab_spec(tmp_path / clone, "web1")
+    new.state.mkdir(parents=True)
+    with pytest.raises(UserError, match="shop: a lab with this name is left from an earlier clone") as caught:
+        owner.claim(new)
+    assert caught.value.hint.startswith(f"colonnade lab down (deletes the machines made for {tmp_path / 'first'})")
+
+
+def test_a_project_that_was_moved_keeps_its_lab(left_lab, tmp_path):
+    (tmp_path / "first").rename(tmp_path / "moved")
+    owner.claim(replace(left_lab, state=tmp_path / "moved/.colonnade/lab"))
+    with pytest.raises(UserError, match="another spec") as caught:
+        owner.claim(left_lab)
+    assert str(tmp_path / "moved") in caught.value.hint
 
 
 def test_a_full_disk_is_found_out_before_anything_is_made(tmp_path: Path) -> None:

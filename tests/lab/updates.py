@@ -1,4 +1,4 @@
-"""Updates for lab machines, which reach no mirror, and what reboots them."""
+"""Updates for lab machines, and what reboots them. The test makes its own: what Debian's mirror has changes daily."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ CONFIG = "/etc/apt/apt.conf.d/99test-updates"
 
 @contextmanager
 def updates(site: LabSite) -> Iterator[None]:
-    """Afterwards the machines know the sources of their image again."""
+    """Afterwards the machines use the lab's package source again."""
     try:
         yield
     finally:

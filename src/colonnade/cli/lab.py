@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shlex
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -28,6 +29,10 @@ from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers
 from colonnade.spec.lab_site import INTERNET_CAS
 
 NameArgument = Annotated[str, typer.Argument(help="The server's name in the spec.", show_default=False)]
+
+BareOption = Annotated[
+    bool, typer.Option("--bare", help="create servers with nothing but sshd and Python, and leave the rest to `apply`")
+]
 
 app = typer.Typer(help="Run the same site on machines of this computer. Requires root.", no_args_is_help=True)
 
@@ -67,10 +72,16 @@ def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
 
 
 @app.command()
-def up(file: FileOption = DEFAULT_FILE) -> None:
+def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False) -> None:
     """Create the machines, apply the spec and deploy the apps. May be called again at any time."""
     started = perf_counter()
     session = open_session(file, LAB)
+    if bare:
+        _start_machines(session, bare=tuple(session.site.by_name))
+        print(f"{session.site.name} has bare machines after {perf_counter() - started:.0f} s")
+        options = shlex.join(["-e", LAB] if file == DEFAULT_FILE else ["-e", LAB, "-f", str(file)])
+        log(f"next: colonnade apply {options}, then colonnade deploy {options}")
+        return
     check_apps(session)
     targets = build_targets(session)
     with ThreadPoolExecutor(1) as background:
@@ -93,9 +104,18 @@ def rescale(file: Path) -> None:
 
 def _converge(session: Session) -> Session:
     """Machines that have left the spec run until their servers are removed. Returns what is known of the site now."""
+    session = _start_machines(session)
+    asyncio.run(converge(session, yes=True))
+    if lab.removed_machines(spec := spec_of(session), host_numbers_of(session)):
+        lab.up(spec, log)
+    return session
+
+
+def _start_machines(session: Session, bare: tuple[str, ...] = ()) -> Session:
+    """The servers, and the machines that play what is outside the site. Returns what is known of the site now."""
     spec = spec_of(session)
     strangers = lab.removed_machines(spec, host_numbers_of(session))
-    lab.up(replace(spec, machines=(*spec.machines, *strangers)), log)
+    lab.up(replace(spec, machines=(*spec.machines, *strangers), bare=bare), log)
     if ordered_names(session.site):
         session = _with_internet(session, spec)
     provider.remove_routes(spec)
@@ -103,9 +123,6 @@ def _converge(session: Session) -> Session:
         provider.start(spec, session.site)
     if front.is_needed(session.site):
         front.start(spec, session.vault, session.site)
-    asyncio.run(converge(session, yes=True))
-    if strangers:
-        lab.up(spec, log)
     return session
 
 

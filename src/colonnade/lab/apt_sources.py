@@ -1,17 +1,22 @@
-"""Where this computer gets its own Debian packages from; the lab's image comes from the same place."""
+"""Where this computer gets its own Debian packages from; the lab's image and its machines use the same place."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
 from colonnade.errors import UserError
+from colonnade.lab import host
 
 APT = Path("/etc/apt")
 SUITES = frozenset(["stable", "oldstable", "testing", "unstable", "sid", "bullseye", "bookworm", "trixie", "forky"])
 """Entries of other suites belong to third parties and hold no Debian."""
+MAIN, SECURITY = "debian", "debian-security"
+"""Debian's two archives."""
+DATE_CHECKS = ("Acquire::Check-Valid-Until", "Acquire::Check-Date")
+"""The settings that let apt use a mirror that is some weeks old."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,17 +43,32 @@ def parse_deb822(text: str) -> Iterator[Source]:
             yield from _stanza(_fields(stanza))
 
 
-def image_sources(sources: list[Source], suite: str) -> tuple[str, ...]:
-    """One-line entries for `suite` at the first Debian mirror, its updates, and security when this computer has it.
+def mirrors(sources: list[Source]) -> dict[str, str]:
+    """The first mirror of each archive; security only when this computer has it.
 
     Raises UserError when no entry is a Debian mirror.
     """
-    mirror = next((s.uri for s in sources if s.suite in SUITES), None)
-    if mirror is None:
-        raise UserError(str(APT), "no Debian mirror among apt's sources", "add one: the lab's image is made from it")
+    main = next((s.uri for s in sources if s.suite in SUITES), None)
+    if main is None:
+        raise UserError(str(APT), "no Debian mirror among apt's sources", "add one: the lab's packages come from it")
     security = next((s.uri for s in sources if _is_security(s.suite)), None)
-    entries = [f"deb {mirror} {suite} main", f"deb {mirror} {suite}-updates main"]
-    return (*entries, *([f"deb {security} {suite}-security main"] if security else []))
+    return {MAIN: main, SECURITY: security} if security else {MAIN: main}
+
+
+def entries(uris: Mapping[str, str], suite: str) -> tuple[str, ...]:
+    """One-line entries for `suite`, its updates and its security fixes. `uris`: by archive."""
+    suites = ((MAIN, suite), (MAIN, f"{suite}-updates"), (SECURITY, f"{suite}-security"))
+    return tuple(f"deb {uris[archive]} {name} main" for archive, name in suites if archive in uris)
+
+
+def image_sources(sources: list[Source], suite: str) -> tuple[str, ...]:
+    """The entries that an image is made from. Raises UserError when no source is a Debian mirror."""
+    return entries(mirrors(sources), suite)
+
+
+def host_settings(*names: str) -> list[str]:
+    """What this computer's apt has set under these names, as lines of apt.conf."""
+    return [line for line in host.run("apt-config", "dump", *names).splitlines() if not line.endswith('"";')]
 
 
 def host_sources(apt: Path = APT) -> list[Source]:

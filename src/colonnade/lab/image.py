@@ -1,4 +1,4 @@
-"""The base image of a lab's machines: one Debian with every package installed and no daemon enabled."""
+"""The base image of a lab's machines: one Debian with every package installed and no daemon enabled, or a bare one."""
 
 from __future__ import annotations
 
@@ -23,6 +23,10 @@ FILES = Path(__file__).parent / "files"
 """Files of every machine, at the paths they have there."""
 BASE = ("ca-certificates", "dbus", "iproute2", "openssh-server", "procps", "python3", "sudo", "systemd", "systemd-sysv")
 """No libpam-systemd: a login would start a session manager for root each time. sudo: as rented servers have it."""
+BARE = ("iproute2", "openssh-server", "python3", "systemd", "systemd-sysv")
+"""All packages of a bare image. iproute2: every server has it for its network."""
+NOT_ON_SERVERS = ("etc/postgresql-common", "etc/systemd/system-preset")
+"""Of FILES. A bare image lacks them, so packages enable their units and create clusters as on a rented server."""
 MASKED = ("console-getty.service", "getty.target", "systemd-logind.service")
 STAGES = ("I: running apt-get update", "I: downloading", "I: extracting", "I: installing", "I: cleaning")
 """What mmdebstrap says of its progress that a user wants to hear."""
@@ -36,6 +40,8 @@ PART = ".part"
 """Suffix of an incomplete image."""
 KEPT = 2
 """Images kept although no machine uses them: the current one and the one before an upgrade."""
+RECENT, KEPT_IF_RECENT = 7 * 86400, 12
+"""More are kept while their last use is at most so many seconds ago: sites with other packages take turns."""
 
 
 def key(packages: Sequence[str], suite: str = SUITE) -> str:
@@ -57,7 +63,7 @@ def ensure(packages: Sequence[str], log: host.Log, suite: str = SUITE, used: Ite
     """
     image = CACHE / key(packages, suite)
     for name in used:
-        if name[:PREFIX] == image.name[:PREFIX] and _holds(CACHE / name, packages):
+        if is_same_system(name, suite) and _holds(CACHE / name, packages):
             return CACHE / name
     if not image.is_dir():
         CACHE.mkdir(parents=True, exist_ok=True)
@@ -68,16 +74,22 @@ def ensure(packages: Sequence[str], log: host.Log, suite: str = SUITE, used: Ite
     return image
 
 
+def is_same_system(name: str, suite: str) -> bool:
+    """Whether the image with this name differs from a new one of the suite in its packages at most."""
+    return name[:PREFIX] == key((), suite)[:PREFIX]
+
+
 def _holds(image: Path, packages: Sequence[str]) -> bool:
     info = image / "var/lib/dpkg/info"
     return all((info / f"{name}.list").exists() or any(info.glob(f"{name}:*.list")) for name in packages)
 
 
 def prune(used: set[str]) -> None:
-    """Deletes images that no machine uses, except the newest two; later, if one is being built just now."""
+    """Deletes images that no machine uses, except the newest; later, if one is being built just now."""
     with suppress(BlockingIOError), _only_builder(fcntl.LOCK_NB):
-        for image in _newest_first()[KEPT:]:
-            if image.name not in used:
+        for rank, image in enumerate(_newest_first()):
+            is_recent = time.time() - image.stat().st_mtime < RECENT
+            if rank >= (KEPT_IF_RECENT if is_recent else KEPT) and image.name not in used:
                 # Out of sight first: an interruption must not leave half an image under a good name.
                 image.rename(image.with_suffix(PART))
         for part in CACHE.glob(f"*{PART}"):
@@ -108,6 +120,8 @@ def _build(image: Path, packages: Sequence[str], log: host.Log, suite: str) -> N
     command = _command(part, packages, suite)
     _mmdebstrap(part, command, lambda line: log(f"image: {line} ({time.monotonic() - began:.0f} s)"))
     _finish(part)
+    for folder in NOT_ON_SERVERS if packages == BARE else ():
+        shutil.rmtree(part / folder)
     part.rename(image)
     log(f"image: ready ({time.monotonic() - began:.0f} s)")
 
@@ -129,13 +143,16 @@ def _mmdebstrap(part: Path, command: list[str], log: host.Log) -> None:
 
 def _command(part: Path, packages: Sequence[str], suite: str) -> list[str]:
     copy = f'cp -r --no-preserve=ownership,mode {shlex.quote(str(FILES))}/. "$1"'
+    included = BARE if packages == BARE else sorted({*BASE, *packages})
+    # mmdebstrap does not read by itself what apt needs for this computer's mirror, such as a proxy and certificates.
+    settings = mirror.host_settings("Acquire::http", "Acquire::https", *mirror.DATE_CHECKS)
     options = [
         "--variant=apt",
-        f"--include={','.join(sorted({*BASE, *packages}))}",
+        f"--include={','.join(included)}",
         f"--essential-hook={copy}",
         '--customize-hook=chroot "$1" systemctl preset-all',
         f'--customize-hook=chroot "$1" systemctl mask {" ".join(MASKED)}',
-        *(f"--aptopt={line}" for line in _apt_settings()),
+        *(f"--aptopt={line}" for line in settings),
     ]
     # In a mount namespace of its own: were it killed, what it mounts into the image would stay and be deleted with it.
     return [
@@ -147,16 +164,6 @@ def _command(part: Path, packages: Sequence[str], suite: str) -> list[str]:
         str(part),
         *mirror.image_sources(mirror.host_sources(), suite),
     ]
-
-
-def _apt_settings() -> list[str]:
-    """What apt needs for this computer's mirror: mmdebstrap does not read it by itself.
-
-    A proxy and certificates, and leave to use a mirror that is some weeks old.
-    """
-    names = ("Acquire::http", "Acquire::https", "Acquire::Check-Valid-Until")
-    settings = host.run("apt-config", "dump", *names).splitlines()
-    return [line for line in settings if not line.endswith('"";')]
 
 
 def _finish(part: Path) -> None:

@@ -14,6 +14,7 @@ from colonnade.lab.spec import LabSpec, Machine
 
 HOST_KEY = Path("etc/ssh/ssh_host_ed25519_key")
 """Where sshd looks for it, from the machine's root."""
+AUTHORIZED = Path("root/.ssh/authorized_keys")
 
 
 def public(private: Path) -> Path:

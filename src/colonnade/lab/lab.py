@@ -5,10 +5,22 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.lab import cgroups, disk, host, image, keys, locks, network, nspawn, processes, root_filesystem
+from colonnade.lab import (
+    cgroups,
+    disk,
+    host,
+    image,
+    keys,
+    locks,
+    network,
+    nspawn,
+    owner,
+    package_source,
+    processes,
+    root_filesystem,
+)
 from colonnade.lab.spec import LabSpec, Machine, MachineState, machines_on_disk, site_folder
 
 AT_ONCE = 16
@@ -22,22 +34,20 @@ def up(spec: LabSpec, log: host.Log) -> None:
     """
     host.require()
     host.fill_machine_id()
-    used = root_filesystem.images_used(spec.site)
-    common = image.ensure(spec.packages, log, used=used)
-    others = {name: image.ensure(packages, log, suite, used) for name, (suite, packages) in spec.suites.items()}
     with locks.lab_lock(spec.site):
-        _claim_name(spec)
+        owner.claim(spec)
+        images = {machine: root_filesystem.image_for(spec, machine, log) for machine in spec.all}
         _delete_removed(spec, log)
         _make_network(spec, log)
         _require_space(spec)
-        for machine in spec.all:
-            root_filesystem.create(machine, others.get(machine.name, common))
+        for machine, lower in images.items():
+            root_filesystem.create(machine, lower)
         _start_all(spec, spec.all, log)
     image.prune(root_filesystem.images_used())
 
 
 def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
-    """Deletes the lab's machines with their disks, its links and its bridge; also what is left of a broken lab.
+    """Deletes the lab's machines with their disks, its package source and its network; also those of a broken lab.
 
     A site's name can be given instead of its spec. The image stays for the next time, and so does the operator's key.
     """
@@ -46,6 +56,7 @@ def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
     if exists(site):
         with locks.lab_lock(site):
             _run_on_each(machines_on_disk(site), _delete)
+            package_source.stop(site)
             network.remove(_recorded_bridge(site))
             _delete_site(site)
         (log or _no_log)(f"{site}: gone")
@@ -142,7 +153,7 @@ def _named(spec: LabSpec, name: str) -> Machine:
 def _start_all(spec: LabSpec, machines: tuple[Machine, ...], log: host.Log) -> None:
     operator = keys.operator_key(spec)
     for machine in machines:
-        _settle(machine, operator, spec.name_server)
+        _settle(spec, machine, operator)
     # The keys of all of them are read from their disks.
     for machine in spec.all:
         disk.mount(machine)
@@ -150,12 +161,12 @@ def _start_all(spec: LabSpec, machines: tuple[Machine, ...], log: host.Log) -> N
     _run_on_each(machines, lambda machine: _start(spec, machine, log))
 
 
-def _settle(machine: Machine, operator: str, name_server: str | None) -> None:
+def _settle(spec: LabSpec, machine: Machine, operator: str) -> None:
     """Mounts the disk and writes what has changed. A machine whose disk or address went from under it is halted."""
     if not machine.root.is_mount():
         nspawn.halt(machine)
         root_filesystem.mount(machine)
-    if root_filesystem.identify(machine, operator, name_server):
+    if root_filesystem.identify(spec, machine, operator):
         nspawn.halt(machine)
 
 
@@ -214,18 +225,6 @@ def _delete(machine: Machine) -> None:
     root_filesystem.delete(machine)
 
 
-def _claim_name(spec: LabSpec) -> None:
-    """The machines of another spec with this name would be deleted or changed."""
-    record = site_folder(spec.site) / ".state"
-    state = spec.state.resolve()
-    owner = Path(record.read_text()) if record.exists() else state
-    if owner != state and owner.exists():
-        folder = owner.parent.parent
-        hint = f"run colonnade lab down in {folder}, or change the name of this site"
-        raise UserError(spec.site, "another spec on this computer has a lab with this name", hint)
-    record.write_text(str(state))
-
-
 def _require_space(spec: LabSpec) -> None:
     new = sum(not root_filesystem.exists(machine) for machine in spec.all)
     host.require_space(site_folder(spec.site), new * disk.SPACE, f"room for {new} machines")
@@ -238,6 +237,7 @@ def _make_network(spec: LabSpec, log: host.Log) -> None:
         network.remove(before)
     network.ensure_bridge(spec, log)
     (site_folder(spec.site) / ".bridge").write_text(spec.bridge)
+    package_source.start(spec)
 
 
 def _recorded_bridge(site: str) -> str:

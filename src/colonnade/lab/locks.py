@@ -32,6 +32,13 @@ def machine_lock(machine: Machine) -> Iterator[None]:
 
 
 @contextmanager
+def folder_lock(folder: Path) -> Iterator[None]:
+    """For what all machines of a lab share. The caller holds one of the other locks."""
+    with _locked(folder, fcntl.LOCK_EX, make=True):
+        yield
+
+
+@contextmanager
 def _locked(folder: Path, kind: int, *, make: bool = False) -> Iterator[None]:
     descriptor = _acquire(folder, kind, make=make)
     try:

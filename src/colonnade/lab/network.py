@@ -25,9 +25,8 @@ def ensure_bridge(spec: LabSpec, log: host.Log) -> None:
     _refuse_taken(spec)
     if not exists(spec.bridge):
         # Its own link address: a bridge without one borrows a machine's, and changes it when that machine leaves.
-        host.run(
-            "ip", "link", "add", spec.bridge, "address", _link_address(spec), "type", "bridge", "forward_delay", "0"
-        )
+        address = link_address(spec.bridge)
+        host.run("ip", "link", "add", spec.bridge, "address", address, "type", "bridge", "forward_delay", "0")
     _set_address(spec)
     host.run("ip", "link", "set", spec.bridge, "up")
     if _filtered():
@@ -131,6 +130,6 @@ def _filtered() -> bool:
     return counted and "policy drop" in host.attempt("nft", "list", "chain", "ip", "filter", "FORWARD").stdout
 
 
-def _link_address(spec: LabSpec) -> str:
+def link_address(name: str) -> str:
     """Stable, and locally administered (02)."""
-    return "02:" + hashlib.sha256(spec.bridge.encode()).digest()[:5].hex(":")
+    return "02:" + hashlib.sha256(name.encode()).digest()[:5].hex(":")

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.lab import disk, host, image, keys
+from colonnade.lab import disk, host, image, keys, package_source
 from colonnade.lab.network import with_prefix
-from colonnade.lab.spec import LABS, Machine
+from colonnade.lab.spec import LABS, LabSpec, Machine
 from colonnade.model.site import is_ipv6
 
 NETWORKS = Path("etc/systemd/network")
@@ -21,14 +22,30 @@ PUBLIC = "public"
 """Interface of the second network."""
 
 
+def image_for(spec: LabSpec, machine: Machine, log: host.Log) -> Path:
+    """The machine's image, built first if need be. An existing machine keeps its own: `apply` installs what it lacks.
+
+    Raises UserError when that is another system than the spec asks for.
+    """
+    suite, packages = spec.suites.get(machine.name, (image.SUITE, spec.packages))
+    name = _record(machine).read_text() if exists(machine) else None
+    if name == image.key(image.BARE, suite) or (name is None and machine.name in spec.bare):
+        return image.ensure(image.BARE, log, suite)
+    if name is None:
+        return image.ensure(packages, log, suite, images_used(spec.site))
+    hint = "`colonnade lab down` deletes the lab's machines, and the same command then makes new ones"
+    if machine.name in spec.bare:
+        raise UserError(machine.name, "the machine exists already, and was not created bare", hint)
+    if name == image.key(packages, suite):
+        return image.ensure(packages, log, suite)
+    if not (image.is_same_system(name, suite) and _image(machine).is_dir()):
+        problem = "the machine was made from another Debian, or from an image with other packages that is gone"
+        raise UserError(machine.name, problem, hint)
+    return _image(machine)
+
+
 def create(machine: Machine, lower: Path) -> None:
-    """The machine's folder, based on an image. Raises UserError if it is already based on another one."""
-    if exists(machine) and _image(machine) != lower:
-        raise UserError(
-            machine.name,
-            "the machine was made with other packages than the lab has now",
-            "`colonnade lab down` deletes the lab's machines, `colonnade lab up` then makes new ones",
-        )
+    """The machine's folder, based on an image."""
     machine.root.mkdir(parents=True, exist_ok=True)
     disk.create(machine, lower)
     _record(machine).write_text(lower.name)
@@ -46,7 +63,7 @@ def mount(machine: Machine) -> None:
         raise UserError(machine.name, "its disk could not be mounted", hint, detail=done.stderr)
 
 
-def identify(machine: Machine, operator: str, name_server: str | None) -> bool:
+def identify(spec: LabSpec, machine: Machine, operator: str) -> bool:
     """Makes the mounted disk this machine's and lets the operator in; whether its address changed.
 
     Names and keys are written once, at birth: afterwards the machine's files are its administrator's.
@@ -55,11 +72,15 @@ def identify(machine: Machine, operator: str, name_server: str | None) -> bool:
     if not (machine.upper / "etc/hostname").exists():
         (root / "etc/hosts").write_text(f"127.0.0.1 localhost\n::1 localhost\n{machine.address} {machine.name}\n")
         keys.replace(root / "etc/hostname", f"{machine.name}\n", 0o644)
-        if name_server:
-            (root / "etc/resolv.conf").write_text(f"nameserver {name_server}\n")
+        if spec.name_server:
+            (root / "etc/resolv.conf").write_text(f"nameserver {spec.name_server}\n")
     keys.ensure_host_key(root)
-    _authorize(root / "root/.ssh", operator)
-    return _set_address(machine)
+    _authorize(root / keys.AUTHORIZED, operator)
+    has_moved = _set_address(machine)
+    if has_moved or not (machine.upper / package_source.SOURCES).exists():
+        for path, text in package_source.apt_files(spec, _suite(root)).items():
+            keys.replace(root / path, text, 0o644)
+    return has_moved
 
 
 def unmount(machine: Machine) -> None:
@@ -92,9 +113,12 @@ def _image(machine: Machine) -> Path:
     return image.CACHE / _record(machine).read_text()
 
 
-def _authorize(folder: Path, operator: str) -> None:
-    folder.mkdir(mode=0o700, exist_ok=True)
-    keys_file = folder / "authorized_keys"
+def _suite(root: Path) -> str:
+    return str(re.findall(r"^VERSION_CODENAME=(\w+)", (root / "usr/lib/os-release").read_text(), re.MULTILINE)[0])
+
+
+def _authorize(keys_file: Path, operator: str) -> None:
+    keys_file.parent.mkdir(mode=0o700, exist_ok=True)
     present = keys_file.read_text() if keys_file.exists() else ""
     if operator not in present.splitlines():
         keys.replace(keys_file, f"{present}{operator}\n", 0o600)

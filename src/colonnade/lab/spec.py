@@ -80,6 +80,13 @@ class LabSpec:
     """Servers that have addresses there too, and each of these."""
     suites: Mapping[str, tuple[str, tuple[str, ...]]] = field(default_factory=dict)
     """Machines with another Debian: its suite, and the packages of their image."""
+    bare: tuple[str, ...] = ()
+    """Machines that are created with nothing but sshd and Python."""
+
+    @property
+    def package_source(self) -> str:
+        """The address at which the machines get Debian's packages."""
+        return f"{self.gateway.rpartition('.')[0]}.5"
 
     @property
     def gateways(self) -> tuple[str, ...]:
@@ -135,5 +142,5 @@ def site_folder(site: str) -> Path:
 def machines_on_disk(site: str) -> tuple[Machine, ...]:
     """Every machine the site has here, in the spec or not; their addresses are not known."""
     folder = site_folder(site)
-    names = sorted(path.name for path in folder.iterdir() if path.is_dir()) if folder.is_dir() else []
+    names = sorted(path.name for path in folder.glob("[!.]*") if path.is_dir())
     return tuple(Machine(site, name, "") for name in names)
