@@ -13,6 +13,7 @@ from colonnade.cli.common.session import open_session
 from colonnade.cli.lab import spec_of
 from colonnade.lab import network, nspawn, package_source
 from colonnade.lab.spec import Machine
+from tests.lab.connections import complete
 from tests.lab.machines import on
 from tests.lab.sites import copied
 from tests.sites import ROOT
@@ -32,6 +33,7 @@ def bare(tmp_path_factory):
         site.lab("up", "--bare")
         yield site
     finally:
+        complete(site.connections.close())
         site.lab("down")
 
 
