@@ -1,4 +1,4 @@
-"""Runs on a lab machine, which reaches no mirror: makes a repository of updates from packages that are installed there.
+"""Runs on a lab machine: makes a repository of updates from packages that are installed there.
 
 Standard library only; see updates.py.
 """

@@ -19,8 +19,6 @@ from tests.lab.sites import LabSite
 
 PROGRAM = Path(__file__).with_name("repackage.py")
 PATCH = ("patch", "-e", "lab", "--watch", "5")
-LONGEST = 2.0
-"""Seconds that writes may wait, once, for the switchover."""
 CONFIG = "/etc/apt/apt.conf.d/99test-updates"
 
 

@@ -22,7 +22,7 @@ from tests.lab.sites import LabSite
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 MIRROR, SOURCES = "/srv/mirror", "/etc/apt/apt.conf.d/99mirror"
-# Lab machines reach no network: each has a mirror in a folder of its own, which apt asks as it does any other.
+# A mirror that a test can break: a folder on each server, which apt asks as it does any other.
 WITH_MIRROR = f"""mkdir -p {MIRROR} && echo nothing >{MIRROR}/InRelease
 echo 'deb [trusted=yes] file:{MIRROR} ./' >{MIRROR}/sources.list
 echo 'Dir::Etc::SourceList "{MIRROR}/sources.list"; Dir::Etc::SourceParts "-";' >{SOURCES}"""
