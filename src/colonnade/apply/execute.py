@@ -26,7 +26,7 @@ from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-# A switchover takes about 5 s and a returning replica about 10; a minute means that something is wrong.
+# A switchover and a returning replica take seconds; a minute means that something is wrong.
 RECOVERY_SECONDS = 60.0
 POLL_SECONDS = 0.5
 # A request in flight gets this long to end before its server stops; the stopping daemon grants more, if it does.
