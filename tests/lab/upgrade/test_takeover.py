@@ -35,13 +35,14 @@ def test_the_site_of_a_release_is_taken_over_under_load(commit: str, tmp_path: P
 def take_over(old: LabSite, resets: int) -> None:
     site, session = replace(old, command=COMMAND), new_session()
     has_uploads, has_backups = has_command(old, "uploads"), has_command(old, "backup")
-    with traffic(site) as before:
-        before.await_writes(20)
-    assert [visit(site, session), visit(site, session)] == [1, 2]
+    # First: b61844d cannot read the lab's state files once this version has.
     if has_uploads:
         run(old, "a", "sh", "-c", "echo kept >media/photo")
     else:
         assert ask_cache(old, "uploads", "INCR counter") == ":1"
+    with traffic(site) as before:
+        before.await_writes(20)
+    assert [visit(site, session), visit(site, session)] == [1, 2]
     if has_backups:
         old.run("backup", "now", "-e", "lab")
         moment = ask(old, "SELECT clock_timestamp()")
