@@ -18,7 +18,7 @@ IN_MESSAGE = re.compile(
     re.MULTILINE,
 )
 # Where such a message continues as a sentence. Any other sentence needs backticks around its command.
-SENTENCE = re.compile(r"[,;:.](?:\s|$)| (?:again|first|in|finishes|last|lists|makes|prints|shows)\b")
+SENTENCE = re.compile(r"[,;:.](?:\s|$)| \(| (?:again|first|in|finishes|last|lists|makes|prints|shows)\b")
 
 
 def commands_in_page(text):
@@ -27,10 +27,14 @@ def commands_in_page(text):
     return in_blocks + [span for span in spans if span.startswith("colonnade ")]
 
 
+def placeholder(field):
+    return "-e NAME" if ast.unparse(field.value) == "options" else "VALUE"
+
+
 def messages(node):
-    """Strings other than docstrings, with VALUE for the fields of f-strings."""
+    """Strings other than docstrings, with placeholders for the fields of f-strings."""
     if isinstance(node, ast.JoinedStr):
-        yield "".join(part.value if isinstance(part, ast.Constant) else "VALUE" for part in node.values)
+        yield "".join(part.value if isinstance(part, ast.Constant) else placeholder(part) for part in node.values)
     elif isinstance(node, ast.Constant) and isinstance(node.value, str):
         yield node.value
     elif not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):
