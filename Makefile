@@ -58,7 +58,7 @@ setup-test:
 	@scripts/setup lab tests
 
 unit:
-	@$(BIN)/pytest -m "not lab and not browser and not long and not slow" -n 4 --dist worksteal \
+	@$(BIN)/pytest -m "not lab and not browser and not long and not slow" -n auto --maxprocesses 8 --dist worksteal \
 		--junitxml=build/test-times/quick.xml
 
 types:
