@@ -37,9 +37,9 @@ test-all: test test-long ## the gate, then all areas (root)
 which-area: setup ## the area that CI runs for HEAD, or for COMMIT=…
 	@scripts/test which $(COMMIT)
 
-golden: setup ## write the golden files and docs/spec.md anew; read their diff before you commit them
-	@$(BIN)/python scripts/golden
+golden: setup ## write the generated docs and the golden files anew; read their diff before you commit them
 	@$(BIN)/python scripts/reference
+	@$(BIN)/python scripts/golden
 
 pictures: setup-test ## take docs/pictures from a running `make demo`: terminal, dashboard, a drill's report (root)
 	@scripts/architecture $(DEMO)
