@@ -56,7 +56,7 @@ def test_edit(path: Path) -> None:
         ("app --add app2=10.0.0.9", "app2: a server of this name already exists"),
         ("--add app3=10.0.0.9", "app3: expected one role before --add"),
         ("--remove app7", "app7: there is no such server"),
-        ("--remove app1", "app1: stands under app and web"),
+        ("--remove app1", "app1: is listed under app and web"),
     ],
 )
 def test_refused(words: str, said: str) -> None:

@@ -109,7 +109,7 @@ def _role_of(name: str, roles: Collection[str], listed: Listed) -> str:
         raise _usage(name, "there is no such server", nearest(name, known_names))
     if len(candidates) > 1:
         hint = f"say which: colonnade scale {candidates[0]} --remove {name}"
-        raise _usage(name, f"stands under {' and '.join(candidates)}", hint)
+        raise _usage(name, f"is listed under {' and '.join(candidates)}", hint)
     return candidates[0]
 
 

@@ -583,16 +583,18 @@ groups:
       runbook_url: docs/runbooks/NoPrimary.md
       steps: 'Look at:
 
+        - Run `colonnade status`: it names the servers that do not answer.
+
         - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
 
         - Run `journalctl -u patroni -n 50`. The usual reason is that Patroni cannot reach etcd: see EtcdNoLeader.
 
         Do:
 
-        - First bring back a majority of etcd. Without it there is no primary.
+        - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
 
-        - Then bring back the server that was primary last. If the replicas log `exceeds maximum replication lag`, it was
-        lost during a bulk write, and neither is promoted by itself.
+        - Then start the server that was primary last. If the replicas log `exceeds maximum replication lag`, it was lost
+        during a bulk write, and neither is promoted by itself.
 
         - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
 
