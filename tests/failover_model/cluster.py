@@ -2,7 +2,8 @@
 
 An event changes one of them. Where the real ones need a while, other events may come first. The model takes for granted
 that Patroni keeps its own promises: a primary stops before its lease ends, and only a server that Patroni's record of
-synchronous replicas names, and that is not behind the others named there, takes over.
+synchronous replicas names, and that is not behind the others named there, takes over. Unless the budget has
+`stalls`, a Patroni that has compared itself with the others asks for the leader key before a whole term has passed.
 """
 
 from __future__ import annotations
@@ -52,6 +53,8 @@ class Budget(NamedTuple):
     cuts: int = 0
     repairs: int = 0
     reboots: int = 0
+    stalls: bool = False
+    """A candidate's Patroni may stand still while the old primary takes its lease again and loses it again."""
     revision: int = 4
     """The last one of etcd: at 4 a server has been promoted. What follows is the same with other names."""
 
@@ -206,11 +209,18 @@ def _primary(cluster: Cluster, server: Server) -> Iterator[Event]:
     if not cluster.connects(name, ETCD):
         yield f"{name} cannot renew its lease and stops", cluster.with_server(server._replace(runs=False))
     elif not cluster.leader:
-        yield f"{name} takes the lease again", cluster.put(LEADER, name)
+        yield f"{name} takes the lease again", _election_ended(cluster).put(LEADER, name)
     elif cluster.leader != name:
         yield f"{name} learns of {cluster.leader}", cluster.with_server(_following(cluster, server, cluster.leader))
     else:
         yield from _synchronous_replicas(cluster, server)
+
+
+def _election_ended(cluster: Cluster) -> Cluster:
+    """Candidates fail to get the leader key, and compare themselves anew in the next election."""
+    if cluster.budget.stalls:
+        return cluster
+    return cluster._replace(servers=tuple(server._replace(is_candidate=False) for server in cluster.servers))
 
 
 def _synchronous_replicas(cluster: Cluster, server: Server) -> Iterator[Event]:

@@ -75,6 +75,13 @@ def test_it_finds_a_vote_that_outlives_its_fence(changed: pytest.MonkeyPatch) ->
 
 
 @pytest.mark.long
+def test_it_finds_the_known_limit_of_an_election_that_stalls() -> None:
+    """Patroni does not compare itself with the others again when it takes the key. The design note has this limit."""
+    way = way_to_a_loss(cluster_of_three(Budget(repairs=2, stalls=True), ALONE))
+    assert way.index("db2 is a candidate") < way.index("db1 takes the lease again") < way.index("db2 is promoted")
+
+
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize(
     "budget",
