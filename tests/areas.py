@@ -81,7 +81,9 @@ AREAS = {
     "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls"),
     "trio": Area(_in("lab/trio", "site addresses etcd_restart"), "components/etcd"),
-    "upgrade": Area("lab/upgrade", "onhost/document_versions onhost/manifest model/document_versions"),
+    "upgrade": Area(
+        "lab/upgrade", "apply/shared_cache onhost/document_versions onhost/manifest model/document_versions"
+    ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures") + _in("lab", "uploads_in_bucket"),
         "components/uploads release/transfer_uploads onhost/uploads",
