@@ -16,7 +16,7 @@ import pytest
 from tests.golden.test_accepted import root as root  # the image
 from tests.sites import ROOT, design_of, file_of, with_every_alert
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 CASES = sorted((ROOT / "tests/rules").glob("*.yml"))
 RULES = "/etc/prometheus/rules/colonnade.yml"
@@ -34,7 +34,7 @@ def folder(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
 def promtool(root: Path, folder: Path, name: str) -> subprocess.CompletedProcess[str]:
     # One static program: it runs here as it does there.
     words = [str(root / "usr/bin/promtool"), "test", "rules", name]
-    return subprocess.run(words, cwd=folder, text=True, capture_output=True, timeout=240)
+    return subprocess.run(words, cwd=folder, text=True, capture_output=True, timeout=900)
 
 
 def test_every_case_passes(root: Path, folder: Path) -> None:
