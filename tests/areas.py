@@ -42,13 +42,17 @@ AREAS = {
         _in("lab", "day_to_day open_connections"),
         "components/app components/pgbouncer observe",
     ),
-    "backups": Area("lab/backups", "components/pgbackrest restore"),
+    "backups": Area(_in("lab/backups", "beside damage dumps restore"), "components/pgbackrest restore"),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
         "components/haproxy components/nginx components/endpoints release/ apply/drain",
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
+    ),
+    "buckets": Area(
+        _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket"),
+        "cli/common/restore_from_bucket cli/common/recovery_sheet cli/common/save_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
@@ -85,7 +89,7 @@ AREAS = {
         "lab/upgrade", "apply/shared_cache onhost/document_versions onhost/manifest model/document_versions"
     ),
     "uploads": Area(
-        _in("lab/trio", "uploads uploads_failures") + _in("lab", "uploads_in_bucket"),
+        _in("lab/trio", "uploads uploads_failures"),
         "components/uploads release/transfer_uploads onhost/uploads",
     ),
 }
