@@ -82,7 +82,7 @@ def test_it_finds_the_known_limit_of_an_election_that_stalls() -> None:
 
 
 @pytest.mark.long
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(1200)
 @pytest.mark.parametrize(
     "budget",
     [Budget(repairs=1, reboots=1), Budget(repairs=2), Budget(commits=2, repairs=1), Budget(cuts=1, repairs=1)],
@@ -93,6 +93,6 @@ def test_a_network_that_comes_back(budget: Budget) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(1200)
 def test_any_two_connections_are_lost() -> None:
     assert way_to_a_loss(cluster_of_three(Budget(cuts=2))) == []
