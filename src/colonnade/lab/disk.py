@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
 import shutil
+import struct
 from pathlib import Path
 
 from colonnade.errors import UserError
@@ -19,6 +21,8 @@ HOLES = "lazy_itable_init=1,lazy_journal_init=1,nodiscard"
 MAKE = ("mkfs.ext4", "-q", "-F", "-J", "size=16", "-E", HOLES)
 # discard: what the machine deletes is free on this computer too. resuid: root does not get the reserved blocks.
 OPTIONS = "loop,discard,noinit_itable,resuid=65534"
+# ioctl_ext4_shutdown: EXT4_IOC_SHUTDOWN, and EXT4_GOING_FLAGS_NOLOGFLUSH.
+SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2
 DATA = ("postgresql", "etcd", "valkey")
 """Folders of /var/lib that a machine has from its disk directly. Overlayfs writes everything as the one who mounted it,
 so that no user could be given the reserved blocks there."""
@@ -55,6 +59,33 @@ def unmount(machine: Machine) -> None:
     while _point(machine).is_mount():
         if host.attempt("umount", str(_point(machine))).returncode:
             host.run("umount", "--lazy", str(_point(machine)))
+
+
+def flush(machine: Machine) -> None:
+    if _point(machine).is_mount():
+        host.run("sync", "--file-system", str(_point(machine)))
+
+
+def cut_power(machine: Machine) -> bool:
+    """Nothing more reaches the disk, neither data nor its journal. False for a machine of plain folders."""
+    if not _point(machine).is_mount():
+        return False
+    descriptor = os.open(_point(machine), os.O_RDONLY)
+    try:
+        fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+    finally:
+        os.close(descriptor)
+    return True
+
+
+def mount_anew(machine: Machine) -> None:
+    """After `cut_power` and `unmount`. On a new loop device: another machine's namespace may hold the old one."""
+    device = host.run("losetup", "--find", "--show", str(_file(machine))).strip()
+    try:
+        host.run("mount", "-o", OPTIONS.removeprefix("loop,"), device, str(_point(machine)))
+    finally:
+        # It is detached when it is no longer mounted.
+        host.run("losetup", "--detach", device)
 
 
 def _create_disk(machine: Machine) -> bool:

@@ -90,10 +90,17 @@ def ps(spec: LabSpec) -> tuple[MachineState, ...]:
 
 
 def stop(spec: LabSpec, name: str) -> None:
-    """The server is lost: its power fails. Returns when it is gone from the network; its disk stays."""
+    """The server is lost: its power fails. Returns when it is off the network; its disk keeps what was flushed."""
     machine = _named(spec, name)
     with locks.machine_lock(machine):
+        # First, or clients would get the errors of the disk.
+        network.disconnect(machine)
+        has_disk = disk.cut_power(machine)
         nspawn.halt(machine)
+        if has_disk:
+            root_filesystem.unmount(machine)
+            disk.mount_anew(machine)
+            root_filesystem.mount(machine)
 
 
 def pause(spec: LabSpec, name: str) -> None:
@@ -168,6 +175,7 @@ def _settle(spec: LabSpec, machine: Machine, operator: str) -> None:
         root_filesystem.mount(machine)
     if root_filesystem.identify(spec, machine, operator):
         nspawn.halt(machine)
+        disk.flush(machine)
 
 
 def _start(spec: LabSpec, machine: Machine, log: host.Log) -> None:
