@@ -40,7 +40,9 @@ def add(text: str, keys: Keys, value: str) -> str | None:
     """
     source = text.encode()
     all_entries = list(entries(source))
-    neighbours = [entry for entry in all_entries if entry.keys[:-1] == keys[:-1]]
+    # Only a server can be a table of its own, like those beside it.
+    forms = set(Form) if keys[0] == "servers" else set(Form) - {Form.TABLE}
+    neighbours = [entry for entry in all_entries if entry.keys[:-1] == keys[:-1] and entry.form in forms]
     if not neighbours:
         around = next((e for e in all_entries if e.keys == keys[:-1] and e.form is Form.TABLE), None)
         return _with_line(source, without_comments(around.node)[0], f"{keys[-1]} = {value}") if around else None
