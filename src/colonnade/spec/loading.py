@@ -15,7 +15,7 @@ from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
 from colonnade.spec import apps, servers
 from colonnade.spec import virtual_addresses as addresses
-from colonnade.spec.checks import caches, component_hosts, networks, uploads, wildcards
+from colonnade.spec.checks import caches, component_hosts, networks, postgres, uploads, wildcards
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
@@ -117,6 +117,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
     checks = (
         component_hosts.problems,
         caches.problems,
+        postgres.problems,
         wildcards.problems,
         networks.nat_problems,
         networks.mover_problems,
@@ -124,7 +125,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
     problems = (problem for check in checks for problem in check(site))
     others = (*networks.front_problems(site, spec.ssh.allow), *networks.balancer_problems(site, server_entries))
     fail_on((*problems, *others), document.positions)
-    notes = (*notes, *caches.notes(site), *uploads.notes(site.apps))
+    notes = (*notes, *caches.notes(site), *postgres.notes(site), *uploads.notes(site.apps))
     return site, notes, {role: tuple(dict.fromkeys(names)) for role, names in server_entries.roles.items()}
 
 
