@@ -12,6 +12,7 @@ from pathlib import Path
 from bench import (
     backup,
     bad_releases,
+    bulk,
     dashboard_page,
     deploy,
     edge,
@@ -66,6 +67,7 @@ PARTS: dict[str, Part] = {
     "load": load.loaded,
     "path": path.asked,
     "uploads": uploads.uploaded,
+    "bulk": bulk.failover_with_data,
 }
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {

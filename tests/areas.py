@@ -55,10 +55,15 @@ AREAS = {
         "cli/common/restore_from_bucket cli/common/recovery_sheet cli/common/save_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
+    "disasters": Area(_in("lab/disasters", "recover"), "recover components/etcd/programs/join apply/markers"),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute",
+    ),
+    "healing": Area(
+        _in("lab/healing", "replicas copies archive"),
+        "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
     ),
     "images": Area(
         _in("lab", "images guestbook_image foreign_images container_engines"),
@@ -78,12 +83,19 @@ AREAS = {
         "components/alertmanager components/dashboard dashboard",
     ),
     "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "apply/patch"),
+    "power": Area(
+        _in("lab/disasters", "power_cuts restore"), "components/patroni/programs/replay apply/unfinished_restore"
+    ),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes"),
         "release/build release/recognition",
     ),
     "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls"),
+    "settings": Area(
+        _in("lab/healing", "settings full_cache"),
+        "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
+    ),
     "trio": Area(_in("lab/trio", "site addresses etcd_restart"), "components/etcd"),
     "upgrade": Area(
         "lab/upgrade", "apply/shared_cache onhost/document_versions onhost/manifest model/document_versions"

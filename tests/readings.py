@@ -31,7 +31,7 @@ def _said(site: Site, server: Server, component: str, name: str) -> tuple[str, M
     """Text and facts."""
     held = [vip.address for vip in site.vips if vip.owner == server.name]
     first = {role: site.with_role(role)[:1] == (server,) for role in (Role.DB, Role.CACHE)}
-    if component == "patroni":
+    if name == "patroni.service":
         return ("primary", {"role": "primary", "wal": "5000"}) if first[Role.DB] else REPLICA
     if name.startswith("valkey-server@"):
         app = name.removeprefix("valkey-server@").removesuffix(".service")

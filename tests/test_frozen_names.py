@@ -13,7 +13,7 @@ import pytest
 from colonnade.apply.new_servers.execute import ROOT
 from colonnade.components import discover
 from colonnade.components.tls.authorities import signer
-from colonnade.model import drain, patch, revision, textfile
+from colonnade.model import drain, patch, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
@@ -41,7 +41,7 @@ UNITS = {
         colonnade-haproxy-watch.service colonnade-failover.service colonnade-failover-boot.service
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
-        colonnade-undrain.service colonnade-access-log-sync.service""",
+        colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",
 }
@@ -102,6 +102,9 @@ STATE = (
     (ROOT, "/srv/colonnade", "New servers get no release."),
     (lock.PATH, "/run/colonnade.lock", "Operators with two versions apply at the same time."),
     (revision.PATH, "/etc/colonnade/secrets-revision", "An old secrets file brings revoked passwords back."),
+    (recovery.HAS_DATABASE, "/etc/colonnade/has-database", "Blank servers start an empty database."),
+    (recovery.LOST, "/etc/colonnade/lost-servers", "A recovered site stops serving."),
+    (recovery.UNFINISHED_RESTORE, "/etc/colonnade/unfinished-restore", "An apply starts a partly restored database."),
     (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
     (patch.BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
     (textfile.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),

@@ -45,6 +45,7 @@ class Machine:
     servers: tuple[Server, ...] = ()
     """The site as it remembers it."""
     releases: dict[str, str] = field(default_factory=dict)
+    markers: frozenset[str] = frozenset()
     conditions_met: bool = True
     """Whether conditional units start: the first release is there."""
 
@@ -73,6 +74,7 @@ class Machine:
             packages=frozenset(self.packages),
             users=frozenset(self.users),
             servers=self.servers,
+            markers=self.markers,
             releases=dict(self.releases),
         )
 
@@ -97,6 +99,9 @@ class Machine:
         empty: dict[str, Any] = {"files": {}, "directories": {}, "units": {}, "packages": [], "users": [], "ports": {}}
         self.servers = from_answer({**answer, **empty}).servers
 
+    def _marker(self, step: Mapping[str, Any]) -> None:
+        self.markers = self.markers | {step["path"]} if step["present"] else self.markers - {step["path"]}
+
     def _ship(self, step: Mapping[str, Any]) -> None:
         self.releases[step["app"]] = step["release"]
 
@@ -104,7 +109,7 @@ class Machine:
         assert step["paths"]
 
     def _retire(self, step: Mapping[str, Any]) -> None:
-        self.files, self.servers, self.releases = {}, (), {}
+        self.files, self.servers, self.releases, self.markers = {}, (), {}, frozenset()
         self.manifest = {kind: {} for kind in KINDS}
 
     def _put_aside(self, step: Mapping[str, Any]) -> None:

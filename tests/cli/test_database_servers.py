@@ -31,7 +31,10 @@ def probe(monkeypatch: pytest.MonkeyPatch) -> list[list[dict[str, str]]]:
 
     async def run_probes(*_: object) -> Readings:
         facts = looks.pop(0) if len(looks) > 1 else looks[0]
-        return {name: (Reading("patroni", "", Status.OK, "", f),) for name, f in zip(NAMES, facts, strict=True)}
+        return {
+            name: (Reading("patroni", "patroni.service", Status.OK, "", f),)
+            for name, f in zip(NAMES, facts, strict=True)
+        }
 
     async def sleep(_: float) -> None: ...
 

@@ -19,13 +19,16 @@ from colonnade.drill.journal_events import event_text
 from tests.sites import designed, file_of
 
 Settings = dict[str, Any]
+MEMBERS = '/members/db1\n{"state": "running"}\n/members/db2\n{"state": "running"}\n'
 
 
 @pytest.fixture
 def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
     """Of a primary whose PostgreSQL does not listen."""
     (tmp_path / "postmaster.pid").touch()
-    for command, script in (("systemctl", 'echo systemctl "$@"'), ("etcdctl", "cat")):
+    (tmp_path / "members").write_text(MEMBERS)
+    etcdctl = f'[ "$2" != get ] || exec cat {tmp_path}/members\ncat'
+    for command, script in (("systemctl", 'echo systemctl "$@"'), ("etcdctl", etcdctl)):
         (tmp_path / command).write_text(f"#!/bin/sh\n{script} >>{tmp_path}/ran\n")
         (tmp_path / command).chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
@@ -88,3 +91,11 @@ def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
     os.mkfifo("pg_wal")
     canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
     assert "kill --signal=KILL patroni.service" in ran(settings)
+
+
+@pytest.mark.parametrize("other", ["", '{"state": "starting"}', '{"state": "running", "tags": {"nofailover": true}}'])
+def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings, other: str) -> None:
+    Path("members").write_text(other and f'/members/db1\n{{"state": "running"}}\n/members/db2\n{other}\n')
+    os.mkfifo("pg_wal")
+    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    assert ran(settings) == ""

@@ -304,3 +304,16 @@ def test_is_installed_where_it_is_safe(options: PatroniOptions, removed: tuple[s
     files = [file.path for _, file in design_of(site).servers["db1"].all(File)]
     assert (PROGRAM in files) is is_installed
     assert "/etc/colonnade/patroni/canary" in files
+
+
+@pytest.mark.parametrize(("roles", "stays"), [(("replica", "replica"), False), (("replica", "primary"), True)])
+def test_without_etcd_a_primary_opens_again_if_all_others_are_replicas(
+    etcd: Etcd, tmp_path: Path, roles: tuple[str, ...], stays: bool
+) -> None:
+    primary, answers = Member("db1", etcd, tmp_path, follows=None), iter(roles)
+    etcd.reachable = False
+    primary.protect_readers()
+    assert primary.has_fence
+    primary.program.run = lambda *words: json.dumps({"role": next(answers)}) if words[0] == "curl" else ""
+    primary.review_fence_later()
+    assert primary.has_fence is stays

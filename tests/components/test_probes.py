@@ -97,7 +97,7 @@ def test_disk(used: str, status: str) -> None:
             "ok",
             "replica, streaming, never promoted",
         ),
-        ({"state": "running", "role": "replica"}, "degraded", "replica, none"),
+        ({"state": "running", "role": "replica"}, "down", "replica, receives no WAL"),
         ({"state": "starting", "role": "replica"}, "down", "replica, starting"),
         ({}, "down", "unknown, None"),
     ],

@@ -180,7 +180,7 @@ def test_every_diagnostic_is_tested() -> None:
         (
             "replication slots",
             rows({**SLOT, "lost": True, "room": None, "kept": None}),
-            "0 replication slot db2 has lost its WAL; rebuild the replica: patronictl reinit",
+            "0 replication slot db2 has lost its WAL; colonnade logs -u colonnade-heal; drop a slot of your own",
         ),
         (
             "open transactions",

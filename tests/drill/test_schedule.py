@@ -10,7 +10,7 @@ from colonnade.design import lay_out
 from colonnade.drill.applicable import is_applicable, keeps_quorum, spares_the_others
 from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
-from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed
+from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed, recovered
 from colonnade.drill.judgement.budget import named
 from colonnade.drill.schedule import Planned, schedule
 from colonnade.errors import UserError
@@ -36,6 +36,7 @@ def _faults(site: Site) -> tuple[Fault, ...]:
         *apply_killed(site),
         *deployed(site, streaming),
         *backup_verified(site),
+        *recovered(site),
     )
 
 
@@ -144,4 +145,8 @@ def test_in_production_one_server_at_a_time() -> None:
         "etcd-majority-lost",
         "sentinel-majority-lost",
         "two-at-once",
+        "primary-lost-bulk",
+        "replica-away",
+        "power-cut",
+        "two-lost",
     }

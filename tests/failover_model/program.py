@@ -61,7 +61,7 @@ def next_call(run: Run, members: tuple[str, ...]) -> Call | None:
     """None when the run has ended."""
     world = Outside(run, iter(run.answers))
     vars(failover).update(world.functions)
-    cluster = failover.Cluster(run.server, {name: name for name in members}, SITE, "")
+    cluster = failover.Cluster(run.server, {name: name for name in members}, SITE, "", "")
     vars(cluster).update(answers=world.answers, followed_primary=world.followed_primary)
     try:
         if run.after_boot:

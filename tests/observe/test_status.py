@@ -48,8 +48,8 @@ DEGRADING: dict[str, tuple[tuple[str, str, Status, str, dict[str, str]], tuple[s
         ("web: 1 of 2 healthy, can lose 0 more", "web1: nginx.service: nginx does not answer"),
     ),
     "a replica behind": (
-        ("db2", "patroni", DEGRADED, "replica, none", {"role": "replica"}),
-        ("db2: patroni.service: replica, none",),
+        ("db2", "patroni", DEGRADED, "catching up", {"role": "replica"}),
+        ("db2: patroni.service: catching up", "db2: commits: catching up"),
     ),
     "a full disk": (("app1", "base", DOWN, "disk 97 % full", {}), ("app1: disk: disk 97 % full",)),
     "an old certificate": (

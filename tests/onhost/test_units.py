@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from tests.onhost.conftest import UNIT, Agent
+from colonnade.onhost import units
+from tests.onhost.conftest import UNIT, Agent, file, files
 
 
 def test_a_unit_that_is_enabled_already_is_not_enabled_again(agent: Agent) -> None:
@@ -70,3 +71,25 @@ def test_a_unit_that_does_not_stop_stays_known(agent: Agent) -> None:
     stop = {"op": "unit", "component": "test", "name": "web.service", "action": "stop", "forget": True}
     assert agent.act(stop)[0]["problem"] == "web.service does not stop"
     assert "web.service" in agent.manifest["units"]
+
+
+def test_long_work_is_waited_for_before_a_restart_and_reported(agent: Agent, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(units, "PROGRESS_EVERY", 0)
+    work = agent.folder / "work"
+    work.touch()
+    done = f"[ $(wc -l <{work}) -gt 5 ]"
+    step = {**UNIT, "within": 0.01, "ready": done, "progress": f"{done} || {{ echo >>{work}; wc -l <{work}; }}"}
+    ask = units.run
+    monkeypatch.setattr(units, "run", lambda words: ask([*words, str(work.read_text().count("\n"))]))
+    *activities, answer = agent.act(step)
+    assert answer["ok"] and [each["activity"] for each in activities] == ["2", "3", "4", "5", "6"]
+    assert ["systemctl", "restart", "--no-block", "web.service", "6"] in agent.systemctl
+
+
+def test_a_unit_that_does_not_start_gets_its_former_settings_back(agent: Agent) -> None:
+    settings = agent.folder / "settings"
+    agent.act(files(file(settings, "good")))
+    step = {**UNIT, "ready": f"grep -q good {settings}", "reverts": [str(settings)]}
+    _, answer = agent.act(files(file(settings, "bad")), step)
+    assert not answer["ok"] and answer["problem"].endswith("it runs with its former settings again")
+    assert settings.read_text() == "good"

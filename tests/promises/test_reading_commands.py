@@ -26,7 +26,7 @@ READING = (
     *("db export ../dump", "uploads export ../files", "psql", "dashboard"),
 )
 CHANGING = """
-    init apply deploy rollback restore scale drain undrain patch maintenance exec run-once lab
+    init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab
     backup:now backup:verify db:import db:follow uploads:import drill:run
     secrets:set secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older"""
 

@@ -25,6 +25,9 @@ class Bucket:
         _, verb, *names = command.split()
         return 0, self.files[names[0]] if verb == "get" else "\n".join(self.files).encode(), b""
 
+    async def require(self, command: str, problem: str, hint: str) -> bytes:
+        return (await self.run(command))[1]
+
     async def feed(
         self, command: str, head: bytes, path: Path, sent: Callable[[int], None]
     ) -> tuple[int, bytes, bytes]:

@@ -7,7 +7,6 @@ import shlex
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from itertools import groupby
-from time import monotonic
 from typing import Any
 
 from colonnade.apply.drain.execute import drained_during
@@ -21,12 +20,14 @@ from colonnade.model.design import Design
 from colonnade.model.drain import Drain
 from colonnade.model.plan import PROGRAMS, RELEASE, Change, Plan
 from colonnade.model.probe import Reading
+from colonnade.model.replication import as_primary_sees
+from colonnade.observe.patience import Patience
 from colonnade.observe.run_probes import Readings, run_probes
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-# A switchover and a returning replica take seconds; a minute means that something is wrong.
+# A switchover and a returning replica take seconds; a minute without progress means that something is wrong.
 RECOVERY_SECONDS = 60.0
 POLL_SECONDS = 0.5
 # A request in flight gets this long to end before its server stops; the stopping daemon grants more, if it does.
@@ -168,9 +169,9 @@ class Execution:
 
         Asks all servers: whether one may stop depends on how the others are."""
         site, remedied = self.design.layout.site, set[str]()
-        deadline = monotonic() + RECOVERY_SECONDS
-        while reason := objection(site, await self._run_probes(), site.by_name[name], changes):
-            if monotonic() > deadline:
+        patience = Patience(RECOVERY_SECONDS, self.report_activity)
+        while reason := objection(site, readings := await self._run_probes(), site.by_name[name], changes):
+            if patience.is_over(as_primary_sees(readings)):
                 raise UserError(name, reason.reason, "nothing was stopped there; see colonnade status")
             if reason.remedy and reason.reason not in remedied:
                 remedied.add(reason.reason)
@@ -180,9 +181,9 @@ class Execution:
 
     async def _wait_until_recovered(self, before: Readings, changes: Changes) -> None:
         components = {change.component for server_changes in changes.values() for change in server_changes}
-        deadline = monotonic() + RECOVERY_SECONDS
-        while bad := self._first_unhealthy(before, await self._run_probes(changes), components):
-            if monotonic() > deadline:
+        patience = Patience(RECOVERY_SECONDS, self.report_activity)
+        while bad := self._first_unhealthy(before, after := await self._run_probes(changes), components):
+            if patience.is_over(after):
                 name, reading = bad
                 text = f"{reading.name} is {reading.status}: {reading.text}"
                 raise UserError(name, text, "the remaining servers were not changed; see colonnade status")

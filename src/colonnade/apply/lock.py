@@ -15,12 +15,16 @@ from datetime import UTC, datetime
 from functools import partial
 
 from colonnade.apply.secrets_revision import require_newest
+from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
 from colonnade.remote.agent import COMMAND, agent_error, last_request, program
 from colonnade.remote.connection import Process, Remote
 from colonnade.remote.fleet import Fleet
+
+# They start no database and run no migration.
+DURING_RESTORE = ("restore", "maintenance", "drain", "undrain")
 
 
 def holder(verb: str) -> str:
@@ -63,6 +67,8 @@ async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: flo
                 detail="\n".join(str(error) for error in errors),
             )
         await require_newest(site, vault, fleet)
+        if verb not in DURING_RESTORE:
+            await require_no_restore(site, fleet)
         yield
 
 

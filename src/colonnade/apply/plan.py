@@ -7,6 +7,7 @@ from dataclasses import asdict, replace
 from graphlib import TopologicalSorter
 from typing import Any
 
+from colonnade.apply.markers import marker_changes
 from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
 from colonnade.apply.shared_cache import convert_shared_cache
@@ -31,6 +32,7 @@ def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
                 changes += _component(name, component, resources, hashes, actual[name])
     changes += missing_releases(design.layout.site, actual)
     changes += missing_state_files(design.layout.site, actual)
+    changes += marker_changes(design.layout.site, actual)
     marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)
     plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (RETIRE,)), marked)
     return convert_shared_cache(plan, design.layout, actual)

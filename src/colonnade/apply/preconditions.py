@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
-from colonnade.errors import UserError
+from colonnade.apply.markers import has_had_database
+from colonnade.components.patroni.probes import UNIT
+from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.resources import Unit
+from colonnade.model.site import Role
 
 
 def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> None:
@@ -19,6 +22,16 @@ def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> No
         (where, problem), *others = problems.items()
         detail = "\n".join(f"{name}: {text}" for name, text in others)
         raise UserError(where, f"{problem}; nothing was changed", f"install Debian {DEBIAN} there", detail=detail)
+
+
+def require_database_known(design: Design, actual: Mapping[str, Actual]) -> None:
+    """UserError if blank servers would start an empty database, while one that may have the site's does not answer."""
+    members = [server.name for server in design.layout.with_role(Role.DB)]
+    away = [name for name in members if name not in actual]
+    has_member = any(UNIT in actual[name].manifest["units"] for name in members if name in actual)
+    if away and not has_member and not has_had_database(actual) and len(away) < len(members):
+        problem = "cannot be reached and may have the site's database, which no other server has; nothing was changed"
+        raise UserError(" and ".join(away), problem, "bring it back first", exit_code=Exit.UNREACHABLE)
 
 
 def require_free_ports(design: Design, actual: Mapping[str, Actual]) -> None:

@@ -33,16 +33,27 @@ def _running(server: str, component: str, unit: Unit, hashes: Mapping[str, str],
     if action is None:
         return
     step = {"op": "unit", "component": component, "name": unit.name, "action": action, "enable": True}
-    watch = {"ready": unit.ready, "within": unit.ready_within, "conditional": unit.conditional, "stamps": stamps}
+    watch = {**readiness(unit), "stamps": stamps}
     if unit.name not in actual.manifest["units"]:
         # It has not been used yet.
         yield Change(server, component, "start", unit.name, step={**step, **watch})
         return
+    watch["reverts"] = list(unit.reverts) if action == "restart" else []
     rests = unit.conditional and actual.units.get(unit.name, ("",))[0] in RESTING
     effects = {"reload": "none, no dropped connection", "start": "none, it is not running"}
     effect = effects["start"] if rests else effects.get(action, unit.effect)
     stops = action == "restart" and unit.interrupts and not rests
     yield Change(server, component, action, unit.name, effect, stops=stops, step={**step, **watch})
+
+
+def readiness(unit: Unit) -> dict[str, Any]:
+    """How the agent waits for it."""
+    return {
+        "ready": unit.ready,
+        "within": unit.ready_within,
+        "progress": unit.progress,
+        "conditional": unit.conditional,
+    }
 
 
 def _action(unit: Unit, stamps: list[str], hashes: Mapping[str, str], actual: Actual) -> str | None:

@@ -13,10 +13,11 @@ from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
 from colonnade.apply.lock import site_lock
-from colonnade.apply.preconditions import require_free_ports, require_supported_debian
+from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
 from colonnade.apply.run_metrics import recorded_run
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.shared_cache import require_same_members
+from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.apply.uploads_room import require_room_for_uploads
 from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
@@ -55,6 +56,8 @@ async def converge(session: Session, yes: bool, reachable: bool = False) -> None
         require_all(state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
         require_supported_debian(state.design, state.actual)
         await require_newest(session.site, session.vault, state.fleet)
+        await require_no_restore(session.site, state.fleet)
+        require_database_known(state.design, state.actual)
         plan = state.plan()
         if not plan.changes:
             print(as_text(session.site, plan, perf_counter() - started, len(state.actual)))

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 from collections.abc import Iterable
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from random import SystemRandom
@@ -29,6 +31,7 @@ from colonnade.drill.report.text import as_text
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import Exit, UserError
 from colonnade.model.fault import Fault
+from colonnade.model.site import Role
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.environments import LAB
 
@@ -53,6 +56,10 @@ BudgetOption = Annotated[
         max=100,
         help=f"percent of requests that may fail within seconds before the drill ends; {USUAL:g} in production",
     ),
+]
+DataOption = Annotated[
+    str | None,
+    typer.Option("--data", metavar="SIZE", help="in the lab: fill the database, like 2GB, and add a bulk writer"),
 ]
 ReportOption = Annotated[
     Path | None, typer.Option("--report", help="folder for report.html and report.json; beside the spec when not set")
@@ -79,6 +86,7 @@ def run_drills(
     seed: SeedOption = None,
     runs: RunsOption = 1,
     hold: HoldOption = None,
+    data: DataOption = None,
     error_budget: BudgetOption = None,
     anyway: AnywayOption = False,
     on_production: ProductionOption = "",
@@ -90,6 +98,8 @@ def run_drills(
     target = drill_target(session)
     _require_permission(target, on_production)
     drills = [drill if hold is None else drill.held(hold) for drill in selected_drills(names, target)]
+    if data is not None:
+        drills = [replace(drill, data=_data_size(data, target)) for drill in drills]
     first = SystemRandom().randrange(10_000) if seed is None else seed
     budget = USUAL if error_budget is None and not target.lab else error_budget
     planned = [Run(drill, first + number, budget) for drill in drills for number in range(runs)]
@@ -126,6 +136,20 @@ def selected_drills(names: list[str], target: DrillTarget) -> list[Drill]:
         if not _applies(drills[name], faults, target):
             raise UserError(name, f"does not apply to {target.site.name}", "colonnade drill list", exit_code=Exit.USAGE)
     return [drills[name] for name in names]
+
+
+def _data_size(text: str, target: DrillTarget) -> int:
+    if not (match := re.fullmatch(r"(\d{1,6}(?:\.\d+)?) ?([MG])B", text.upper())):
+        raise UserError(f"--data {text}", "expected a size", "--data 500MB, or --data 2GB", exit_code=Exit.USAGE)
+    if not target.lab:
+        raise UserError("--data", "would fill the disks of a site in production", "-e lab", exit_code=Exit.USAGE)
+    size = int(float(match[1]) * {"M": 1e6, "G": 1e9}[match[2]])
+    # Its WAL and the writer's copy need room too.
+    most = min(target.layout.size(server).database_disk for server in target.site.with_role(Role.DB)) * 3 // 10
+    if size > most:
+        problem = f"the disks have room for {most / 1e6:.0f}MB"
+        raise UserError(f"--data {text}", problem, "use less", exit_code=Exit.USAGE)
+    return size
 
 
 def _applies(drill: Drill, faults: Iterable[Fault], target: DrillTarget) -> bool:

@@ -110,14 +110,18 @@ async def _patch(session: Session, design: Design, servers: tuple[Server, ...], 
         turns = plan_turns(session.site, state.status.servers, state.updates)
         if turns:
             log(as_text(session.site, turns))
-        health = Health(design.layout, connections, partial(read_site_status, session))
-        run = PatchRun(design, connections, health, lambda server, text: log(f"  {server}: {text}"), watch)
+        health = Health(design.layout, connections, partial(read_site_status, session), _log_server)
+        run = PatchRun(design, connections, health, _log_server, watch)
         outcome = await run.run(state.updates)
         if output == "json":
             print_json(as_document(session.site, turns, outcome))
         if outcome.stopped:
             raise stop_message(outcome)
     return summary(session.site, outcome)
+
+
+def _log_server(server: str, text: str) -> None:
+    log(f"  {server}: {text}")
 
 
 @dataclass(frozen=True)

@@ -10,8 +10,8 @@ from typing import Annotated
 
 import typer
 
-from colonnade.cli.common.database_servers import find_primary, find_replica
-from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
+from colonnade.cli.common.database_servers import find_primary, find_replica, require_servers
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
 from colonnade.cli.common.restore_from_bucket import restore_from_bucket
 from colonnade.cli.common.restore_in_place import RestoreRequest, restore_in_place
 from colonnade.cli.common.session import Session, log, open_session
@@ -57,6 +57,7 @@ def restore(
     from_nothing: FromNothingOption = False,
     release: ReleaseOption = Choice.THEN,
     without_undo: WithoutUndoOption = False,
+    lost: LostOption = None,
     yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
@@ -70,6 +71,7 @@ def restore(
         raise UserError("--beside", "expected with --to", "colonnade restore --to TIME --beside", exit_code=Exit.USAGE)
     moment = parse_time("--to", to, datetime.now()) if to else None
     session = open_session(file, environment)
+    require_servers(session.site, lost or ())
     with _named_again(moment):
         if end_beside:
             asyncio.run(_end_beside(session))
@@ -78,7 +80,8 @@ def restore(
         elif beside and moment:
             asyncio.run(_start_beside(session, moment))
         else:
-            asyncio.run(restore_in_place(session, RestoreRequest(moment, release, without_undo), yes=yes))
+            request = RestoreRequest(moment, release, without_undo, tuple(lost or ()))
+            asyncio.run(restore_in_place(session, request, yes=yes))
 
 
 @contextmanager

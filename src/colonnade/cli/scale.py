@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
 from difflib import unified_diff
 from pathlib import Path
@@ -13,7 +14,7 @@ from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log
 from colonnade.errors import Exit, UserError
-from colonnade.model.site import Site
+from colonnade.model.site import Role, Site
 from colonnade.spec import Loaded, load
 from colonnade.spec import atomic_files as files
 from colonnade.spec.environments import LAB
@@ -52,6 +53,7 @@ def scale(
     else:
         require_enough(loaded.site, _drafted(file, environment, {path.name: after}))
         _confirm(path, before, after, order, yes)
+        _require_no_restore(loaded.site)
         files.rewrite(path, after.encode())
         log(f"{path.name} is changed; colonnade apply finishes the change if it is interrupted")
     _converge(file, environment, yes)
@@ -109,6 +111,18 @@ def _confirm(path: Path, before: str, after: str, order: Order, yes: bool) -> No
         log(f"{name} is drained, stopped and removed")
     if not yes:
         confirm(f"Write {path.name} and apply it?")
+
+
+def _require_no_restore(site: Site) -> None:
+    """Before the spec is edited: the restore needs it as it is."""
+    from colonnade.apply.unfinished_restore import require_no_restore
+    from colonnade.remote.fleet import open_fleet
+
+    async def ask() -> None:
+        async with open_fleet(site.with_role(Role.DB), site.access) as fleet:
+            await require_no_restore(site, fleet)
+
+    asyncio.run(ask())
 
 
 def _converge(file: Path, environment: str | None, yes: bool) -> None:

@@ -92,7 +92,9 @@ def _of(server: _Server, units: Mapping[str, str], outline: Outline, answers: An
             yield Reading(component, unit, Status.DOWN, "is not running")
         elif component in server.silent and component != "exporters":
             yield Reading(component, unit, Status.DOWN, "does not answer")
-        elif facts.get("replication") == "none" or facts.get("linked") == "no":
+        elif facts.get("replication") == "none":
+            yield Reading(component, unit, Status.DOWN, "replica, receives no WAL", facts)
+        elif facts.get("linked") == "no":
             yield Reading(component, unit, Status.DEGRADED, "replica without its primary", facts)
         else:
             yield Reading(component, unit, Status.OK, word, facts)

@@ -17,7 +17,7 @@ def is_applicable(drill: Drill, faults: Iterable[Fault], site: Site) -> bool:
 
 def spares_the_others(drill: Drill) -> bool:
     """Whether it breaks something on one server at a time, as a site in production may be asked to bear."""
-    return len(drill.steps) == 1 and drill.steps[0].where is not TargetRule.MAJORITY
+    return len(drill.steps) == 1 and drill.steps[0].where not in (TargetRule.MAJORITY, TargetRule.ALL)
 
 
 def keeps_quorum(site: Site, lost: Collection[str]) -> bool:
@@ -29,6 +29,9 @@ def keeps_quorum(site: Site, lost: Collection[str]) -> bool:
 
 def _can_be_lost(drill: Drill, site: Site) -> bool:
     """Whether there are servers for all breaks that take one; who is primary on the day does not matter here."""
+    if drill.ends_quorum:
+        # Each loss of a database server must leave another, unless all come back.
+        return len(site.with_role(Role.DB)) > sum(step.subject == "patroni" for step in drill.steps)
     lost: list[str] = []
     for step in drill.steps:
         if step.whole_server and step.where is not TargetRule.TIERS:

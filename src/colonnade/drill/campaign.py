@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
 
@@ -15,7 +15,7 @@ from colonnade.drill.catalogue import Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.inject import Injector
 from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR
-from colonnade.drill.fault.killed_apply import Operator, apply_killed, backup_verified, deployed
+from colonnade.drill.fault.killed_apply import Operator, apply_killed, backup_verified, deployed, recovered
 from colonnade.drill.fault.lab_power import Power, restore_lost
 from colonnade.drill.fault.leftovers import undo_leftovers
 from colonnade.drill.history import History
@@ -62,7 +62,7 @@ def faults_of(target: DrillTarget) -> tuple[Fault, ...]:
         *backup_verified(target.site),
     )
     if target.lab:
-        return (*faults, *power_cuts(servers), *pauses(servers))
+        return (*faults, *power_cuts(servers), *pauses(servers), *recovered(target.site))
     return tuple(fault for fault in (*faults, *reboots(servers)) if fault.safe)
 
 
@@ -147,10 +147,13 @@ async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteSt
         readings = readings_of(target.app, status.servers)
         planned = schedule(run.drill, target.site, faults_of(target), readings, run.seed)
         power = Power(target.lab) if target.lab else None
-        operator = Operator(fleet, target.command_options, target.app)
+        operator = Operator(fleet, target.command_options, target.app, power.waiters if power else ())
         injector = Injector(fleet, target.site.access, power, operator)
         budget = budget_for_run(run.drill, target.site, planned, readings)
         known_reasons = tuple(status.reasons)
+        if run.drill.ends_quorum:
+            # Each look takes processor time from servers that boot.
+            target = replace(target, poll_seconds=10)
         return await DrillRun(
             target, run.drill, planned, budget, run.seed, injector, log, Recorder(), run.error_budget, known_reasons
         ).run()

@@ -11,6 +11,10 @@ from enum import StrEnum
 RESTART, WHILE, FAILOVER = 4.0, 6.0, 35.0
 # A balancer that receives nothing releases its address after about 3 s; otherwise it would keep it this long.
 DETECTED = 15.0
+# A bulk writer gets tens of megabytes ahead of throttled replicas.
+BEHIND = 5.0
+# `recover` waits for a lease and for an election before it acts.
+RECOVERY = 150.0
 
 
 # Faults of these components are a whole server's: its power, its network, its disk, its clock.
@@ -24,6 +28,9 @@ class TargetRule(StrEnum):
     """One of them, by the seed."""
     PRIMARY = "primary"
     STANDBY = "standby"
+    STANDBYS = "standbys"
+    """All replicas at once."""
+    ALL = "all"
     HOLDER = "holder"
     """A balancer that holds an address of visitors."""
     MAJORITY = "majority"
@@ -72,6 +79,10 @@ class Drill:
     """Seconds of load before the first fault: enough for a p99, at some ten requests per second."""
     after: float = 3.0
     """Seconds of load after the site has recovered."""
+    data: int = 0
+    """Bytes with which the database is filled. With any, a bulk writer runs beside the usual load."""
+    ends_quorum: bool = False
+    """It takes more servers than a site can lose, and the site has to come back from that."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""
@@ -109,6 +120,16 @@ CATALOGUE = (
         "primary-lost", "the primary's server is lost", (lose("patroni", TargetRule.PRIMARY, FAILOVER),), "primary-lost"
     ),
     Drill(
+        "primary-lost-bulk",
+        "the primary's server is lost during a bulk write, far ahead of all replicas",
+        (
+            FaultStep("patroni", "throttle", TargetRule.STANDBYS, BEHIND + 1),
+            replace(lose("patroni", TargetRule.PRIMARY, 20), after=BEHIND),
+        ),
+        "primary-lost-bulk",
+        data=64_000_000,
+    ),
+    Drill(
         "primary-paused",
         "the primary's server freezes, like a paused virtual machine",
         (FaultStep("server", "pause", TargetRule.PRIMARY, FAILOVER, "patroni"),),
@@ -121,6 +142,15 @@ CATALOGUE = (
         "stalls",
     ),
     Drill("replica-lost", "a replica's server is lost", (lose("patroni", TargetRule.STANDBY),), "server-lost"),
+    Drill(
+        "replica-away",
+        "a replica is away until the primary has removed the WAL that it needs",
+        (
+            FaultStep("patroni", "stop", TargetRule.STANDBY, 45),
+            FaultStep("patroni", "remove-wal", TargetRule.PRIMARY, 40, after=2),
+        ),
+        "replica-away",
+    ),
     Drill("worker-killed", "one process of the application is killed", (kill("app"),), "process-killed"),
     Drill("app-lost", "an app server is lost", (lose("app", TargetRule.ONE),), "server-lost"),
     Drill(
@@ -256,6 +286,18 @@ CATALOGUE = (
     ),
     Drill(
         "rolling", "one server of each tier is lost in turn", (lose("server", TargetRule.TIERS, WHILE),), "server-lost"
+    ),
+    Drill("power-cut", "all servers lose power at once", (lose("server", TargetRule.ALL),), "outage", ends_quorum=True),
+    Drill(
+        "two-lost",
+        "a replica's server is lost, then the primary's, and the operator recovers the site",
+        (
+            lose("patroni", TargetRule.STANDBY, RECOVERY + 15),
+            replace(lose("patroni", TargetRule.PRIMARY, RECOVERY), after=15),
+            FaultStep("operator", "recover", TargetRule.ONE, WHILE, after=20),
+        ),
+        "outage",
+        ends_quorum=True,
     ),
     Drill(
         "apply-killed",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from colonnade.drill.catalogue import Drill
@@ -29,18 +29,21 @@ from colonnade.drill.sql.routes import Routes, open_routes
 from colonnade.drill.status_watch import fully_redundant, has_recovered
 from colonnade.drill.streams.connections import held, open_connections
 from colonnade.drill.target import DrillTarget
-from colonnade.drill.workload import WORKLOADS
+from colonnade.drill.workload import WORKLOADS, bulk
 from colonnade.drill.workload.context import Context
 from colonnade.drill.workload.copies import read_copies
 from colonnade.drill.workload.files import written_files
 from colonnade.drill.workload.schema import prepare, remove
 from colonnade.errors import UserError
+from colonnade.model.app import App
 from colonnade.remote.fleet import open_fleet
 
 # A lost replica that has to be copied anew needs minutes with a large database; in the lab it is seconds.
 HEALING = 180.0
 # Clients and operations per second of each SQL workload: enough for the checkers, little beside the visitors.
 CLIENTS, RATE = 4, 20.0
+# Requests a second while nothing serves. They pile up, and in a lab the servers would boot on the same busy processors.
+OUTAGE_RATE = 4
 
 Log = Callable[[str], None]
 
@@ -97,9 +100,10 @@ class DrillRun:
         site, clock = self.target.site, self.recorder.clock
         async with open_routes(self.target.layout, self.target.app) as routes:
             self.log("preparing the load")
-            await prepare(routes, [workload.tables for workload in WORKLOADS.values()])
+            await prepare(routes, [bulk.TABLES, *(workload.tables for workload in WORKLOADS.values())])
             try:
-                visitors = load(site, self.target.app, self.target.ca_cert, clock.origin, self.seed)
+                await bulk.fill(routes, self.drill.data, self.log)
+                visitors = load(site, self._loaded_app(), self.target.ca_cert, clock.origin, self.seed)
                 async with (
                     running(visitors, self.recorder.operation) as process,
                     self._workloads(routes),
@@ -118,6 +122,12 @@ class DrillRun:
                 with suppress(UserError):
                     await remove(routes)
 
+    def _loaded_app(self) -> App:
+        app = self.target.app
+        if not self.drill.ends_quorum:
+            return app
+        return replace(app, drill=replace(app.drill, rate=min(app.drill.rate, OUTAGE_RATE)))
+
     @asynccontextmanager
     async def _workloads(self, routes: Routes) -> AsyncIterator[None]:
         """All SQL workloads, until the block ends."""
@@ -126,6 +136,8 @@ class DrillRun:
             for workload in WORKLOADS.values():
                 context = Context(routes, self.recorder.clock, self.recorder.operation, self.seed, CLIENTS, RATE)
                 group.create_task(workload.run(context, until))
+            if self.drill.data:
+                group.create_task(bulk.write(routes, self.drill.data, until))
             try:
                 yield
             finally:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from random import Random
 
 from colonnade.drill.applicable import keeps_quorum
-from colonnade.drill.catalogue import Drill, FaultStep, TargetRule
+from colonnade.drill.catalogue import WHOLE_SERVER, Drill, FaultStep, TargetRule
 from colonnade.drill.history import Injection
 from colonnade.errors import Exit, UserError
 from colonnade.model.fault import Fault
@@ -40,8 +40,12 @@ def schedule(drill: Drill, site: Site, offered: Iterable[Fault], readings: Readi
     rng, offered_faults = Random(f"{drill.name}/{seed}"), tuple(offered)  # noqa: S311  no secret follows from it
     planned: list[Planned] = []
     for step in drill.steps:
-        taken = {planned_fault.fault.server for planned_fault in planned}
-        faults = _chosen(drill, step, site, offered_faults, readings, rng, taken)
+        # The operator's commands run on no server.
+        taken = {planned_fault.fault.server for planned_fault in planned if step.component != "operator"}
+        lost = {
+            planned_fault.fault.server for planned_fault in planned if planned_fault.fault.component in WHOLE_SERVER
+        }
+        faults = _chosen(drill, step, site, offered_faults, readings, rng, taken, lost)
         apart = APART + step.duration if step.where is TargetRule.TIERS else 0.0
         first = drill.before + step.after
         planned += [Planned(first + apart * rank, fault, step.duration) for rank, fault in enumerate(faults)]
@@ -56,13 +60,15 @@ def _chosen(
     readings: Readings,
     rng: Random,
     taken: set[str],
+    lost: set[str],
 ) -> list[Fault]:
     """The faults of one break. Of several on one server (workers of an app) one is drawn."""
     by_server: dict[str, list[Fault]] = {}
     for fault in offered:
         if (fault.component, fault.name) == (step.component, step.fault) and fault.server not in taken:
             by_server.setdefault(fault.server, []).append(fault)
-    able = [name for name in sorted(by_server) if not step.whole_server or keeps_quorum(site, {*taken, name})]
+    needs_quorum = step.whole_server and not drill.ends_quorum
+    able = [name for name in sorted(by_server) if not needs_quorum or keeps_quorum(site, {*lost, name})]
     servers = _servers(step, site, able, readings, rng)
     if not servers:
         raise UserError(
@@ -82,6 +88,8 @@ def _servers(step: FaultStep, site: Site, able: list[str], readings: Readings, r
     if step.where is TargetRule.MAJORITY:
         return sorted(rng.sample(subject, len(subject) // 2 + 1)) if len(subject) > 1 else []
     fitting = [name for name in subject if _fits(step, readings.get(name, ()))]
+    if step.where in (TargetRule.STANDBYS, TargetRule.ALL):
+        return fitting
     return [rng.choice(fitting)] if fitting else []
 
 
@@ -97,7 +105,7 @@ def _fits(step: FaultStep, readings: tuple[Reading, ...]) -> bool:
     match step.where:
         case TargetRule.PRIMARY:
             return any(f.get("role") == "primary" for f in facts)
-        case TargetRule.STANDBY:
+        case TargetRule.STANDBY | TargetRule.STANDBYS:
             return any(f.get("role") not in (None, "primary") for f in facts)
     return True
 

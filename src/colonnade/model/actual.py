@@ -32,6 +32,8 @@ class Actual:
     """The servers of the site, as the last apply left them in this one's memory."""
     releases: Mapping[str, str] = field(default_factory=dict)
     """What is current on it of each application."""
+    markers: frozenset[str] = frozenset()
+    """Which files of model/recovery.py it has."""
 
 
 def from_answer(answer: Mapping[str, Any]) -> Actual:
@@ -46,6 +48,7 @@ def from_answer(answer: Mapping[str, Any]) -> Actual:
         users=frozenset(answer["users"]),
         servers=tuple(_server(entry) for entry in answer["servers"]),
         releases=answer["releases"],
+        markers=frozenset(answer.get("markers", ())),
         ports={int(port): (holder[0], int(holder[1])) for port, holder in answer["ports"].items()},
     )
 

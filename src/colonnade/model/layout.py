@@ -141,6 +141,8 @@ class Facts:
     """Of each application's release that is current on it. Older releases have none."""
     worker_ports: Mapping[str, int] = field(default_factory=dict)
     """Of each application's first worker."""
+    database_disk: int = 20 << 30
+    """Bytes of the file system for PostgreSQL's data, in whole GiB."""
 
 
 @dataclass(frozen=True, eq=False)

@@ -18,6 +18,7 @@ class Status(StrEnum):
 
 TIMED_OUT = 124
 """Exit status of a command that took too long, as timeout(1) has it."""
+CURL_TIMED_OUT = 28
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +44,11 @@ class PlannedOutage:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What one probe saw. `facts` are for the reader and for other components: role, lag, leader, release."""
+    """What one probe saw. `facts` are for the reader and for other components: role, lag, leader, release.
+
+    The fact `progress` is a text that changes for as long as what is unhealthy gets closer to healthy. The
+    fact `serves` proves that its tier serves, however few of its servers are left.
+    """
 
     component: str
     name: str

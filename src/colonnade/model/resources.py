@@ -89,6 +89,10 @@ class Unit:
     interrupts: bool = True
     effect: str = "none"
     """What a restart does to the service, in words, for the plan."""
+    progress: str | None = None
+    """A shell command that prints a line during long work. A new line renews `ready_within` and delays a restart."""
+    reverts: tuple[str, ...] = ()
+    """Files that get their former content back if the unit is not ready after a restart."""
 
 
 @dataclass(frozen=True)

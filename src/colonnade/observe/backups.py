@@ -40,7 +40,9 @@ async def read_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
     bucket = site.option(BackupOptions).bucket
 
     async def read(remote: Remote) -> tuple[Backup, ...]:
-        _, output, _ = await remote.run(INFO)
+        status, output, errors = await remote.run(INFO)
+        if status and not output.startswith(b"["):
+            raise _unreadable(remote.server.name, (output + errors).decode(errors="replace"))
         return parse(bucket or remote.server.name, output)
 
     answers, errors = await fleet.run_on(read, [name for name in keepers if name in fleet.remotes])
@@ -56,8 +58,7 @@ async def read_continuous_since(fleet: Fleet) -> datetime:
     """The database can go back to any second since; `fleet` are the servers that keep backups."""
 
     async def read(remote: Remote) -> int:
-        _, output, _ = await remote.run(f"{AS_POSTGRES} {ROOT}/watch since")
-        return int(output)
+        return int(await remote.require(f"{AS_POSTGRES} {ROOT}/watch since", "the archive cannot be read"))
 
     answers, errors = await fleet.run_on(read)
     if not answers:

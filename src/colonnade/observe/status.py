@@ -10,6 +10,7 @@ from colonnade.components import discover
 from colonnade.model.component import Tier
 from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.probe import PlannedOutage, Reading, Readings, Status
+from colonnade.model.replication import as_primary_sees
 from colonnade.model.site import Site
 from colonnade.observe.releases import mixed_releases
 
@@ -33,6 +34,7 @@ def judge(
     site: Site, readings: Readings, outside: tuple[Reading, ...], planned: PlannedOutage = NO_OUTAGE
 ) -> SiteStatus:
     """The verdict and everything it rests on."""
+    readings = as_primary_sees(readings)
     return verdict(make_outline(site, discover().values()), _tiers(site, readings, planned), readings, outside, planned)
 
 
@@ -82,6 +84,11 @@ def _tiers(site: Site, readings: Readings, planned: PlannedOutage) -> tuple[Tier
             )
             in_rotation = alive - planned.drained_servers(component.name)
             tier = component.survives(site, alive if component.serves_while_drained else in_rotation)
+            if tier and any(
+                "serves" in r.facts for name in alive for r in readings[name] if r.component == component.name
+            ):
+                # As after `recover`.
+                tier = replace(tier, serving=True)
             tiers.append(tier and replace(tier, can_lose=min(tier.can_lose, max(0, len(in_rotation) - 1))))
     return tuple(tier for tier in tiers if tier is not None and tier.total)
 

@@ -17,13 +17,14 @@ from colonnade.onhost.replace_files import check_file, discard, give, replace_fi
 from colonnade.onhost.shared import (
     LOCK,
     Failed,
+    describe,
     exclusive,
     reply,
     require,
     run,
     write_atomically,
 )
-from colonnade.onhost.units import DAEMON_RELOAD, Systemd, restart, unit
+from colonnade.onhost.units import DAEMON_RELOAD, NotReady, Systemd, restart, unit
 from colonnade.onhost.waiting import watched
 
 HOSTS = ("/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl")
@@ -49,6 +50,7 @@ def main(request: dict) -> None:
 
 
 def _carry_out(steps: list[dict], manifest: dict, systemd: Systemd) -> None:
+    former = {path: content_of(path) for step in steps for path in step.get("reverts", ())}
     for number, step in enumerate(steps):
         started = time.monotonic()
         try:
@@ -56,7 +58,8 @@ def _carry_out(steps: list[dict], manifest: dict, systemd: Systemd) -> None:
             DO[step["op"]](step, manifest)
             systemd.after(steps[number:])
         except Failed as failed:
-            reply({"step": number, "ok": False, "problem": failed.problem, "detail": failed.detail[-3000:]})
+            problem = failed.problem + (revert(step, former) if isinstance(failed, NotReady) else "")
+            reply({"step": number, "ok": False, "problem": problem, "detail": failed.detail[-3000:]})
             return
         except (OSError, subprocess.SubprocessError) as error:
             reply({"step": number, "ok": False, "problem": str(error), "detail": ""})
@@ -65,8 +68,31 @@ def _carry_out(steps: list[dict], manifest: dict, systemd: Systemd) -> None:
         reply({"step": number, "ok": True, "seconds": round(time.monotonic() - started, 3)})
 
 
+def content_of(path: str) -> dict | None:
+    """As `replace_files` takes it; None if there is no such file."""
+    if not (description := describe(path)):
+        return None
+    _, owner, group, mode = description
+    with open(path) as file:
+        return {"path": path, "content": file.read(), "owner": owner, "group": group, "mode": mode, "check": None}
+
+
+def revert(step: dict, former: dict) -> str:
+    """Restarts a unit with the files that it had before this run. Returns what the error adds about that."""
+    old = [former[path] for path in step.get("reverts", ())]
+    if None in old or all(file == content_of(file["path"]) for file in old):
+        return ""
+    try:
+        replace_files(old)
+        restart(step, {})
+    except Failed as failed:
+        return f"; with its former settings: {failed.problem}"
+    return "; it runs with its former settings again"
+
+
 def install(step: dict, manifest: dict) -> None:
     install_packages(step["names"])
+    flush_system()
     record(step, manifest, "packages")
 
 
@@ -74,8 +100,14 @@ def upgrade(step: dict, manifest: dict) -> None:
     if step["reboot"]:
         require_reboot()
     upgrade_packages()
+    flush_system()
     # A restart shall use the new unit files.
     run(DAEMON_RELOAD)
+
+
+def flush_system() -> None:
+    """dpkg flushes the files of a package, but not those that its scripts write."""
+    require(["sync", "--file-system", "/etc", "/usr", "/var/lib"])
 
 
 def check_files(step: dict, manifest: dict) -> None:
@@ -128,6 +160,17 @@ def task(step: dict, manifest: dict) -> None:
     manifest["tasks"][step["key"]] = {"component": step["component"], "stamp": step["stamp"]}
 
 
+def marker(step: dict, manifest: dict) -> None:
+    """An empty file that says something by being there, and a program that acts on that."""
+    if step["present"]:
+        os.makedirs(os.path.dirname(step["path"]), exist_ok=True)
+        write_atomically(step["path"], b"", 0o644)
+    else:
+        discard([step["path"]])
+    if step["then"]:
+        require([step["then"]])
+
+
 def remember(step: dict, manifest: dict) -> None:
     """Every server of the site, so that any one of them can tell who has left."""
     manifest["servers"] = step["servers"]
@@ -160,6 +203,7 @@ def archive_data(step: dict, manifest: dict) -> None:
 
 DO = {
     "remember": remember,
+    "marker": marker,
     "record-apply": record_apply,
     "retire": remove_site,
     "put-aside": archive_data,

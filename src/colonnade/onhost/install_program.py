@@ -7,7 +7,7 @@ import os
 import sys
 
 from colonnade.onhost.manifest import load_manifest, save_manifest
-from colonnade.onhost.shared import LOCK, copy_hashed, exclusive, reply
+from colonnade.onhost.shared import LOCK, copy_hashed, exclusive, rename, reply
 
 
 def main(request: dict) -> None:
@@ -23,7 +23,7 @@ def main(request: dict) -> None:
             os.unlink(beside)
             reply({"ok": False})
             return
-        os.replace(beside, path)
+        rename(beside, path)
         manifest = load_manifest()
         manifest["programs"][path] = {"component": request["component"], "sha256": request["sha256"]}
         save_manifest(manifest)

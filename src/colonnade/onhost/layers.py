@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tarfile
 
-from colonnade.onhost.shared import Failed, copy_hashed
+from colonnade.onhost.shared import Failed, copy_hashed, flush, rename
 
 # Bytes left for the daemons of a server that a release nearly fills.
 RESERVE = 64 << 20
@@ -83,7 +83,7 @@ def fill(folder: str, name: str, entries: list, group: str | None, kind: str = "
             compiled(part, f"{folder}/{name}")
         keep(f"{folder}/{name}.json", {entry[1]: entry[0] for entry in entries if is_file(entry)})
         allow(part, group)
-        os.replace(part, f"{folder}/{name}")
+        rename(part, f"{folder}/{name}")
     except OSError as error:
         shutil.rmtree(part, ignore_errors=True)
         raise Failed(f"the release could not be unpacked: {error.strerror or error}") from error
@@ -116,9 +116,7 @@ def flushed(paths) -> None:  # type: ignore[no-untyped-def]
         os.sync()
         return
     for path in paths:
-        descriptor = os.open(path, os.O_RDONLY)
-        os.fsync(descriptor)
-        os.close(descriptor)
+        flush(path)
 
 
 def grow(part: str, entries: list, sources: dict) -> None:
@@ -158,6 +156,7 @@ def add_accounts(part: str, group: str | None) -> None:
         with open(f"{part}/.colonnade/{name}", "rb") as original, open(f"{part}/etc/{name}", "xb") as file:
             file.write(line.encode() + original.read())
             os.fchmod(file.fileno(), 0o644)
+        flush(f"{part}/etc/{name}")
 
 
 def joined(source: str, target: str) -> None:
@@ -166,6 +165,7 @@ def joined(source: str, target: str) -> None:
     except OSError:
         # An empty file has as many names as packages have __init__.py; a file system has its limits.
         shutil.copy2(source, target)
+        flush(target)
 
 
 def with_bytecode(source: str, target: str) -> None:

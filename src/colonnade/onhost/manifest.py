@@ -27,6 +27,6 @@ def load_manifest() -> dict:
 
 
 def save_manifest(manifest: dict) -> None:
-    """After each step; not flushed to the disk, since an older one only costs work done twice."""
+    """After each step. Its flush also commits the links, folders and removals of that step on the same file system."""
     os.makedirs(STATE, mode=0o700, exist_ok=True)
     write_atomically(MANIFEST, json.dumps(stamp("manifest.json", manifest), sort_keys=True).encode(), 0o600)

@@ -10,7 +10,7 @@ import os
 import time
 
 from colonnade.onhost.release_state import ROOT, active, said_irreversible, text
-from colonnade.onhost.shared import Failed, reply, run
+from colonnade.onhost.shared import Failed, flush, reply, run
 from colonnade.onhost.waiting import operator_is_gone
 
 PAUSE = 0.1
@@ -59,5 +59,6 @@ def finished(unit: str) -> None:
 
 def outcome(folder: str) -> dict:
     printed = text(f"{folder}/migrate.log")
-    done = os.path.exists(f"{folder}/migrated")
+    if done := os.path.exists(f"{folder}/migrated"):
+        flush(folder)
     return {"done": done, "irreversible": done and said_irreversible(folder), "printed": printed[-4000:]}

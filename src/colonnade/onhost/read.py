@@ -28,6 +28,7 @@ def main(request: dict) -> None:
             "facts": facts(request["address"], request["public"]),
             "servers": manifest["servers"],
             "releases": releases(),
+            "markers": [path for path in request.get("markers", ()) if os.path.exists(path)],
             "manifest": manifest,
             "files": {path: describe(path) for path in manifest["files"]},
             "directories": {path: describe(path) for path in manifest["directories"]},
@@ -104,7 +105,14 @@ def facts(address: str, public: list[str]) -> dict:
         "public_interface": interface_of(public[0]) if public else None,
         "runtimes": runtimes(),
         "worker_ports": worker_ports(),
+        "database_disk": disk_size("/var/lib/postgresql"),
     }
+
+
+def disk_size(folder: str) -> int:
+    """Whole GiB: on some file systems the exact size changes all the time. The folder may not exist yet."""
+    disk = os.statvfs(folder if os.path.isdir(folder) else os.path.dirname(folder))
+    return max(1, disk.f_blocks * disk.f_frsize >> 30) << 30
 
 
 def release(key: str) -> str:

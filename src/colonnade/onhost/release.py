@@ -6,7 +6,6 @@ and, for web servers, `next` and `last`; `deploy.json` during a deploy; `history
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import shutil
@@ -15,7 +14,7 @@ from contextlib import suppress
 from colonnade.onhost import file_lists, layers
 from colonnade.onhost.document_versions import stamp
 from colonnade.onhost.release_state import ROOT, history, pointed, survey, units, worker_states, workers
-from colonnade.onhost.shared import Failed, exclusive, reply, run, write_atomically
+from colonnade.onhost.shared import Failed, exclusive, flush, rename, reply, run, write_atomically
 from colonnade.onhost.worker_ports import unreachable_workers
 
 LOCK = "/run/colonnade.release.lock"
@@ -79,7 +78,7 @@ def link(path: str, target: str) -> None:
     if os.path.lexists(beside):
         os.unlink(beside)
     os.symlink(target, beside)
-    os.replace(beside, path)
+    rename(beside, path)
 
 
 def point(root: str, request: dict) -> None:
@@ -87,8 +86,8 @@ def point(root: str, request: dict) -> None:
     for name, release in request["links"].items():
         if release:
             link(f"{root}/{name}", f"releases/{release}")
-        elif os.path.lexists(f"{root}/{name}"):
-            os.unlink(f"{root}/{name}")
+        else:
+            discard(f"{root}/{name}")
     if release := request["links"].get("current"):
         measure(os.path.basename(root), release)
 
@@ -107,9 +106,8 @@ def intend(root: str, request: dict) -> None:
     path = f"{root}/deploy.json"
     if request["intent"] is not None:
         write_atomically(path, json.dumps(stamp("deploy.json", request["intent"])).encode(), 0o600)
-        layers.flushed([path])
-    elif os.path.exists(path):
-        os.unlink(path)
+    else:
+        discard(path)
 
 
 def turn(root: str, request: dict) -> None:
@@ -191,6 +189,7 @@ def forget(root: str, names: list) -> None:
 def discard(path: str) -> None:
     if os.path.lexists(path):
         os.unlink(path)
+        flush(os.path.dirname(path))
 
 
 def why(root: str, request: dict) -> str:
@@ -211,8 +210,7 @@ def unmigrated(root: str, request: dict) -> None:
     """The database is an earlier one: the next release that needs a migration runs it again."""
     for release in os.listdir(f"{root}/releases"):
         for name in ("migrated", "irreversible"):
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(f"{root}/releases/{release}/{name}")
+            discard(f"{root}/releases/{release}/{name}")
 
 
 def note(root: str, request: dict) -> None:

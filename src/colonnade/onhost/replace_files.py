@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 
-from colonnade.onhost.shared import Failed, shell
+from colonnade.onhost.shared import Failed, flush, shell
 
 # A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.
 CHECK_SECONDS = 120
@@ -28,6 +28,8 @@ def replace_files(files: list) -> None:
                 check(file)
             saved[file["path"]] = keep(file["path"])
             os.replace(staged(file), file["path"])
+        for folder in {os.path.dirname(path) for path in saved}:
+            flush(folder)
     except BaseException:
         restore(saved)
         raise
@@ -55,12 +57,6 @@ def give(path: str, file: dict) -> None:
         shutil.chown(path, file["owner"], file["group"])
     except LookupError as error:
         raise Failed(f"{path}: {error}") from error
-
-
-def flush(path: str) -> None:
-    descriptor = os.open(path, os.O_RDONLY)
-    os.fsync(descriptor)
-    os.close(descriptor)
 
 
 def prepare(file: dict) -> None:

@@ -31,12 +31,28 @@ class Failed(Exception):
 
 
 def write_atomically(path: str, data: bytes, mode: int) -> None:
-    """Writes the file atomically."""
+    """After a power cut the file has its old content or the new one; once this returns, the new one."""
     beside = path + ".colonnade-new"
     descriptor = os.open(beside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
     with os.fdopen(descriptor, "wb") as file:
         file.write(data)
-    os.replace(beside, path)
+    flush(beside)
+    rename(beside, path)
+
+
+def rename(source: str, target: str) -> None:
+    """The new name is on the disk when this returns."""
+    os.replace(source, target)
+    flush(os.path.dirname(target))
+
+
+def flush(path: str) -> None:
+    """Of a file its content, of a folder its names."""
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
 
 
 def exclusive(path: str, wait: float):  # type: ignore[no-untyped-def]

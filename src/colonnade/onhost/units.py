@@ -5,12 +5,19 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterable
+from contextlib import suppress
 from itertools import takewhile
 
-from colonnade.onhost.shared import Failed, require, run, shell, unit_states
+from colonnade.onhost.shared import Failed, reply, require, run, shell, unit_states
 from colonnade.onhost.waiting import operator_is_gone
 
 DAEMON_RELOAD = ["systemctl", "daemon-reload"]
+# Seconds between two looks at the progress of long work.
+PROGRESS_EVERY = 2
+
+
+class NotReady(Failed):
+    """A unit does not serve in time."""
 
 
 class Systemd:
@@ -75,6 +82,10 @@ def _ask_systemd(step: dict) -> None:
     name, action = step["name"], step["action"]
     if action == "restart" and step["conditional"] and is_ending(name):
         return
+    if action == "restart" and progress(step):
+        # A restart would throw that work away. Once it has stalled, a restart may be what helps.
+        with suppress(NotReady):
+            await_ready(step)
     run(["systemctl", "reset-failed", name])
     words = ["systemctl", "reload-or-restart" if action == "reload" else action]
     # A unit with a readiness of its own may wait for other servers: asking is enough, then it is watched.
@@ -101,17 +112,28 @@ def stop(name: str, manifest: dict, forget: bool, component: str) -> None:
 
 def await_ready(step: dict) -> None:
     name, deadline, pause = step["name"], time.monotonic() + step["within"], 0.05
+    activity, next_look = "", time.monotonic() + PROGRESS_EVERY
     while not operator_is_gone():
         state, _, condition = unit_states([name])[name]
         if state == "active" and (not step["ready"] or shell(step["ready"], 5)[0] == 0):
             return
         if step["conditional"] and condition == "no":
             return
+        if time.monotonic() > next_look:
+            next_look = time.monotonic() + PROGRESS_EVERY
+            if (line := progress(step)) and line != activity:
+                activity, deadline = line, time.monotonic() + step["within"]
+                reply({"activity": line})
         if time.monotonic() > deadline or (state == "failed" and not step["ready"]):
-            raise Failed(f"{name} is {state}, not ready within {step['within']} s", journal(name))
+            raise NotReady(f"{name} is {state}, not ready within {step['within']} s", journal(name))
         time.sleep(pause)
         pause = min(0.5, pause * 1.5)
     raise Failed("the operator has disconnected")
+
+
+def progress(step: dict) -> str:
+    code, output = shell(step["progress"], 10) if step.get("progress") else (0, "")
+    return "" if code else output.strip()
 
 
 def journal(name: str) -> str:

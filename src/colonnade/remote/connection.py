@@ -72,6 +72,13 @@ class Remote:
         done = await self.connection.run(self.command(words), encoding=None, **options)
         return _status(done), _bytes(done.stdout), _bytes(done.stderr)
 
+    async def require(self, words: str, problem: str, stdin: bytes = b"", hint: str = "run the command again") -> bytes:
+        """Standard output. UserError with the problem if the command fails."""
+        status, output, errors = await self.run(words, stdin)
+        if status:
+            raise UserError(self.server.name, problem, hint, detail=(output + errors).decode(errors="replace"))
+        return output
+
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
         """Calls `line` for each line of standard output as it comes; exit status and standard error."""
         async with self.connection.create_process(self.command(words), encoding=None) as process:

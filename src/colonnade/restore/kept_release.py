@@ -52,10 +52,10 @@ class ReleaseStore:
 
     async def load(self, app: str) -> Bundle | None:
         """None where the app was never deployed."""
-        status, output, _ = await self.remote.run(f"{KEEP} get {app}.json")
-        if status:
+        problem, hint = "the saved releases cannot be read", f"colonnade deploy --app {app}"
+        if f"{app}.json" not in (await self.remote.require(f"{KEEP} ls", problem, hint=hint)).decode().split():
             return None
-        index = json.loads(output)
+        index = json.loads(await self.remote.require(f"{KEEP} get {app}.json", problem, hint=hint))
         layers = [await self._layer(app, layer) for layer in index["layers"]]
         return Bundle(index["release"], tuple(layers), index["revision"], tuple(index["requirements"]))
 

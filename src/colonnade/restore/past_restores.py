@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 from datetime import datetime
 
-from colonnade.components.pgbackrest.configuration import RESTORES
+from colonnade.components.pgbackrest.configuration import RESTORES, STATE
 from colonnade.model.document_versions import read_document
 from colonnade.onhost.document_versions import stamp
 from colonnade.remote.connection import Remote
@@ -17,13 +17,13 @@ NAME = "restores.jsonl"
 
 
 async def read_past_restores(fleet: Fleet) -> tuple[PastRestore, ...]:
-    """Of all servers that answer: a new one has no record of its own."""
+    """Of all servers of the fleet: a new one has no record of its own."""
 
     async def read(remote: Remote) -> set[PastRestore]:
-        _, output, _ = await remote.run(f"cat {RESTORES}")
+        output = await remote.require(f"[ ! -e {RESTORES} ] || cat {RESTORES}", f"{RESTORES} cannot be read")
         return {_from_line(remote.server.name, line) for line in output.splitlines()}
 
-    answers, _ = await fleet.run_on(read)
+    answers = await fleet.run_or_raise(read)
     all_restores = set().union(*answers.values())
     finished = {restore.at for restore in all_restores if restore.is_finished}
     by_time = {restore.at: replace(restore, is_finished=restore.at in finished) for restore in all_restores}
@@ -43,7 +43,8 @@ async def record_restore(fleet: Fleet, restore: PastRestore) -> None:
     document = stamp(NAME, fields)
 
     async def write(remote: Remote) -> None:
-        await remote.run(f"tee -a {RESTORES}", f"{json.dumps(document)}\n".encode())
+        line = f"{json.dumps(document)}\n".encode()
+        await remote.require(f"cat >>{RESTORES} && sync {RESTORES} {STATE}", f"{RESTORES} cannot be written", line)
 
     await fleet.run_or_raise(write)
 

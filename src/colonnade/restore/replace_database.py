@@ -10,8 +10,8 @@ from time import monotonic
 
 from colonnade.components.databases import APPLY as APPLY_ROLES
 from colonnade.components.patroni import RESET
-from colonnade.components.patroni.guards import guard_units
-from colonnade.components.patroni.probes import is_copying, role_of
+from colonnade.components.patroni.guards import start_command
+from colonnade.components.patroni.probes import is_unknown, role_of
 from colonnade.components.pgbackrest import ROOT
 from colonnade.components.shared.backup_options import backup_servers
 from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA
@@ -19,6 +19,7 @@ from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.site import Site
+from colonnade.observe.patience import Patience
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -30,7 +31,15 @@ UNIT = "colonnade-restore"
 READY = 300.0
 # Seconds until a replica streams that was restored to the same moment as the primary.
 FOLLOW = 60.0
-STOP = f"systemctl stop 'colonnade-canary.*' 'colonnade-failover.*' '{UNIT}.*' patroni"
+GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
+STOP = f"systemctl stop {GUARDS} '{UNIT}.*' patroni"
+# A restore runs PostgreSQL without Patroni.
+IS_PRIMARY = (
+    f"state=$(systemctl show --value -p ActiveState '{UNIT}') || exit\n"
+    f'[ "$state" != active ] && [ ! -e {DATA}/standby.signal ] && '
+    f"pid=$(head -n 1 {DATA}/postmaster.pid 2>/dev/null) && "
+    'grep -qsx postgres "/proc/$pid/comm" && echo primary; exit 0'
+)
 EMPTY = f"find {DATA} -mindepth 1 -delete"
 
 
@@ -73,7 +82,7 @@ class DatabaseReplacement:
         Raises UserError when the archive does not take it. `start` the replicas if the database is to go on.
         """
         # Without a replica no commit is acknowledged.
-        await self._run("systemctl stop 'colonnade-canary.*' 'colonnade-failover.*' patroni", self.replicas)
+        await self._run(f"systemctl stop {GUARDS} patroni", self.replicas)
         try:
             answers = await self._run(f"{ROOT}/archive", (self.primary,))
         except UserError as error:
@@ -113,17 +122,19 @@ class DatabaseReplacement:
             await self.start(astray)
 
     async def _start(self, names: tuple[str, ...], within: float) -> tuple[str, ...]:
-        """Those that neither lead nor stream after so many seconds. Copying the data has no time limit."""
-        await self._run(f"systemctl start patroni {' '.join(guard_units(self.layout))}", names)
-        waiting, deadline = names, monotonic() + within
-        while monotonic() < deadline:
+        """Those that neither lead nor stream after so many seconds without progress. UserError if one does not say."""
+        await self._run(start_command(self.layout), names)
+        patience = Patience(within, lambda server, text: self.log(f"{server}: {text}"))
+        while True:
             readings = await run_probes(self.layout, self.fleet, names)
             waiting = tuple(name for name in names if role_of(readings[name]) not in ("primary", "streaming"))
-            if not waiting:
-                return ()
-            if any(is_copying(readings[name]) for name in waiting):
-                deadline = monotonic() + within
+            if not waiting or patience.is_over(readings):
+                break
             await asyncio.sleep(0.5)
+        if silent := [name for name in waiting if is_unknown(readings[name])]:
+            raise UserError(
+                " and ".join(silent), "does not say whether it follows the primary", "run the command again"
+            )
         return waiting
 
     async def _replace(self, commands: Mapping[str, str]) -> None:
@@ -142,11 +153,7 @@ class DatabaseReplacement:
 
     async def _run(self, command: str, names: tuple[str, ...]) -> dict[str, str]:
         async def run(remote: Remote) -> str:
-            status, output, errors = await remote.run(f"/bin/sh -c {shlex.quote(command)}")
-            if status:
-                detail = (output + errors).decode(errors="replace")
-                raise UserError(remote.server.name, f"failed: {command}", "run the command again", detail=detail)
-            return output.decode()
+            return (await remote.require(f"/bin/sh -c {shlex.quote(command)}", f"failed: {command}")).decode()
 
         return await self.fleet.run_or_raise(run, names)
 
@@ -167,7 +174,20 @@ async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> N
         raise UserError("--to", problem, hint)
 
 
-async def find_primary(layout: Layout, fleet: Fleet) -> str | None:
-    """Of database servers alone; None when none of them leads."""
-    readings = await run_probes(layout, fleet, list(fleet.remotes))
-    return next((name for name, server_readings in readings.items() if role_of(server_readings) == "primary"), None)
+async def find_primary(fleet: Fleet, wait: float = 0) -> str | None:
+    """Of database servers alone; None if none is the primary for so many seconds. UserError if one does not say.
+
+    By PostgreSQL's files: on a busy server Patroni may not answer in time.
+    """
+
+    async def is_primary(remote: Remote) -> bool:
+        return bool(await remote.require(IS_PRIMARY, "does not say whether it is the primary"))
+
+    deadline = monotonic() + wait
+    while not (names := [name for name, answer in (await fleet.run_or_raise(is_primary)).items() if answer]):
+        if monotonic() >= deadline:
+            return None
+        await asyncio.sleep(1)
+    if len(names) > 1:
+        raise UserError(" and ".join(names), "run as primaries; nothing was changed", "run the command again")
+    return names[0]

@@ -6,7 +6,7 @@ import fcntl
 import os
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
@@ -23,12 +23,14 @@ def create(path: Path, content: bytes) -> bool:
         beside.replace(path)
     finally:
         beside.unlink(missing_ok=True)
+    _flush_folder(path)
     return True
 
 
 def replace(path: Path, content: bytes) -> None:
     """Puts a file that only its owner may read in the place of the one that is there."""
     _written(path, content).replace(path)
+    _flush_folder(path)
 
 
 def rewrite(path: Path, content: bytes) -> None:
@@ -37,6 +39,7 @@ def rewrite(path: Path, content: bytes) -> None:
     beside = _written(path, content)
     beside.chmod(mode)
     beside.replace(path)
+    _flush_folder(path)
 
 
 def private_folder(path: Path) -> None:
@@ -56,6 +59,16 @@ def alone(folder: Path) -> Iterator[None]:
         yield
     finally:
         os.close(handle)
+
+
+def _flush_folder(path: Path) -> None:
+    """Otherwise a power cut could take the file's name away again. Some file systems cannot flush a folder."""
+    with suppress(OSError):
+        handle = os.open(path.parent, os.O_RDONLY)
+        try:
+            os.fsync(handle)
+        finally:
+            os.close(handle)
 
 
 def _written(path: Path, content: bytes) -> Path:

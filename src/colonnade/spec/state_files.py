@@ -9,6 +9,7 @@ from typing import Any
 
 from colonnade.model.document_versions import read_document
 from colonnade.onhost.document_versions import is_newer, stamp
+from colonnade.spec.atomic_files import replace
 
 
 def load_by_server(file: Path) -> dict[str, Any]:
@@ -21,7 +22,7 @@ def save_by_server(file: Path, values: Mapping[str, Any]) -> None:
     old, new = _document(file), stamp(file.name, {"servers": dict(values)})
     if old != new and not is_newer(file.name, old):
         file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(json.dumps(new, indent=1))
+        replace(file, json.dumps(new, indent=1).encode())
 
 
 def _document(file: Path) -> dict[str, Any]:

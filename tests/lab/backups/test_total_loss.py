@@ -12,6 +12,7 @@ import pytest
 from tests.lab.backups.queries import ask, keys
 from tests.lab.backups.storage import Storage, storage
 from tests.lab.machines import on
+from tests.lab.disasters.documented import run_documented
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 
@@ -78,7 +79,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     refused = site.run("restore", "-e", "lab", "--from-nothing", "--yes", check=False)
     assert refused.returncode and "the passphrase does not open the backups" in refused.stderr
     with_passphrase(site, passphrase)
-    site.run("restore", "-e", "lab", "--from-nothing", "--yes")
+    run_documented(site, "All servers are lost")
     assert written <= keys(site)
     assert list(site.status()["releases"]) == [release]
     site.await_verdict()

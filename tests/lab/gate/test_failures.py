@@ -23,6 +23,13 @@ def test_a_lost_primary_is_replaced_and_rejoins_as_a_replica(guestbook: LabSite)
     assert guestbook.primary("patroni") != former
 
 
+def test_a_primary_that_is_lost_far_ahead_of_its_replicas_is_replaced(guestbook: LabSite, tmp_path: Path) -> None:
+    run = recovered_run(guestbook, tmp_path, "primary-lost-bulk")
+    (loss,) = (injection for injection in run["injections"] if injection["fault"] == "lose")
+    assert guestbook.primary("patroni") != loss["server"]
+    assert not [finding for finding in run["findings"] if finding["verdict"] == "fail"]
+
+
 def test_the_address_of_a_lost_balancer_moves_and_apply_refuses_meanwhile(guestbook: LabSite) -> None:
     former = guestbook.holder()
     with traffic(guestbook) as running, lost(guestbook, former):

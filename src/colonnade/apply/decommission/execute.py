@@ -65,9 +65,8 @@ class Decommission:
         self.report(name, removal.components[0], "drain")
         await drain_servers(self.fleet, removal.drains, LEASE_SECONDS)
         await wait_until_idle(self.fleet, removal.drains, DRAIN_SECONDS)
-        await Execution(self.transition, Plan((), ()), self.fleet, self.report).wait_until_stoppable(
-            name, removal.stops
-        )
+        execution = Execution(self.transition, Plan((), ()), self.fleet, self.report, self.report_activity)
+        await execution.wait_until_stoppable(name, removal.stops)
 
     async def _apply_changes(self, design: Design, changes: tuple[Change, ...]) -> None:
         by_server = {change.server: tuple(c for c in changes if c.server == change.server) for change in changes}

@@ -28,6 +28,7 @@ umask 077
 rm -rf .arriving; mkdir -p .arriving/layers
 tar -xpzf - -C .arriving
 cd .arriving; {close}; cd ..
+sync --file-system .
 for layer in $(ls .arriving/layers); do [ -d layers/$layer ] || mv .arriving/layers/$layer layers/$layer; done
 mv -f .arriving/releases/{release}/* releases/{release}; rm -rf .arriving"""
 
@@ -40,9 +41,8 @@ async def copy_state_files(fleet: Fleet, change: Change) -> None:
     """Small text files, which the source may not have."""
     source, target = fleet.remotes[change.step["source"]], fleet.remotes[change.server]
     for path in change.step["paths"]:
-        status, text, _ = await source.run(f"cat {path}")
-        if status == 0:
-            await target.run(f"/bin/sh -c 'cat >{path}'", text)
+        if text := await source.require(f"[ ! -e {path} ] || cat {path}", f"{path} cannot be read"):
+            await target.require(f"cat >{path} && sync {path}", f"{path} cannot be written", text)
 
 
 async def copy_release(fleet: Fleet, change: Change) -> None:

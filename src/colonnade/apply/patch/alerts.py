@@ -1,4 +1,4 @@
-"""Which critical alerts the monitors have now. Without a monitor that answers there are none."""
+"""Which critical alerts the monitors have now."""
 
 from __future__ import annotations
 
@@ -17,17 +17,24 @@ from colonnade.remote.fleet import Fleet
 
 
 async def critical_alerts(layout: Layout, fleet: Fleet, within: float = math.inf) -> tuple[str, ...]:
-    """Those whose cause began at most so many seconds ago, by the monitor's own clock."""
+    """Those whose cause began at most so many seconds ago, by the monitor's own clock.
 
-    async def read(remote: Remote) -> list[str]:
+    If no monitor answers, that counts as one.
+    """
+
+    async def read(remote: Remote) -> list[str] | None:
         command = f"date +%s; {curl(layout, remote.server, (ALERTS,))}"
         _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(command)}")
         now, _, answer = output.decode(errors="replace").partition("\n")
-        return recent_critical(alerts(answer) or (), float(now or 0) - within)
+        firing = alerts(answer)
+        return None if firing is None else recent_critical(firing, float(now or 0) - within)
 
     monitors = [server.name for server in layout.with_role(Role.MONITOR) if server.name in fleet.remotes]
     answers, _ = await fleet.run_on(read, monitors)
-    return tuple(sorted({text for answer in answers.values() for text in answer}))
+    known = [answer for answer in answers.values() if answer is not None]
+    if layout.with_role(Role.MONITOR) and not known:
+        return ("no monitor says which alerts fire",)
+    return tuple(sorted({text for answer in known for text in answer}))
 
 
 def recent_critical(alerts: Iterable[Alert], since: float) -> list[str]:

@@ -13,6 +13,7 @@ from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Server
+from colonnade.observe.patience import Patience, ReportProgress
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SERVING, SiteStatus
 from colonnade.remote.fleet import Fleet
@@ -32,24 +33,25 @@ class Health:
     layout: Layout
     connections: Connections
     check_status: CheckStatus
+    report: ReportProgress = lambda server, text: None
 
     async def readings(self, server: Server) -> tuple[Reading, ...]:
         return (await run_probes(self.layout, self.connections.fleet, (server.name,)))[server.name]
 
     async def wait_for_server(self, server: Server, before: Iterable[Reading]) -> None:
         """While it is drained, as `before` was read."""
-        before, deadline = tuple(before), monotonic() + HEALTHY_SECONDS
+        before, patience = tuple(before), Patience(HEALTHY_SECONDS, self.report)
         while worse := worse_readings(before, await self.readings(server)):
-            if monotonic() > deadline:
+            if patience.is_over({server.name: tuple(worse)}):
                 lines = "\n".join(f"{reading.name} is {reading.status}: {reading.text}" for reading in worse)
                 raise UserError(server.name, f"still not healthy after {HEALTHY_SECONDS:.0f} s", detail=lines)
             await asyncio.sleep(POLL_SECONDS)
 
     async def wait_for_site(self) -> None:
         """Replicas stream, all voters are there, each virtual address is held once."""
-        deadline = monotonic() + HEALTHY_SECONDS
+        patience = Patience(HEALTHY_SECONDS, self.report)
         while (status := await self.check_status(self.connections.fleet)).verdict != SERVING:
-            if monotonic() > deadline:
+            if patience.is_over(status.servers):
                 raise site_is_worse(status.reasons)
             await asyncio.sleep(POLL_SECONDS)
 

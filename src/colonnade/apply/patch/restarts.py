@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 
+from colonnade.apply.unit_changes import readiness
 from colonnade.components import discover
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
@@ -61,5 +62,5 @@ def restart_changes(design: ServerDesign, outdated: Collection[str]) -> tuple[Ch
 
 
 def _restart(server: str, component: str, unit: Unit) -> Change:
-    watch = {"ready": unit.ready, "within": unit.ready_within, "conditional": unit.conditional}
-    return Change(server, component, "restart", unit.name, step={"op": "restart", "name": unit.name, **watch})
+    step = {"op": "restart", "name": unit.name, **readiness(unit)}
+    return Change(server, component, "restart", unit.name, step=step)

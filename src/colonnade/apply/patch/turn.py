@@ -94,7 +94,7 @@ class Turn:
             self.log(self.server.name, f"restarted {', '.join(change.target for change in changes)}")
 
     async def _apply(self, changes: tuple[Change, ...]) -> None:
-        execution = Execution(self.design, Plan((), ()), self.connections.fleet, lambda *_: None)
+        execution = Execution(self.design, Plan((), ()), self.connections.fleet, lambda *_: None, self.health.report)
         await execution.apply_changes({self.server.name: changes})
         for failure in execution.outcome.failures.values():
             raise failure

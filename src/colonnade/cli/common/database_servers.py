@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from time import monotonic
 
 from colonnade.cli.common.session import Session, log
 from colonnade.components.patroni.probes import role_of
 from colonnade.errors import Exit, UserError
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.spec.checks.problems import nearest
 
 FAILOVER = 30
 """Seconds that a command waits for a primary."""
@@ -48,3 +50,12 @@ async def _with_role(session: Session, fleet: Fleet, names: list[str], roles: tu
     readings = await run_probes(session.layout(), fleet, names)
     by_role = {role_of(readings[name]): fleet.remotes[name] for name in names}
     return next((by_role[role] for role in roles if role in by_role), None)
+
+
+def require_servers(site: Site, names: Iterable[str]) -> None:
+    """Those of --lost."""
+    for name in names:
+        if name not in site.by_name:
+            raise UserError(
+                f"--lost {name}", "there is no such server", nearest(name, site.by_name), exit_code=Exit.USAGE
+            )

@@ -12,6 +12,9 @@ EnvironmentOption = Annotated[
     str | None, typer.Option("-e", "--environment", help="Merge colonnade.NAME.toml into the spec; `lab` is built in.")
 ]
 OutputOption = Annotated[str, typer.Option("-o", "--output", help="text or json.", callback=lambda v: _known_output(v))]
+LostOption = Annotated[
+    list[str] | None, typer.Option("--lost", metavar="SERVER", help="continue without this server for good; repeatable")
+]
 YesOption = Annotated[bool, typer.Option("-y", "--yes", help="Do not ask for confirmation.")]
 DEFAULT_FILE = Path("colonnade.toml")
 

@@ -8,7 +8,9 @@ from time import perf_counter
 
 from colonnade.apply.maintenance import switch_maintenance
 from colonnade.apply.run_metrics import recorded_run
+from colonnade.apply.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.cli.common.confirmation import confirm
+from colonnade.cli.common.database_servers import FAILOVER
 from colonnade.cli.common.locked_fleet import locked_fleet
 from colonnade.cli.common.session import Session, log
 from colonnade.errors import Exit, UserError
@@ -38,6 +40,15 @@ class RestoreRequest:
     release: Choice
     without_undo: bool
     """The present state may be given up where it cannot be archived."""
+    lost: tuple[str, ...] = ()
+    """Database servers that are left out."""
+
+    @property
+    def command(self) -> str:
+        """The same again: `10min` is another moment by then."""
+        words = [f'--to "{self.moment.isoformat(" ")}"' if self.moment else "--undo"]
+        words += [] if self.release is Choice.THEN else [f"--release {self.release}"]
+        return " ".join(["colonnade restore", *words, *(f"--lost {name}" for name in self.lost)])
 
 
 @dataclass(frozen=True)
@@ -53,30 +64,38 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
     """Raises UserError on any failure; the maintenance page stays up once the database has been touched."""
     site = session.site
     async with locked_fleet(session, "restore") as fleet, recorded_run(site, fleet, "restore"):
-        databases = database_fleet(site, fleet)
+        databases = database_fleet(site, fleet, request.lost)
         plan = await _plan(session, fleet, databases, request)
+        earlier = await unfinished_restore(site, databases)
+        had_primary = await find_primary(databases, 0 if earlier or plan.unfinished else FAILOVER)
         log(_describe(plan, request))
+        if not (had_primary or plan.unfinished):
+            log("The database has no primary, so this cannot be undone. To keep its data instead: colonnade recover")
         if not yes:
             confirm("Go on?")
         started = perf_counter()
-        leader = await find_primary(session.layout(), databases)
+        leader = await find_primary(databases, FAILOVER if had_primary else 0)
+        if had_primary and not leader:
+            raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
         replacement = DatabaseReplacement(session.layout(), databases, leader or next(iter(databases.remotes)), log)
         apps = [app.name for app in site.apps]
         await switch_maintenance(site, fleet, "on", apps)
         # Before the last commits are archived: what an app has just written must be among them.
         async with unmounted_uploads(site, fleet):
             begun = plan.unfinished
+            await mark_restore(databases, request.command)
             if leader:
                 try:
                     begun = await _remember(replacement, plan, request) or begun
                 except UserError:
+                    await mark_restore(databases, earlier)
                     await replacement.start(replacement.replicas)
                     await switch_maintenance(site, fleet, "off", apps)
                     raise
-            else:
-                log("the database has no primary: what it has now is lost, unless an earlier run has archived it")
             # After a failure from here on the page stays: a partly restored database must not serve.
             await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target.options))
+        # The database is whole. If its release fails below, a deploy may be what helps.
+        await mark_restore(databases, None)
         if begun and not begun.is_undo:
             # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.
             await record_restore(databases, replace(begun, is_finished=True))
@@ -91,11 +110,13 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
     log("to return to the state before: colonnade restore --undo")
 
 
-def database_fleet(site: Site, fleet: Fleet) -> Fleet:
+def database_fleet(site: Site, fleet: Fleet, lost: tuple[str, ...] = ()) -> Fleet:
     """Raises UserError unless all of them answer: one that returns later would bring its newer data back."""
-    names = [server.name for server in site.with_role(Role.DB)]
+    names = [server.name for server in site.with_role(Role.DB) if server.name not in lost]
+    if running := [name for name in lost if name in fleet.remotes]:
+        raise UserError(f"--lost {running[0]}", "it answers; nothing was changed", "turn it off, or leave out --lost")
     if away := [name for name in names if name in fleet.failures]:
-        hint = f"bring it back, or remove it: colonnade scale --remove {away[0]}"
+        hint = f"bring it back; if it stays off for good, add --lost {away[0]}"
         raise UserError(" and ".join(away), "cannot be reached; nothing was changed", hint, exit_code=Exit.UNREACHABLE)
     return Fleet({name: fleet.remotes[name] for name in names})
 

@@ -37,6 +37,7 @@ TOPICS = {
     "Manage data": {
         "backup": "backup:app",
         "restore": "restore:restore",
+        "recover": "recover:recover",
         "psql": "psql:psql",
         "db": "db:app",
         "uploads": "uploads:app",

@@ -1,4 +1,4 @@
-"""What `status` says of a server itself: its fullest disk."""
+"""What `status` says of a server itself: its fullest disk, and whether it serves without a majority."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from collections.abc import Iterable
 from colonnade.components.shared.disks import FULLEST
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, Status
-from colonnade.model.site import Server
+from colonnade.model.recovery import LOST
+from colonnade.model.site import Role, Server
 
 
 def read_disk(output: Output) -> tuple[Status, str, dict[str, str]]:
@@ -20,5 +21,15 @@ def read_disk(output: Output) -> tuple[Status, str, dict[str, str]]:
     return status, f"disk {'' if path == '/' else f'{path} '}{used} % full", {"disk": str(used)}
 
 
+def read_lost(output: Output) -> tuple[Status, str, dict[str, str]]:
+    if output.code or not output.text:
+        return Status.UNKNOWN, f"{LOST} cannot be read", {}
+    if (names := output.text.split()) == ["-"]:
+        return Status.OK, "", {}
+    return Status.DEGRADED, f"serves without {' and '.join(names)}; with all servers there: colonnade apply", {}
+
+
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     yield Probe("base", "disk", FULLEST, read_disk)
+    if server.has(Role.LB) or server.has(Role.CACHE):
+        yield Probe("base", "recovery", f"if [ -e {LOST} ]; then cat {LOST}; else echo -; fi", read_lost)

@@ -18,6 +18,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
+from colonnade.model.recovery import HAS_DATABASE
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, host_port
 
@@ -87,6 +88,7 @@ def program_settings(layout: Layout, server: Server) -> dict[str, str]:
         "CERTIFICATE": certificate.certificate_path,
         "KEY": certificate.key_path,
         "DATA": DATA,
+        "HAS_DATABASE": HAS_DATABASE,
         "MEMBERS_FILE": FOUND,
         "REMOVED": f"/colonnade/{layout.site.name}/left",
     }

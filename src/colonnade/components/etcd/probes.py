@@ -6,19 +6,21 @@ import json
 from collections.abc import Iterable
 
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import CURL_TIMED_OUT, TIMED_OUT, Output, Probe, Status
 from colonnade.model.site import Server
 
 HEALTH_URL = "http://127.0.0.1:2381/health"
 
 
 def read_health(output: Output) -> tuple[Status, str, dict[str, str]]:
+    if output.code in (TIMED_OUT, CURL_TIMED_OUT):
+        return Status.UNKNOWN, "etcd does not answer in time", {}
     try:
         answer = json.loads(output.text)
     except ValueError:
         return Status.DOWN, "etcd does not answer", {}
     if str(answer.get("health")).lower() == "true":
-        return Status.OK, "healthy", {}
+        return Status.OK, "healthy", {"serves": "with a quorum"}
     return Status.DOWN, str(answer.get("reason", "unhealthy")), {}
 
 

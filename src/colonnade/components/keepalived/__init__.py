@@ -24,6 +24,7 @@ from colonnade.components.shared.haproxy_admin import (
 from colonnade.components.shared.moved_connections import MARK, TABLE, router_ids
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
+from colonnade.model import recovery
 from colonnade.model.component import Component
 from colonnade.model.drain import Drain
 from colonnade.model.fault import Fault
@@ -109,6 +110,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     settings: dict[str, str | int] = {
         "DRAINED": HANDED_OVER,
         "NEIGHBOURS": neighbours,
+        "LOST_SERVERS": recovery.LOST,
         "HAPROXY": BALANCER,
         "MARK": MARK,
         "TABLE": TABLE,

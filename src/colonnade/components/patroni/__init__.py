@@ -8,13 +8,14 @@ from colonnade.components.patroni import configuration as conf
 from colonnade.components.patroni import drains as draining
 from colonnade.components.patroni import faults as breaking
 from colonnade.components.patroni.alerts import alerts
+from colonnade.components.patroni.configuration import CONFIG, DYNAMIC
 from colonnade.components.patroni.diagnostics import diagnostics
 from colonnade.components.patroni.guards import guards
 from colonnade.components.patroni.journals import JOURNALS
-from colonnade.components.patroni.probes import probes, promotable, role_of
+from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, promotable, role_of
 from colonnade.components.shared.backup_options import backup_servers
 from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import DATA, SOCKETS
+from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
@@ -25,16 +26,16 @@ from colonnade.model.component import Component, Objection, Primary, Tier
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading
+from colonnade.model.replication import as_primary_sees
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, host_port
 
-CONFIG = "/etc/patroni/config.yml"
 ROOT = "/etc/colonnade/patroni"
-DYNAMIC = f"{ROOT}/dynamic.json"
 APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
 FORGET = f"{ROOT}/forget"
 RESET = f"{ROOT}/reset"
-PROGRAMS = ("before-stop", "on-role-change", "heed", "apply-dynamic", "kv", "forget", "reset")
+RESTART_SETTINGS = f"{ROOT}/restart-settings"
+PROGRAMS = ("before-stop", "on-role-change", "heed", "apply-dynamic", "kv", "forget", "reset", "replay", "progress")
 DROP_IN = "/etc/systemd/system/patroni.service.d/50-colonnade.conf"
 NO_CLUSTER = "/etc/postgresql-common/createcluster.conf"
 
@@ -73,17 +74,19 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(CONFIG, conf.local(layout, server), group="postgres", mode=0o640, secret=True)
     yield File(DROP_IN, render("patroni", DROP_IN, config=CONFIG, folder=draining.FOLDER, archives=archives))
     yield from cluster_files(layout, server)
+    yield File(RESTART_SETTINGS, conf.restart_settings(layout, server))
     yield Unit(
         "patroni.service",
-        restart_on=(DROP_IN,),
-        # Reload keeps PostgreSQL running; a parameter that needs a restart is then shown as pending and done below.
+        restart_on=(DROP_IN, RESTART_SETTINGS),
         reload_on=(CONFIG, *trusted, *(path for certificate in certificates for path in certificate.paths)),
         ready=f"curl -sf -m 2 --cacert {ca} {conf.rest_url(server)}/health",
         ready_within=120,
+        progress=PROGRESS,
+        reverts=(CONFIG, RESTART_SETTINGS),
         effect="replica: none; primary: writes wait a few seconds for the switchover",
     )
     yield from guards(layout, server)
-    yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC))
+    yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC), within=900)
 
 
 def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -111,7 +114,9 @@ def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
         "CONFIG": CONFIG,
         "DYNAMIC": DYNAMIC,
         "DATA": DATA,
+        "BIN": BIN,
         "SOCKETS": SOCKETS,
+        "COMMIT_ALONE": conf.COMMIT_ALONE,
         "SLOTS_TTL": conf.SLOTS_TTL,
         "DRAINED": draining.LINK,
         "PATRONI": conf.rest_url(server),
@@ -144,7 +149,9 @@ def survives(site: Site, alive: frozenset[str]) -> Tier:
 
 def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], server: Server) -> Objection | None:
     """A primary hands over first; a replica may stop while another one streams."""
-    roles = {name: role_of(server_readings) for name, server_readings in readings.items()}
+    if is_unknown(readings.get(server.name, ())):
+        return Objection(f"Patroni on {server.name} does not answer in time, and may be the primary")
+    roles = {name: role_of(server_readings) for name, server_readings in as_primary_sees(readings).items()}
     others = [name for name, role in roles.items() if role == "streaming" and name != server.name]
     if roles.get(server.name) == "primary" and any(promotable(readings[name]) for name in others):
         return Objection(

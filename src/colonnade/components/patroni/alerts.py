@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG
 from colonnade.components.shared.postgres_connections import database_connections
+from colonnade.components.shared.postgres_disk import reserve
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 from colonnade.model.site import Role
 
-# Patroni lets no replica lead that is more than 16 MB behind (maximum_lag_on_failover).
-LAG = 16 << 20
-# Half of what a slot may keep for a replica that is away (max_slot_wal_keep_size).
-KEPT = 2 << 30
 WARNING, CRITICAL, INFO = Severity.WARNING, Severity.CRITICAL, Severity.INFO
 
 
@@ -73,7 +71,17 @@ def _followers(layout: Layout) -> Iterable[Rule]:
             "database",
             "no replica confirms writes",
             "A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.",
-            for_="1m",
+            for_="30s",
+        )
+        yield AlertRule(
+            "WritesHang",
+            # The length of the transaction, not of its wait: hence in three scrapes in a row.
+            'max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10',
+            CRITICAL,
+            "database",
+            "commits wait for a replica",
+            "A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.",
+            for_="20s",
         )
     yield AlertRule(
         "ReplicaNotStreaming",
@@ -87,20 +95,20 @@ def _followers(layout: Layout) -> Iterable[Rule]:
     yield AlertRule(
         "ReplicationLag",
         f"scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1)"
-        f" > {LAG}",
+        f" > {ASYNCHRONOUS_LAG}",
         WARNING,
         "database",
         "{{ $labels.server }} lags behind the primary",
-        "It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and it could not take over.",
+        "It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and a failover takes longer.",
         for_="2m",
     )
     yield AlertRule(
         "SlotKeepsWal",
-        f"max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > {KEPT}",
+        f"max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > {reserve(layout) // 2}",
         WARNING,
         "database",
         "the primary keeps much WAL for {{ $labels.slot_name }}",
-        "{{ $value | humanize1024 }}B wait for it; at 4 GB the slot is invalidated and the replica must be rebuilt.",
+        "{{ $value | humanize1024 }}B wait for it; at twice that the replica needs the archive or a new copy.",
         for_="5m",
     )
 

@@ -5,17 +5,21 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from colonnade.components.patroni.programs.heal import WITHOUT_REPLICA
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
-from colonnade.components.shared.backup_options import STANZA, backup_servers
-from colonnade.components.shared.postgres_connections import database_connections
+from colonnade.components.shared.backup_options import PUSH_WAL, backup_servers
+from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres_settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.components.shared.server_certificate import pooler_name
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, host_port
 
+CONFIG = "/etc/patroni/config.yml"
+DYNAMIC = "/etc/colonnade/patroni/dynamic.json"
 # Patroni's REST API asks them for a certificate before it changes anything.
 CLIENTS = (Authority.DATABASE,)
 # PostgreSQL has no passwords: replicas and PgBouncers log in by certificate.
@@ -29,6 +33,13 @@ SLOTS_TTL = "2h"
 BEFORE_STOP = "/etc/colonnade/patroni/before-stop"
 ON_ROLE_CHANGE = "/etc/colonnade/patroni/on-role-change"
 SYNCHRONOUS_MODE = {"none": False, "sync": True, "quorum": "quorum"}
+# Bytes that a replica may lack and still be promoted, where commits do not wait for replicas.
+ASYNCHRONOUS_LAG = 16 << 20
+# Otherwise Patroni knows which replicas have all acknowledged commits. What they lack of a bulk write is not committed.
+ANY_LAG = 1 << 62
+# Options of `patronictl edit-config` with which a primary commits alone, until `heal` sees a replica again. To turn only
+# strict mode off is not enough: Patroni 4.0 then leaves synchronous_standby_names as it is.
+COMMIT_ALONE = f"-s synchronous_mode=false -s maximum_lag_on_failover={ASYNCHRONOUS_LAG} -s {WITHOUT_REPLICA}=true"
 
 
 def dynamic(layout: Layout) -> dict[str, Any]:
@@ -41,16 +52,27 @@ def dynamic(layout: Layout) -> dict[str, Any]:
         "retry_timeout": 5,
         "primary_start_timeout": 0,
         "primary_stop_timeout": 20,
-        "maximum_lag_on_failover": 16 << 20,
+        "maximum_lag_on_failover": ASYNCHRONOUS_LAG if options.durability == "none" else ANY_LAG,
         "synchronous_mode": SYNCHRONOUS_MODE[options.durability] if replicas else False,
-        # Strict refuses writes when no standby is left; with a single replica it would turn one loss into an outage.
-        "synchronous_mode_strict": options.durability != "none" and replicas >= 2,
+        "synchronous_mode_strict": is_strict(layout),
         "synchronous_node_count": 1,
         "failsafe_mode": True,
         "check_timeline": True,
         "member_slots_ttl": SLOTS_TTL,
         "postgresql": {"use_pg_rewind": True, "use_slots": True, "parameters": cluster_parameters(layout)},
     }
+
+
+def is_strict(layout: Layout) -> bool:
+    """Whether commits wait while no replica is left. With a single replica that would turn one loss into an outage."""
+    return layout.site.option(PatroniOptions).durability != "none" and len(layout.with_role(Role.DB)) >= 3
+
+
+def restart_settings(layout: Layout, server: Server) -> str:
+    """The parameters that PostgreSQL reads only when it starts."""
+    parameters = cluster_parameters(layout) | server_parameters(layout, server) | archiving(layout)
+    lines = (f"{name} = {value}\n" for name, value in sorted(parameters.items()) if needs_restart(name))
+    return f"# {MANAGED}\n# No daemon reads this file. A change in it restarts PostgreSQL.\n{''.join(lines)}"
 
 
 def dynamic_json(layout: Layout) -> str:
@@ -76,8 +98,8 @@ def local(layout: Layout, server: Server) -> str:
         },
         "postgresql": _postgresql(layout, server),
         "log": {"level": "INFO"},
-        # A new replica copies the data of another replica, and the primary's only where there is none.
-        "tags": {"clonefrom": True},
+        # Without `clonefrom` a replica copies the primary: another replica may lack WAL too.
+        "tags": {},
     }
     return as_yaml(tree)
 
@@ -109,7 +131,6 @@ def _etcd(layout: Layout, certificate: Certificate) -> dict[str, Any]:
 
 def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
     certificate = layout.certificate("postgres", server)
-    tuned = server_parameters(layout.size(server), layout.site.option(PatroniOptions), database_connections(layout))
     return {
         "listen": f"{server.address},127.0.0.1:{POSTGRES_PORT}",
         "connect_address": host_port(server.address, POSTGRES_PORT),
@@ -130,8 +151,8 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
             "rewind": _login(layout, server, "rewind"),
         },
         # A new replica would otherwise wait for the primary's next checkpoint, up to a quarter of an hour.
-        "basebackup": [{"checkpoint": "fast"}],
-        "parameters": _parameters(certificate) | archiving(layout) | tuned,
+        "basebackup": [{"checkpoint": "fast"}, "progress"],
+        "parameters": _parameters(certificate) | archiving(layout) | server_parameters(layout, server),
         "pg_hba": pg_hba(layout),
         "pg_ident": pg_ident(layout),
     }
@@ -170,7 +191,6 @@ def _parameters(certificate: Certificate) -> dict[str, Any]:
         "tcp_keepalives_idle": 5,
         "tcp_keepalives_interval": 1,
         "tcp_keepalives_count": 3,
-        "max_slot_wal_keep_size": "4GB",
         "hot_standby_feedback": "on",
         "log_checkpoints": "off",
         "log_line_prefix": "[%p] %q%u@%d ",
@@ -184,11 +204,9 @@ def archiving(layout: Layout) -> dict[str, Any]:
     """Every commit is in the backups after a minute at most."""
     if not backup_servers(layout.site):
         return {}
-    push = f"pgbackrest --stanza={STANZA} archive-push %p"
-    # A switchover waits for the last segment. Asynchronously, pgBackRest would look for the result only now and then:
-    # 0.1 to 0.6 s later. It fails where one of two repositories does not answer.
-    at_once = f"grep -q stopping postmaster.pid && {push} --no-archive-async --io-timeout=2"
-    return {"archive_mode": "on", "archive_command": f"{{ {at_once}; }} || {push}", "archive_timeout": "60s"}
+    # The program comes later in an apply. Until then the WAL waits.
+    push = f"test -x {PUSH_WAL} && {PUSH_WAL} %p"
+    return {"archive_mode": "on", "archive_command": push, "archive_timeout": "60s"}
 
 
 def pg_hba(layout: Layout) -> list[str]:

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable
 from dataclasses import replace
 
 from colonnade.components.shared.daemon_faults import Daemon, frozen, killed, slowed, starved, stopped
 from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA, SOCKETS
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"
 # systemd counts Patroni as the unit's main process; the postmaster is one among the others.
@@ -18,6 +19,7 @@ POSTMASTER = f"p=$(head -n 1 {DATA}/postmaster.pid)"
 CHILDREN = "$(cat /proc/$p/task/$p/children)"
 # From nothing to 2.9 s each time, and a tenth of a second in between. systemd makes one $ of two.
 STALLER = "colonnade-drill-stall-disk"
+REMOVER = "colonnade-drill-remove-wal"
 MOUNT = f"$(findmnt -n -o TARGET -T {DATA})"
 STALLS = "while :; do fsfreeze -f $0; sleep $$((RANDOM % 3)).$$((RANDOM % 10)); fsfreeze -u $0; sleep 0.1; done"
 OWN_DISK = (
@@ -33,6 +35,9 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     yield from postgresql(Daemon("patroni", UNIT, server.name), durable)
     yield from patroni(Daemon("patroni", UNIT, server.name, "-patroni"))
     yield stalled_disk(server)
+    if len(layout.with_role(Role.DB)) > 1:
+        yield throttled(server)
+        yield removed_wal(server)
 
 
 def postgresql(daemon: Daemon, durable: bool) -> Iterable[Fault]:
@@ -69,6 +74,33 @@ def stalled_disk(server: Server) -> Fault:
         inject=f"systemd-run --quiet --collect --unit={STALLER} /bin/bash -c '{STALLS}' {MOUNT}",
         undo=f"systemctl stop {STALLER} 2>/dev/null; fsfreeze -u {MOUNT} 2>/dev/null || true",
         needs=OWN_DISK,
+    )
+
+
+def throttled(server: Server) -> Fault:
+    """As when a bulk write is faster than the network."""
+    table = "inet colonnade_drill_throttle"
+    chain = "{ type filter hook input priority -310; tcp sport 5432 limit rate over 2 mbytes/second drop; }"
+    inject = f"nft 'add table {table}; add chain {table} input {chain}'"
+    undo = f"nft 'add table {table}; delete table {table}'"
+    return Fault("patroni", "throttle", server.name, "it receives 2 MB of WAL a second", inject, undo)
+
+
+def removed_wal(server: Server) -> Fault:
+    """As after a night: a primary keeps no WAL for a replica that is away."""
+    limits = {"wal_keep_size": "0", "max_slot_wal_keep_size": "'48MB'"}
+
+    def psql(*queries: str) -> str:
+        return f"{AS_POSTGRES} psql -qAtX -h {SOCKETS} " + " ".join(f'-c "{query}"' for query in queries)
+
+    reload = "SELECT pg_reload_conf()"
+    inject = psql(*(f"ALTER SYSTEM SET {name} = {value}" for name, value in limits.items()), reload)
+    # The other replica keeps up, and the archive has each segment before the next checkpoint.
+    switch = psql("SELECT pg_switch_wal(), pg_sleep(3)", "CHECKPOINT")
+    loop = f"systemd-run --quiet --collect --unit={REMOVER} /bin/sh -c {shlex.quote(f'while :; do {switch}; done')}"
+    undo = f"systemctl stop {REMOVER} 2>/dev/null; {psql(*(f'ALTER SYSTEM RESET {name}' for name in limits), reload)}"
+    return Fault(
+        "patroni", "remove-wal", server.name, "it removes WAL that a replica lacks", f"{inject} && {loop}", undo
     )
 
 

@@ -1,13 +1,14 @@
-"""Failures that Patroni detects late or never: the loss of the primary's server, and a primary that is frozen."""
+"""Failures that Patroni detects late or never: a lost or frozen primary, and a replica that cannot stream."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Any
 
-from colonnade.components.patroni.configuration import ETCD_PORT
+from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
+from colonnade.components.shared.backup_options import STANZA, repositories
 from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
-from colonnade.components.shared.postgres_paths import DATA, SOCKETS
+from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
@@ -16,9 +17,11 @@ from colonnade.model.site import Role, Server, host_port
 
 FAILOVER = "/etc/colonnade/patroni/failover"
 CANARY = "/etc/colonnade/patroni/canary"
+HEAL = "/etc/colonnade/patroni/heal"
 UNITS = "/etc/systemd/system"
 CANARY_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
+HEAL_SERVICE = "colonnade-heal.service"
 BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
@@ -26,6 +29,7 @@ def guards(layout: Layout, server: Server) -> Iterable[Resource]:
     if CANARY_SERVICE in guard_units(layout):
         yield Package("etcd-client")
         yield from _canary(layout, server)
+        yield from _heal(layout, server)
     if FAILOVER_SERVICE in guard_units(layout):
         yield from _failover(layout, server)
 
@@ -34,7 +38,13 @@ def guard_units(layout: Layout) -> tuple[str, ...]:
     """Units that run on every database server."""
     if len(layout.with_role(Role.DB)) < 2:
         return ()
-    return (CANARY_SERVICE, FAILOVER_SERVICE) if has_fast_failover(layout.site) else (CANARY_SERVICE,)
+    return (CANARY_SERVICE, HEAL_SERVICE, *((FAILOVER_SERVICE,) if has_fast_failover(layout.site) else ()))
+
+
+def start_command(layout: Layout) -> str:
+    """Of Patroni and its guards. A server that an earlier release has set up lacks some of these."""
+    guards = "".join(f"systemctl start --no-block {unit} 2>/dev/null; " for unit in guard_units(layout))
+    return f"{guards}systemctl start --no-block patroni"
 
 
 def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -52,9 +62,39 @@ def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit(CANARY_SERVICE, restart_on=(CANARY, f"{CANARY}.json", f"{UNITS}/{CANARY_SERVICE}"), interrupts=False)
 
 
+def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
+    client = layout.certificate("patroni", server)
+    # Its own repository first.
+    numbered = sorted(enumerate(repositories(layout.site, server), 1), key=lambda pair: pair[1] != server)
+    settings = json_settings(
+        server=server.name,
+        site=layout.site.name,
+        members=[member.name for member in layout.with_role(Role.DB)],
+        url=rest_url(server),
+        etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in layout.with_role(Role.ETCD)],
+        repositories=[[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
+        paths={
+            "data": DATA,
+            "sockets": SOCKETS,
+            "psql": f"{BIN}/psql",
+            "config": CONFIG,
+            "dynamic": DYNAMIC,
+            "ca": layout.certificate("postgres", server).ca_path,
+            "etcd_ca": client.ca_path,
+            "certificate": client.certificate_path,
+            "key": client.key_path,
+        },
+    )
+    yield File(f"{HEAL}.json", settings)
+    yield File(HEAL, program("patroni", "heal.py"), mode=0o755)
+    yield from _unit_files(layout, server, HEAL_SERVICE)
+    yield Unit(HEAL_SERVICE, restart_on=(HEAL, f"{HEAL}.json", f"{UNITS}/{HEAL_SERVICE}"), interrupts=False)
+
+
 def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
     addresses = {member.name: member.address for member in layout.with_role(Role.DB)}
-    settings = json_settings(server=server.name, members=addresses, site=layout.site.name, data=DATA)
+    ca = layout.certificate("postgres", server).ca_path
+    settings = json_settings(server=server.name, members=addresses, site=layout.site.name, data=DATA, ca=ca)
     yield File(f"{FAILOVER}.json", settings)
     yield File(FAILOVER, program("patroni", "failover.py"), mode=0o755)
     yield from _unit_files(layout, server, FAILOVER_SERVICE, BOOT_SERVICE)

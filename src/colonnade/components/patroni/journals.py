@@ -1,8 +1,8 @@
-"""What Patroni, PostgreSQL, canary and failover log when a primary changes."""
+"""What Patroni, PostgreSQL, canary, failover and heal log when a primary changes."""
 
 from __future__ import annotations
 
-from colonnade.components.patroni.programs import canary, failover
+from colonnade.components.patroni.programs import canary, failover, heal
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
 
@@ -27,10 +27,18 @@ GUARDS = (
     (pattern_of(failover.LEASE_DELETED), r"deletes the lease of \g<primary>"),
     (pattern_of(failover.FENCED_ITSELF), "fences itself"),
     (pattern_of(canary.KILLING), "kills PostgreSQL, which commits no more"),
+    (pattern_of(heal.FETCHED), "fetches WAL from the archive"),
+    (pattern_of(heal.COPIES), "copies the database anew"),
+    (pattern_of(heal.DROPPED), r"drops the invalidated slot \g<slot>"),
+    (pattern_of(heal.LISTED), "lists all replicas for the election"),
 )
 JOURNALS = (
     Journal("patroni", "Patroni", ("patroni.service",), PATRONI + RESTARTS),
     Journal(
-        "guards", "canary, failover", ("colonnade-canary.service", "colonnade-failover.service"), GUARDS, expected=False
+        "guards",
+        "canary, failover, heal",
+        ("colonnade-canary.service", "colonnade-failover.service", "colonnade-heal.service"),
+        GUARDS,
+        expected=False,
     ),
 )

@@ -1,24 +1,47 @@
-"""What `status` says of a database server: its role, and whether it follows the primary."""
+"""What `status` says of a database server: its role, whether it follows the primary, and whether a write commits."""
 
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Iterable
+from functools import partial
 
-from colonnade.components.patroni.configuration import rest_url
+from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG, rest_url
+from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Reading, Status
-from colonnade.model.site import Server
+from colonnade.model.probe import CURL_TIMED_OUT, TIMED_OUT, Output, Probe, Reading, Status
+from colonnade.model.replication import with_progress
+from colonnade.model.site import Role, Server
 
-COPYING = "creating replica"
+UNIT = "patroni.service"
+PROGRESS = "/etc/colonnade/patroni/progress"
+REPLICAS = """SELECT CASE WHEN current_setting('synchronous_standby_names') = '' THEN 'asynchronous'
+    WHEN EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum'))
+    THEN 'confirmed' ELSE 'unconfirmed' END"""
+COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'status')"
+# On SIGINT psql cancels its query. Otherwise each look would leave a session behind that waits for a replica.
+TRY_COMMIT = (
+    f"[ -e {DATA}/postmaster.pid ] && [ ! -e {DATA}/standby.signal ] || exec echo no-primary\n"
+    f"timeout -s INT -k 0.5 2 {AS_POSTGRES} {BIN}/psql -AtqX -h {SOCKETS} "
+    f"-c {shlex.quote(REPLICAS)} -c {shlex.quote(COMMIT)}"
+)
+KILLED = 137
+
+Read = tuple[Status, str, dict[str, str]]
 
 
-def read_member(output: Output) -> tuple[Status, str, dict[str, str]]:
-    """Patroni's own word on this member, from `GET /patroni`."""
+def read_member(output: Output) -> Read:
+    """Patroni's own word on this member, from `GET /patroni`, and a line of progress while it does not run."""
+    if output.code in (TIMED_OUT, CURL_TIMED_OUT):
+        return Status.UNKNOWN, "patroni does not answer in time", {}
+    answer, _, progress = output.text.partition("\n")
+    working = {"progress": progress.strip()} if progress.strip() else {}
     try:
-        member = json.loads(output.text)
+        member = json.loads(answer)
     except ValueError:
-        return Status.DOWN, "patroni does not answer", {}
+        return Status.DOWN, working.get("progress", "patroni does not answer"), working
     role = "primary" if member.get("role") in ("primary", "master") else str(member.get("role", "unknown"))
     facts = {"role": role, "timeline": str(member.get("timeline", "?"))}
     if role != "primary":
@@ -28,17 +51,53 @@ def read_member(output: Output) -> tuple[Status, str, dict[str, str]]:
     wal = member.get("xlog", {})
     facts["wal"] = str(wal.get("location", wal.get("replayed_location", "?")))
     if member.get("state") != "running":
-        return Status.DOWN, f"{role}, {member.get('state')}", facts
+        return Status.DOWN, working.get("progress", f"{role}, {member.get('state')}"), facts | working
     if role == "primary":
-        return Status.OK, "primary", facts
-    streaming = facts["replication"] == "streaming"
-    text = f"{role}, {facts['replication']}" + (", never promoted" if "promotion" in facts else "")
-    return (Status.OK if streaming else Status.DEGRADED), text, facts
+        senders = (f"{sender['application_name']}={sender['state']}" for sender in member.get("replication", ()))
+        return Status.OK, "primary", facts | {"senders": " ".join(senders)}
+    if facts["replication"] != "streaming":
+        return Status.DOWN, f"{role}, receives no WAL", with_progress(facts)
+    return Status.OK, f"{role}, streaming" + (", never promoted" if "promotion" in facts else ""), facts
+
+
+def read_commit(needs_replica: bool, output: Output) -> Read:
+    words = output.text.split()
+    if not words:
+        return Status.UNKNOWN, "PostgreSQL does not answer in time", {}
+    if output.code in (TIMED_OUT, KILLED):
+        if "unconfirmed" in words:
+            return Status.DOWN, "writes hang: no replica confirms commits", {}
+        return Status.DEGRADED, "writes hang or are slow: a commit takes more than 2 s", {}
+    if output.code:
+        return Status.DOWN, f"writes fail: {output.text.strip().splitlines()[-1]}", {}
+    if needs_replica and "asynchronous" in words:
+        return Status.DEGRADED, "commits are on this server only", {"serves": "alone"}
+    return Status.OK, "", {}
+
+
+def read_promotion(server: str, output: Output) -> Read:
+    """From `GET /cluster`, which has the lag that Patroni judges by, also after the primary is lost."""
+    if output.code:
+        return Status.UNKNOWN, "patroni does not say how far it is behind", {}
+    lag = next((member.get("lag") for member in json.loads(output.text)["members"] if member["name"] == server), None)
+    if isinstance(lag, int) and lag > ASYNCHRONOUS_LAG:
+        text = f"{lag / 1e6:,.0f} MB behind, which blocks its promotion; without a primary: colonnade recover"
+        return Status.DEGRADED, text, {}
+    return Status.OK, "", {}
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    ca = layout.certificate("postgres", server).ca_path
-    yield Probe("patroni", "patroni.service", f"curl -s -m 2 --cacert {ca} {rest_url(server)}/patroni", read_member)
+    ask = f"curl -s -m 2 --cacert {layout.certificate('postgres', server).ca_path} {rest_url(server)}"
+    member = (
+        f'member=$({ask}/patroni); code=$?; echo "$member"\n'
+        f'case $member in *\'"state": "running"\'*) ;; *) [ ! -x {PROGRESS} ] || {PROGRESS} ;; esac; exit $code'
+    )
+    yield Probe("patroni", UNIT, member, read_member)
+    has_replicas = len(layout.with_role(Role.DB)) > 1
+    is_asynchronous = layout.site.option(PatroniOptions).durability == "none"
+    yield Probe("patroni", "commits", TRY_COMMIT, partial(read_commit, has_replicas and not is_asynchronous))
+    if has_replicas and is_asynchronous:
+        yield Probe("patroni", "promotion", f"{ask}/cluster", partial(read_promotion, server.name))
 
 
 def promotable(readings: tuple[Reading, ...]) -> bool:
@@ -47,11 +106,10 @@ def promotable(readings: tuple[Reading, ...]) -> bool:
 
 def role_of(readings: tuple[Reading, ...]) -> str:
     for reading in readings:
-        if reading.component == "patroni" and reading.status is Status.OK:
+        if reading.name == UNIT and reading.status is Status.OK:
             return "primary" if reading.facts.get("role") == "primary" else reading.facts.get("replication", "")
     return ""
 
 
-def is_copying(readings: tuple[Reading, ...]) -> bool:
-    """Whether it gets its data from another member."""
-    return any(reading.component == "patroni" and reading.text.endswith(COPYING) for reading in readings)
+def is_unknown(readings: tuple[Reading, ...]) -> bool:
+    return any(reading.name == UNIT and reading.status is Status.UNKNOWN for reading in readings)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from colonnade.components.shared.postgres_connections import database_connections
+from colonnade.components.shared.postgres_disk import checkpoint_distance, reserve
 from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.model.layout import Facts, Layout
-from colonnade.model.site import Role
+from colonnade.model.layout import Layout
+from colonnade.model.site import Role, Server
 
 MB = 1 << 20
 Parameters = dict[str, str | int | float | bool]
@@ -26,16 +27,17 @@ def cluster_parameters(layout: Layout) -> Parameters:
         # One for each replica, and as many again for copies, backups and databases that move in.
         "max_wal_senders": max(10, 2 * len(layout.with_role(Role.DB))),
         "max_replication_slots": max(10, 2 * len(layout.with_role(Role.DB))),
-        # For a former primary, see `remove_data_directory_on_rewind_failure`. Patroni's own 128 MB are WAL of minutes.
-        "wal_keep_size": "512MB",
+        # pg_rewind needs a former primary's WAL since its last checkpoint but one.
+        "wal_keep_size": f"{checkpoint_distance(layout) // MB}MB",
         "wal_log_hints": "on",
     }
     return tuned | {key: value for key, value in settings.items() if key in CLUSTER_WIDE}
 
 
-def server_parameters(facts: Facts, options: PatroniOptions, connections: int) -> Parameters:
-    """What depends on one server's memory and cores."""
-    memory = facts.memory
+def server_parameters(layout: Layout, server: Server) -> Parameters:
+    """What depends on one server's memory, cores and disk."""
+    facts, options, connections = layout.size(server), layout.site.option(PatroniOptions), database_connections(layout)
+    memory, workers = facts.memory, max(1, facts.cpus // 2)
     tuned: Parameters = {
         "shared_buffers": f"{memory // 4 // MB}MB",
         "effective_cache_size": f"{memory * 3 // 4 // MB}MB",
@@ -43,12 +45,15 @@ def server_parameters(facts: Facts, options: PatroniOptions, connections: int) -
         "work_mem": f"{max(2, memory // 4 // connections // 2 // MB)}MB",
         "maintenance_work_mem": f"{min(2048, max(32, memory // 16 // MB))}MB",
         "max_parallel_workers": facts.cpus,
-        "max_parallel_workers_per_gather": max(1, facts.cpus // 2),
+        "max_parallel_workers_per_gather": workers,
         # 1.1: reads of SSDs cost about the same in any order.
         "random_page_cost": 1.1,
         "effective_io_concurrency": 200,
         "huge_pages": "try",
-        "max_wal_size": "2GB",
+        "max_wal_size": f"{checkpoint_distance(layout) // MB}MB",
+        "max_slot_wal_keep_size": f"{reserve(layout) // MB}MB",
+        # It limits each process, and a parallel query has one more than its workers.
+        "temp_file_limit": f"{reserve(layout) // (workers + 1) // MB}MB",
         "min_wal_size": "256MB",
         "checkpoint_timeout": "15min",
         "checkpoint_completion_target": 0.9,

@@ -18,8 +18,9 @@ from colonnade.components.pgbackrest.configuration import (
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
-from colonnade.components.shared.backup_options import STANZA, BackupOptions, backup_servers
+from colonnade.components.shared.backup_options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
+from colonnade.components.shared.postgres_disk import reserve
 from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program, shell_programs
 from colonnade.components.shared.rendering import render
@@ -38,7 +39,7 @@ HBA = f"{ROOT}/pg_hba.conf"
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
-PROGRAMS = ("sandbox", "backup", "beside", "archive", "restore", "verify", "keep")
+PROGRAMS = ("sandbox", "backup", "beside", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 
@@ -64,6 +65,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     options = layout.site.option(BackupOptions)
     if options.ca:
         yield File(STORAGE_CA, options.ca)
+    singles = list(_single_repositories(layout, server))
+    yield from singles
     yield from shell_programs(
         "pgbackrest",
         ROOT,
@@ -78,6 +81,11 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
         METRICS=VERIFICATION,
+        ALL_REPOSITORIES=CONFIG,
+        SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
+        CHOICE=f"{SPOOL}/repositories",
+        # Segments: a quarter of what may wait.
+        BACKLOG=reserve(layout) // 4 >> 24,
     )
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
@@ -91,17 +99,26 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(TIMER, render("pgbackrest", TIMER, hour=1 + keepers.index(server)))
         yield Unit("colonnade-backup.timer", reload_on=(TIMER,))
         folder = None if options.bucket else REPOSITORY
-        settings = json_settings(config=BACKUP_CONFIG, stanza=STANZA, state=STATE, folder=folder)
+        settings = json_settings(config=BACKUP_CONFIG, stanza=STANZA, state=STATE, folder=folder, data=DATA)
         yield File(f"{ROOT}/watch.json", settings)
         yield File(f"{ROOT}/watch", program("pgbackrest", "watch.py"), mode=0o755)
         yield from _timer("watch")
-        # A storage that does not answer stops no apply: `status` says that there is no backup.
+        # A storage that does not answer stops no apply: `status` says that there is no backup. A long one goes on.
+        first = f"timeout 300 systemd-run --quiet --wait --collect --unit=colonnade-first-backup {ROOT}/backup first"
         yield Task(
             "first backup",
-            f"{ROOT}/backup first; systemctl start colonnade-backup-watch || true",
+            f"{first}; systemctl start colonnade-backup-watch || true",
             on=(BACKUP_CONFIG,),
             within=600,
         )
+
+
+def _single_repositories(layout: Layout, server: Server) -> Iterable[File]:
+    """For the archive_command, while one of two repositories does not answer."""
+    keepers = repositories(layout.site, server)
+    for number, keeper in enumerate(keepers if len(keepers) > 1 else (), 1):
+        text = archive_configuration(layout, server, only=keeper)
+        yield File(f"{ROOT}/repo{number}.conf", text, group="postgres", mode=0o640, secret=True)
 
 
 def _timer(name: str, **settings: str) -> Iterable[Resource]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.shared.backup_options import BackupOptions, backup_servers
+from colonnade.components.shared.postgres_disk import reserve
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 from colonnade.model.site import Role
@@ -30,7 +31,8 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         WARNING,
         "database",
         "the storage of the backups does not answer",
-        f"New commits wait on the primary, 1 GB at most. The database can be restored to any moment until {ARCHIVED}.",
+        f"New commits wait on the primary, {reserve(layout) / 1e9:.1f} GB at most. "
+        f"The database can be restored to any moment until {ARCHIVED}.",
         for_="15m",
     )
     # Two in a row may fail because of a server that was off for a night.

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.shared.backup_options import PASSPHRASE, STANZA, BackupOptions, backup_servers
+from colonnade.components.shared.backup_options import PASSPHRASE, STANZA, BackupOptions, repositories
 from colonnade.components.shared.managed import MANAGED
+from colonnade.components.shared.postgres_disk import reserve
 from colonnade.components.shared.postgres_paths import DATA, SOCKETS
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Layout
@@ -28,8 +29,6 @@ COMMON = (
     "archive-async=y",
     f"spool-path={SPOOL}",
     f"lock-path={SPOOL}",
-    # While no repository answers, WAL would fill the disk and stop the site. It gets a hole instead.
-    "archive-push-queue-max=1GB",
     # Seconds until a server that does not answer is left out: a backup asks all members for the primary.
     "io-timeout=20",
     # A member whose server is lost never says so. Seen after 25 s; pgBackRest would wait for half an hour.
@@ -43,15 +42,25 @@ COMMON = (
 Lines = Iterator[str]
 
 
-def archive_configuration(layout: Layout, server: Server) -> str:
-    """For this server's own WAL, which goes to every repository, and for restores from them."""
-    keepers = (server,) if layout.site.option(BackupOptions).bucket else backup_servers(layout.site)
-    repositories = [
+def archive_configuration(layout: Layout, server: Server, only: Server | None = None) -> str:
+    """For this server's own WAL, which goes to every repository or `only` to one, and for restores from them."""
+    options = [
         line
-        for number, keeper in enumerate(keepers, 1)
+        for number, keeper in enumerate(repositories(layout.site, server), 1)
+        if only in (None, keeper)
         for line in _repository(layout, server, keeper, f"repo{number}")
     ]
-    return _text([*repositories, *COMMON, *_tls_server(layout, server)], _member(layout, server, server, 1))
+    options += [*COMMON, *_tls_server(layout, server), *_archiving(layout, server)]
+    return _text(options, _member(layout, server, server, 1))
+
+
+def _archiving(layout: Layout, server: Server) -> Lines:
+    yield from ("", "[global:archive-push]")
+    # While no repository answers, WAL would fill the disk and stop the site. It gets a hole instead.
+    yield f"archive-push-queue-max={reserve(layout) >> 20}MB"
+    # One process at the default level falls behind a bulk load.
+    yield f"process-max={min(8, max(2, layout.size(server).cpus // 2))}"
+    yield "compress-level=1"
 
 
 def backup_configuration(layout: Layout, server: Server) -> str:

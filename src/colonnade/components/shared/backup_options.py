@@ -13,6 +13,8 @@ from colonnade.model.site import Role, Server, Site
 
 STANZA = "colonnade"
 """pgBackRest's name for the cluster."""
+PUSH_WAL = "/etc/colonnade/backups/push-to-pgbackrest"
+"""PostgreSQL's archive_command."""
 PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
 """Made with the first backup. No rotation changes it: older backups could not be read any more."""
 
@@ -70,3 +72,9 @@ def backup_servers(site: Site) -> tuple[Server, ...]:
     """The database servers that make backups: two keep their own, so that one can be lost; a bucket is everybody's."""
     options, members = site.option(BackupOptions), site.with_role(Role.DB)
     return () if not options.days else members if options.bucket else members[:2]
+
+
+def repositories(site: Site, server: Server) -> tuple[Server, ...]:
+    """Through which servers this one reaches the archive, in the order of pgBackRest's numbers."""
+    keepers = backup_servers(site)
+    return (server,) if keepers and site.option(BackupOptions).bucket else keepers

@@ -31,13 +31,15 @@ from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
+from colonnade.model.recovery import LOST
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
 
 SENTINEL_PORT = 26379
 SENTINEL_CONF = f"{ROOT}/sentinel.conf"
 FORGET = f"{ROOT}/forget"
-PROGRAMS = ("keep-sentinel-state", "forget", "find-primary", "reload")
+WITHOUT_MAJORITY = f"{ROOT}/without-majority"
+PROGRAMS = ("keep-sentinel-state", "forget", "find-primary", "reload", "without-majority")
 STATE = f"{DATA}/sentinel"
 SENTINEL_DROP_IN = "/etc/systemd/system/valkey-sentinel.service.d/50-colonnade.conf"
 JOURNAL = Journal(
@@ -106,7 +108,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     members = " ".join(member.address for member in layout.with_role(Role.CACHE))
     apps = " ".join(app.name for app in site.apps)
-    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE}
+    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA, "LOST": LOST}
     yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings)
     for path in (DROP_IN, SENTINEL_DROP_IN):
         yield File(path, render("valkey", path, state=STATE))

@@ -63,5 +63,6 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         restart_on=(f"{folder}/{CONFIG}", DROP_IN),
         reload_on=(f"{folder}/{LIVE}", f"{folder}/{ACL}", *layout.certificate("valkey", server).paths),
         ready=f"{ASK} {app.name} PING | grep -q PONG",
+        progress=f"{ASK} {app.name} INFO persistence | sed -n 's/^loading_loaded_perc:/loads its data, percent: /p'",
         effect="replica: none; primary: sessions wait a few seconds",
     )

@@ -24,7 +24,8 @@ def _replication(output: Output) -> tuple[Status, str, dict[str, str]]:
         return Status.DOWN, "valkey does not answer", {}
     if role == "master":
         replicas = info.get("connected_slaves", "0").strip()
-        return Status.OK, f"primary of {replicas}", {"role": "primary", "replicas": replicas}
+        alone = {"serves": "alone"} if replicas == "0" and "min_slaves_good_slaves" not in info else {}
+        return Status.OK, f"primary of {replicas}", {"role": "primary", "replicas": replicas, **alone}
     linked = info.get("master_link_status", "").strip() == "up"
     facts = {"role": "replica", "primary": info.get("master_host", "").strip()}
     return (Status.OK if linked else Status.DEGRADED), "replica" if linked else "replica without its primary", facts

@@ -1,4 +1,4 @@
-"""The operator's own commands: an apply that is killed midway, a deploy, and a backup that is restored as a test."""
+"""The operator's own commands: an apply that is killed midway, a deploy, the test of a backup, a recovery."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ import signal
 import sys
 import time
 from asyncio.subprocess import DEVNULL, PIPE, Process
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -23,7 +24,7 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
 COMPONENT = "operator"
-DEPLOY, VERIFY = "deploy", "verify-backup"
+DEPLOY, VERIFY, RECOVER = "deploy", "verify-backup", "recover"
 # Simulates manual edits; apply restores each file and has its daemon read it.
 SPOIL = "for file in /etc/haproxy/haproxy.cfg /etc/nginx/nginx.conf /etc/pgbouncer/pgbouncer.ini; do " + (
     '[ ! -e $file ] || echo "# written by hand" >>$file; done'
@@ -72,6 +73,12 @@ def backup_verified(site: Site) -> tuple[Fault, ...]:
     )
 
 
+def recovered(site: Site) -> tuple[Fault, ...]:
+    text = "the servers that are down are declared lost, and the site is recovered without them"
+    first = site.with_role(Role.DB)[0]
+    return (Fault(COMPONENT, RECOVER, first.name, text, "colonnade recover --yes", "colonnade apply --yes"),)
+
+
 @dataclass
 class Operator:
     """Runs the command as an operator would, in a process of its own."""
@@ -80,15 +87,21 @@ class Operator:
     command: tuple[str, ...]
     """What follows `colonnade apply --yes`: which spec, which environment."""
     app: App
+    powered_off: Collection[str] = ()
+    """The machines that the drill has turned off at the moment."""
 
     async def inject(self, fault: Fault, hold: float) -> Injected | NotInjected:
         if fault.name == VERIFY:
             return await self.verify_backup(fault)
+        if fault.name == RECOVER:
+            return await self.recover(fault)
         return await (self.deploy(fault) if fault.name == DEPLOY else self.kill(fault, hold))
 
     async def revert(self, fault: Fault) -> Reverted:
         if fault.name == VERIFY:
             return Reverted(time.monotonic(), itself=True)
+        while fault.name == RECOVER and self.powered_off:  # noqa: ASYNC110  other tasks of the drill start them
+            await asyncio.sleep(1)
         return await (self.roll_back() if fault.name == DEPLOY else self.finish())
 
     async def verify_backup(self, fault: Fault) -> Injected | NotInjected:
@@ -97,6 +110,14 @@ class Operator:
         _, errors = await process.communicate()
         if process.returncode:
             return NotInjected(fault, f"the backup is unusable: {errors.decode(errors='replace')[-500:]}")
+        return Injected(fault, at, time.monotonic())
+
+    async def recover(self, fault: Fault) -> Injected | NotInjected:
+        at = time.monotonic()
+        process = await self._run("recover", "--yes", *(f"--lost={name}" for name in self.powered_off))
+        _, errors = await process.communicate()
+        if process.returncode:
+            return NotInjected(fault, f"recover failed: {errors.decode(errors='replace')[-500:]}")
         return Injected(fault, at, time.monotonic())
 
     async def deploy(self, fault: Fault) -> Injected | NotInjected:

@@ -70,6 +70,12 @@ BUDGETS = (
     Budget("cache-lost", 5, 5, MayFail.NOTHING),
     # A hung primary must be detected first; from then on it counts as lost.
     Budget("primary-frozen", 26, 26, MayFail.ANY, DETECTION_SECONDS),
+    # Commits wait for the throttled replicas before the primary is lost.
+    Budget("primary-lost-bulk", 35, 35, MayFail.ANY, 8),
+    # Reads in flight on the replica end with it.
+    Budget("replica-away", 2, 2, MayFail.ANY, DETECTION_SECONDS),
+    # No site serves through it. What counts is that it comes back with every acknowledged write.
+    Budget("outage", 300, 300, MayFail.ANY, 300),
     Budget("squeezed", 26, 26, MayFail.ANY),
     Budget("pooler", 1, 1, MayFail.ANY),
     # Nothing that serves is broken: other app servers answer, the primary goes on without voters.

@@ -34,7 +34,12 @@ fi
 echo "ETCD_INITIAL_CLUSTER=$INITIAL_CLUSTER" >"$MEMBERS_FILE"
 echo ETCD_INITIAL_CLUSTER_STATE=new >>"$MEMBERS_FILE"
 # No quorum: this is the first start of the site, or of a cluster whose members still have their data.
-find_cluster || exit 0
+if ! find_cluster; then
+    [ ! -d "$DATA/member" ] && [ -e "$HAS_DATABASE" ] || exit 0
+    # In a new cluster Patroni would create an empty database.
+    echo "this site has had a database, and no majority of etcd answers: colonnade recover"
+    exit 1
+fi
 if [ -d "$DATA/member" ]; then
     [ -z "$(own_line)" ] || exit 0
     # Its server is being removed, and systemd has restarted etcd.

@@ -7,9 +7,9 @@
 # Drained: another load balancer holds the addresses.
 [[ ! -e $DRAINED ]] || return 1
 exec 3<>/dev/tcp/127.0.0.1/8405 || return 1
-# `/neighbours` also fails when HAProxy can connect to no other server.
+# `/neighbours` also fails when HAProxy can connect to no other server. After `colonnade recover` there may be none.
 path=/alive
-[[ -z $NEIGHBOURS ]] || path=/neighbours
+[[ -z $NEIGHBOURS || -e $LOST_SERVERS ]] || path=/neighbours
 printf 'GET %s HTTP/1.0\r\n\r\n' $path >&3
 read -r -t 2 line <&3
 [[ $line != *" 200 "* ]] || return 0

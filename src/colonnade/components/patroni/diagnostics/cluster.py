@@ -43,7 +43,7 @@ def read_slots(answer: Answer) -> Iterable[Problem]:
     for slot in rows(answer.text):
         name = f"replication slot {slot['slot']}"
         if slot["lost"]:
-            yield Problem(f"{name} has lost its WAL", "rebuild the replica: patronictl reinit", 0)
+            yield Problem(f"{name} has lost its WAL", "colonnade logs -u colonnade-heal; drop a slot of your own", 0)
             continue
         kept, idle, room = (slot[key] or 0 for key in ("kept", "idle", "room"))
         # The retained WAL has accumulated since the slot became inactive.

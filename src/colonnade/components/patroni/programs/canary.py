@@ -37,6 +37,7 @@ STARTUP = struct.pack(">I", 3 << 16) + b"user\0postgres\0application_name\0colon
 
 # The report of a drill finds this message in the journal.
 KILLING = "no commit for {seconds} s: killing PostgreSQL and deleting its lease"
+SPARED = "no commit for {seconds} s, but no replica is known that could take over"
 
 
 def main() -> None:
@@ -50,7 +51,11 @@ def main() -> None:
 
 
 def check(settings: dict, query: str) -> None:
-    if is_primary(settings["data"]) and is_frozen(settings, query) and is_primary(settings["data"]):
+    if not (is_primary(settings["data"]) and is_frozen(settings, query) and is_primary(settings["data"])):
+        return
+    if not has_successor(settings["server"], settings["site"]):
+        print("<4>" + SPARED.format(seconds=settings["frozen_after"]), flush=True)
+    else:
         print("<4>" + KILLING.format(seconds=settings["frozen_after"]), flush=True)
         kill_primary(settings["server"], settings["site"])
 
@@ -98,15 +103,30 @@ def message(kind: bytes, body: bytes) -> bytes:
     return kind + struct.pack(">I", 4 + len(body)) + body
 
 
+def has_successor(server: str, site: str) -> bool:
+    """Without one, killing a slow primary would only add a crash recovery on the same slow disk."""
+    # The member of etcd on this server may wait for the same disk, and etcdctl takes any.
+    for _ in range(3):
+        answer = run_as_root("etcdctl", "--command-timeout=2s", "get", "--prefix", f"/service/{site}/members/")
+        if lines := answer.splitlines():
+            others = (
+                json.loads(value)
+                for key, value in zip(lines[::2], lines[1::2], strict=True)
+                if not key.endswith(f"/{server}")
+            )
+            return any(other["state"] == "running" and not other.get("tags", {}).get("nofailover") for other in others)
+    return False
+
+
 def kill_primary(server: str, site: str) -> None:
     run_as_root("systemctl", "kill", "--signal=KILL", "patroni.service")
     leader = f"/service/{site}/leader"
     run_as_root("etcdctl", "--command-timeout=5s", "txn", text=f'value("{leader}") = "{server}"\n\ndel {leader}\n\n\n')
 
 
-def run_as_root(*command: str, text: str = "") -> None:
+def run_as_root(*command: str, text: str = "") -> str:
     """Root is still the real user of this process."""
-    subprocess.run(command, input=text, text=True, stdout=subprocess.DEVNULL, user=os.getuid())
+    return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, user=os.getuid()).stdout
 
 
 if __name__ == "__main__":

@@ -115,7 +115,7 @@ def review_fence(cluster: Cluster) -> None:
     with open(FENCE) as file:
         fenced, *_ = file.read().split()
     if fenced == cluster.server:
-        if cluster.is_primary() and cluster.read("leader")[0] != cluster.server:
+        if cluster.is_primary() and may_be_replaced(cluster):
             return
     else:
         age = time.time() - os.path.getmtime(FENCE)
@@ -129,6 +129,14 @@ def review_fence(cluster: Cluster) -> None:
                 notice(STILL_FENCED.format(primary=fenced, reason=reason))
             return
     remove_fence()
+
+
+def may_be_replaced(cluster: Cluster) -> bool:
+    """Without etcd a primary goes on while all other members are replicas, as in Patroni's failsafe mode."""
+    try:
+        return cluster.read("leader")[0] != cluster.server
+    except CommandFailed:
+        return not all(map(cluster.is_replica, cluster.members.keys() - {cluster.server}))
 
 
 def withdraw_after_boot(cluster: Cluster) -> None:
@@ -173,10 +181,11 @@ def reason_to_keep_fence(cluster: Cluster, fenced: str) -> str:
 class Cluster:
     """PostgreSQL's files on this server, the other members, and Patroni's keys in etcd."""
 
-    def __init__(self, server: str, members: dict[str, str], site: str, data: str) -> None:
+    def __init__(self, server: str, members: dict[str, str], site: str, data: str, ca: str) -> None:
         self.server = server
         self.members = members
         self.data = data
+        self.ca = ca
         self.patroni_keys = f"/service/{site}/"
         self.vote_keys = f"/colonnade/{site}/shut-out/"
 
@@ -196,6 +205,13 @@ class Cluster:
         """Whether PostgreSQL or Patroni of one of these members accepts a connection."""
         addresses = [self.members[name] for name in names]
         return accepts(addresses, POSTGRES_PORT) or accepts(addresses, PATRONI_PORT)
+
+    def is_replica(self, name: str) -> bool:
+        """By the answer of its Patroni. Raises CommandFailed if there is none."""
+        address = self.members[name]
+        host = f"[{address}]" if ":" in address else address
+        answer = run("curl", "-sfg", "-m", "1", "--cacert", self.ca, f"https://{host}:{PATRONI_PORT}/patroni")
+        return bool(json.loads(answer).get("role") == "replica")
 
     def has_etcd(self) -> bool:
         try:

@@ -8,6 +8,8 @@
 case $2 in primary | promoted) ;; *) exit 0 ;; esac
 . "${0%/*}/settings"
 . "${0%/*}/kv"
+# A restore leaves it on replicas, and a promotion removes only standby.signal. With it a primary does not start again.
+rm -f "$DATA/recovery.signal"
 now="woken at $(date +%s%N)"
 # All at once: one may be lost with the former primary.
 for endpoint in $ETCD; do

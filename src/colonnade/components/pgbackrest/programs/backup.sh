@@ -8,17 +8,7 @@ set -eu
 ask() { pgbackrest --config="$CONFIG" --stanza="$STANZA" "$@"; }
 # A bucket has one backup for all: the primary's server makes it.
 [ "$SHARED" = 0 ] || [ ! -e "$DATA/standby.signal" ] || exit 0
-has_room() {
-    [ "$SHARED" = 0 ] || return 0
-    [ "$(df --output=avail -B1 /var/lib/pgbackrest | tail -n 1)" -ge "$(du -sB1 --exclude=pg_wal "$DATA" | cut -f 1)" ]
-}
-# A new backup is worth more than all older ones but the last.
-has_room || ask expire --repo1-retention-full-type=count --repo1-retention-full=1 \
-    --repo1-retention-archive-type=incr --repo1-retention-archive=1
-has_room || {
-    echo "there is no room for another backup: make the disk larger, or write them to a bucket" >&2
-    exit 1
-}
+[ "$SHARED" = 1 ] || "${0%/*}/watch" room
 type=${1:-diff}
 [ $# != 0 ] || [ "$(date +%u)" != 7 ] || type=full
 if [ "$type" = first ]; then
@@ -48,4 +38,7 @@ for _ in $(seq 60); do
     *) break ;;
     esac
 done
-exit "$status"
+case $status in 0 | 50 | 56 | 101) exit "$status" ;; esac
+# pgBackRest copies from the first replica that answers, even one that is stuck. During a bulk load the archive is behind, too.
+echo "again, from the primary" >&2
+ask --type="$type" --backup-standby=n --archive-timeout=1800 backup

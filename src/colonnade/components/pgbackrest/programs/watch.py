@@ -4,6 +4,7 @@
 
 `watch gap FIRST [LAST]` fails if WAL is missing between these two segments, or after the first.
 `watch since` prints the Unix time from which on the database can go back to any second.
+`watch room` makes room for another backup, or fails.
 
 It tells the monitors how far back the database can go. It makes a new backup when WAL is missing or the last one is too
 old, and deletes old backups before they fill the disk of the database.
@@ -24,6 +25,8 @@ SETTINGS = f"{__file__}.json"
 LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 # Seconds; they are made each day, within 20 minutes of their hour.
 OVERDUE = 26 * 3600
+# Of `verify` and `restore --beside`, beside PostgreSQL's own folder.
+COPIES = ("/var/lib/postgresql/verification", "/var/lib/postgresql/beside")
 KEEP_ONE = ("--repo1-retention-full-type=count", "--repo1-retention-full=1")
 NEWEST_WAL = ("--repo1-retention-archive-type=incr", "--repo1-retention-archive=1")
 HELP = {
@@ -45,6 +48,8 @@ def main() -> None:
     if sys.argv[1:2] == ["since"]:
         print(continuous_since(pgbackrest.backups(), pgbackrest.archived()))
         return
+    if sys.argv[1:2] == ["room"]:
+        sys.exit(room_for_backup(pgbackrest, settings["folder"], size_of(settings["data"], skip="pg_wal")))
     try:
         backups, archived = pgbackrest.backups(), pgbackrest.archived()
     except (subprocess.SubprocessError, ValueError, KeyError, IndexError) as error:
@@ -98,9 +103,46 @@ def make_room(pgbackrest: Backups, free: float) -> None:
         print(f"<4>{free:.0%} of the disk is free: older backups are deleted")
 
 
+def room_for_backup(pgbackrest: Backups, folder: str, needed: int) -> str | None:
+    """The error, if there is none. A new backup is worth more than all older ones but the last."""
+    if free_bytes(folder) + size_of_copies(folder) < needed:
+        pgbackrest.expire(*KEEP_ONE, *NEWEST_WAL)
+    if free_bytes(folder) >= needed:
+        return None
+    if size_of_copies(folder):
+        return "there is no room for another backup beside the copy of the database: colonnade restore --end-beside"
+    return "there is no room for another backup: make the disk larger, or write them to a bucket"
+
+
 def free_share(folder: str) -> float:
+    """A copy of the database counts as free: to verify or read one backup must not cost another."""
+    # Before and after the look at the disk, because a copy grows, and is removed.
+    before, disk, after = size_of_copies(folder), os.statvfs(folder), size_of_copies(folder)
+    return (disk.f_bavail + max(before, after) / disk.f_frsize) / disk.f_blocks
+
+
+def free_bytes(folder: str) -> int:
     disk = os.statvfs(folder)
-    return disk.f_bavail / disk.f_blocks
+    return disk.f_bavail * disk.f_frsize
+
+
+def size_of_copies(folder: str) -> int:
+    """Of those on the same disk."""
+    size = 0
+    for copy in COPIES:
+        with contextlib.suppress(FileNotFoundError):
+            size += size_of(copy) if os.stat(copy).st_dev == os.stat(folder).st_dev else 0
+    return size
+
+
+def size_of(top: str, skip: str = "") -> int:
+    size = 0
+    for folder, folders, names in os.walk(top):
+        folders[:] = [name for name in folders if name != skip]
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):
+                size += os.lstat(f"{folder}/{name}").st_blocks * 512
+    return size
 
 
 class Backups:

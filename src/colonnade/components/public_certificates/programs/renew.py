@@ -227,6 +227,9 @@ def write(path: str, text: str) -> None:
     descriptor = os.open(f"{path}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o640)
     with open(descriptor, "w") as file:
         file.write(text)
+        # HAProxy would not start with a certificate that a power cut has left empty.
+        file.flush()
+        os.fsync(descriptor)
     os.replace(f"{path}.new", path)
 
 

@@ -22,12 +22,37 @@ for _ in $(seq 20); do
     [ -z "$primary" ] || break
     sleep 0.2
 done
+# A primary that has crashed is back within a second, unless it has much to load. Then its replicas would copy it all, too.
+is_large() { [ "$(du -sm "$DATA/apps/$app" | cut -f 1)" -ge 32 ]; }
+has_current_replica() {
+    "$here/ask-sentinel" SENTINEL REPLICAS "$app" | awk '
+        NR % 2 { key = $0; next }
+        key == "flags" { is_up = $0 == "slave" }
+        key == "master-link-down-time" && is_up && $0 >= 0 && $0 < 10000 { found = 1 }
+        END { exit !found }'
+}
+if [ "$primary" = "$ADDRESS" ] && is_large && has_current_replica &&
+    "$here/ask-sentinel" SENTINEL FAILOVER "$app" | grep -qE '^(OK|INPROG)'; then
+    for _ in $(seq 50); do
+        sleep 0.2
+        primary=$(newest_primary)
+        [ "${primary:=$ADDRESS}" = "$ADDRESS" ] || break
+    done
+fi
 # No Sentinel answers: this is the first start of the site.
 primary=${primary:-${MEMBERS%% *}}
+# A power cut can leave zeros at the end of the append-only file, which Valkey would refuse at each start. They stand for
+# writes of its last second.
+manifest=$DATA/apps/$app/appendonlydir/appendonly.aof.manifest checked=/run/colonnade-valkey-$app.checked
+if [ -e "$manifest" ] && [ ! -e "$checked" ]; then
+    echo y | setpriv --reuid="valkey-$app" --regid="valkey-$app" --init-groups valkey-check-aof --fix "$manifest" | tail -n 1
+fi
+touch "$checked"
 umask 077
 cat "$managed/valkey.conf" "$managed/live.conf" >"$written.new"
 if [ "$primary" != "$ADDRESS" ]; then
     echo "replicaof $primary $(sed -n 's/^tls-port //p' "$managed/valkey.conf")" >>"$written.new"
 fi
+[ ! -e "$LOST" ] || echo "min-replicas-to-write 0" >>"$written.new"
 chown "valkey-$app:valkey-$app" "$written.new"
 mv "$written.new" "$written"

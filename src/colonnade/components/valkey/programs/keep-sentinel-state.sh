@@ -22,4 +22,5 @@ awk '
     END { printf "%s%s", own, groups }
 ' "$state" "$here/sentinel.conf" >"$state.new"
 chown valkey:valkey "$state.new"
+sync "$state.new"
 mv "$state.new" "$state"

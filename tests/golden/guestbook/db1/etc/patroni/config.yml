@@ -32,7 +32,7 @@ bootstrap:
     retry_timeout: 5
     primary_start_timeout: 0
     primary_stop_timeout: 20
-    maximum_lag_on_failover: 16777216
+    maximum_lag_on_failover: 4611686018427387904
     synchronous_mode: quorum
     synchronous_mode_strict: true
     synchronous_node_count: 1
@@ -47,7 +47,7 @@ bootstrap:
         max_worker_processes: 8
         max_wal_senders: 10
         max_replication_slots: 10
-        wal_keep_size: 512MB
+        wal_keep_size: 1024MB
         wal_log_hints: 'on'
   initdb:
   - encoding: UTF8
@@ -83,6 +83,7 @@ postgresql:
       sslkey: /etc/colonnade/tls/patroni/server.key
   basebackup:
   - checkpoint: fast
+  - progress
   parameters:
     unix_socket_directories: /var/run/postgresql
     ssl: 'on'
@@ -99,7 +100,6 @@ postgresql:
     tcp_keepalives_idle: 5
     tcp_keepalives_interval: 1
     tcp_keepalives_count: 3
-    max_slot_wal_keep_size: 4GB
     hot_standby_feedback: 'on'
     log_checkpoints: 'off'
     log_line_prefix: '[%p] %q%u@%d '
@@ -107,8 +107,7 @@ postgresql:
     logging_collector: 'off'
     cluster_name: colonnade
     archive_mode: 'on'
-    archive_command: '{ grep -q stopping postmaster.pid && pgbackrest --stanza=colonnade archive-push %p --no-archive-async
-      --io-timeout=2; } || pgbackrest --stanza=colonnade archive-push %p'
+    archive_command: test -x /etc/colonnade/backups/push-to-pgbackrest && /etc/colonnade/backups/push-to-pgbackrest %p
     archive_timeout: 60s
     shared_buffers: 1024MB
     effective_cache_size: 3072MB
@@ -119,7 +118,9 @@ postgresql:
     random_page_cost: 1.1
     effective_io_concurrency: 200
     huge_pages: try
-    max_wal_size: 2GB
+    max_wal_size: 1024MB
+    max_slot_wal_keep_size: 3072MB
+    temp_file_limit: 1536MB
     min_wal_size: 256MB
     checkpoint_timeout: 15min
     checkpoint_completion_target: 0.9
@@ -150,5 +151,4 @@ postgresql:
   - apps pgbouncer@app2 web
 log:
   level: INFO
-tags:
-  clonefrom: true
+tags: {}

@@ -64,6 +64,8 @@ groups:
 
         - Bring back one server of that tier.
 
+        - If two database servers are lost for good, run `colonnade recover`.
+
         - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
   - alert: TierAtMinimum
     expr: tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0
@@ -312,10 +314,7 @@ groups:
 
         - Bring back enough members for a majority: two of three.
 
-        - Do not create a new cluster while the old disks exist.
-
-        - If the majority is lost for good, no command repairs the site. Keep the surviving disks, and restore from the bucket
-        on new servers.'
+        - If the majority is lost for good, run `colonnade recover`: see Disasters.'
 - name: server
   rules:
   - alert: ServerDown
@@ -342,8 +341,7 @@ groups:
         - If it is a load balancer and the site has no `vip`, remove its DNS records until it is back. `colonnade check` prints
         them. Some programs wait for minutes before they try the next address.
 
-        - Power it on, or repair its network. It rejoins by itself. A database server that was away for over two hours may
-        need ReplicaNotStreaming.
+        - Power it on, or repair its network. It rejoins by itself.
 
         - If it is lost for good, give `colonnade.toml` a server with a new name and address in its place. Then run `colonnade
         plan` and `colonnade apply --reachable`.
@@ -389,7 +387,7 @@ groups:
 
         Do:
 
-        - Run `colonnade apply`. It starts all units that should run. If a restore has failed, run that restore again instead.
+        - Run `colonnade apply`. It starts all units that should run.
 
         - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.'
   - alert: DiskFull
@@ -593,12 +591,11 @@ groups:
 
         - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
 
-        - Then start the server that was primary last. If the replicas log `exceeds maximum replication lag`, it was lost
-        during a bulk write, and neither is promoted by itself.
+        - Then start the server that was primary last.
 
         - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
 
-        - If one server is left, writes wait for a second one: see NoSynchronousStandby.'
+        - If servers do not come back, or none leads, run `colonnade recover`. It says what may be lost, and asks: see Disasters.'
   - alert: TwoPrimaries
     expr: sum(patroni_primary) > 1
     for: 20s
@@ -656,7 +653,7 @@ groups:
         - Bring back a majority of etcd. Do not restart a database server before that.'
   - alert: NoSynchronousStandby
     expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
-    for: 1m
+    for: 30s
     labels:
       severity: critical
       tier: database
@@ -672,9 +669,30 @@ groups:
 
         - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
 
-        - If all replicas are lost for good and writes must continue, set `durability = "none"` in `[postgres]` and run `colonnade
-        apply --reachable`. Add servers, then set it back. This needs a majority of etcd: if that was on the lost servers,
-        see EtcdNoLeader.'
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: WritesHang
+    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: commits wait for a replica
+      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
+      runbook_url: docs/runbooks/WritesHang.md
+      steps: 'Look at:
+
+        - Run `colonnade status`. It tries a commit, and says which replicas receive WAL.
+
+        - Is a bulk write, an index build or an import running? Commits wait until one replica has received it.
+
+        Do:
+
+        - If a bulk write is the cause, wait, or cancel it.
+
+        - If no replica receives WAL, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
   - alert: ReplicaNotStreaming
     expr: patroni_replica == 1 and on (server) patroni_postgres_streaming == 0
     for: 2m
@@ -687,16 +705,16 @@ groups:
       runbook_url: docs/runbooks/ReplicaNotStreaming.md
       steps: 'Look at:
 
-        - Run `journalctl -u patroni -n 50` on the replica.
+        - `colonnade status` shows the progress of a copy.
 
-        - Is it being created? Then `patronictl -c /etc/patroni/config.yml list` shows `creating replica`.
+        - Run `journalctl -u colonnade-heal -u patroni -n 50` on the replica.
 
         Do:
 
-        - If it is being created, wait.
+        - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
 
-        - If it logs `requested WAL segment has already been removed`, it cannot catch up. Run `patronictl -c /etc/patroni/config.yml
-        reinit SITE SERVER`. This copies from another replica, so it helps only while that one streams.'
+        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `patronictl -c /etc/patroni/config.yml
+        reinit SITE SERVER`.'
   - alert: ReplicationLag
     expr: scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216
     for: 2m
@@ -705,7 +723,7 @@ groups:
       tier: database
     annotations:
       summary: '{{ $labels.server }} lags behind the primary'
-      description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and it could not take over.'
+      description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and a failover takes longer.'
       runbook_url: docs/runbooks/ReplicationLag.md
       steps: 'Look at:
 
@@ -717,8 +735,7 @@ groups:
 
         - End that query, or wait for it.
 
-        - If a bulk load causes the lag, slow it down or let it finish. While all replicas lag, a lost primary is not replaced,
-        and at 4 GB they stop streaming.'
+        - If a bulk load causes the lag, slow it down or let it finish.'
 - name: cache
   rules:
   - alert: NoCachePrimary
@@ -946,14 +963,14 @@ groups:
 
         - If the traffic is legitimate, add a load balancer and a virtual address.'
   - alert: SlotKeepsWal
-    expr: max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > 2147483648
+    expr: max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > 1610612736
     for: 4m
     labels:
       severity: warning
       tier: database
     annotations:
       summary: the primary keeps much WAL for {{ $labels.slot_name }}
-      description: '{{ $value | humanize1024 }}B wait for it; at 4 GB the slot is invalidated and the replica must be rebuilt.'
+      description: '{{ $value | humanize1024 }}B wait for it; at twice that the replica needs the archive or a new copy.'
       runbook_url: docs/runbooks/SlotKeepsWal.md
       steps: 'Look at:
 
@@ -995,10 +1012,10 @@ groups:
 
         Do:
 
-        - Run `colonnade apply`. For settings of the whole cluster, it restarts the replicas and then the primary.
+        - Run `colonnade apply`. It restarts the replicas, and then the primary after a switchover.
 
-        - If the restart is still pending, as for `shared_buffers`, take one server at a time, replicas first: `colonnade
-        drain SERVER`, `patronictl -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
+        - If the setting was changed by hand, take one server at a time, replicas first: `colonnade drain SERVER`, `patronictl
+        -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
   - alert: DatabaseConnectionsFull
     expr: sum by (server) (pg_stat_activity_count) / 100 > 0.8
     for: 4m
@@ -1020,7 +1037,7 @@ groups:
       tier: database
     annotations:
       summary: the storage of the backups does not answer
-      description: New commits wait on the primary, 1 GB at most. The database can be restored to any moment until {{ with
+      description: New commits wait on the primary, 3.2 GB at most. The database can be restored to any moment until {{ with
         query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first | value | humanizeTimestamp
         }}{{ end }}.
       runbook_url: docs/runbooks/BackupStorageDown.md

@@ -1,0 +1,58 @@
+"""A database with data in it, and a writer that copies much of it again and again in single transactions."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from time import monotonic
+
+from colonnade.drill.sql.classify import words
+from colonnade.drill.sql.driver import ERRORS
+from colonnade.drill.sql.routes import Route, Routes
+from colonnade.errors import UserError
+
+TABLES = """CREATE TABLE colonnade_drill.data (id bigint PRIMARY KEY, text text NOT NULL);
+CREATE TABLE colonnade_drill.bulk (LIKE colonnade_drill.data);"""
+# Bytes of a row, of one step of the filling, and at most of one transaction of the writer.
+ROW, STEP, LARGEST = 1024, 128_000_000, 256_000_000
+FILL = "INSERT INTO colonnade_drill.data SELECT id, repeat(md5(id::text), 30) FROM generate_series({}, {}) AS id"
+# Like an index build or VACUUM, it does not wait for replicas.
+COPY = """SET LOCAL synchronous_commit = local; SET LOCAL lock_timeout = '5s'; TRUNCATE colonnade_drill.bulk;
+INSERT INTO colonnade_drill.bulk SELECT * FROM colonnade_drill.data LIMIT {}"""
+# Seconds after which a statement is given up: its server may be lost.
+PATIENCE = 120.0
+
+
+async def fill(routes: Routes, size: int, log: Callable[[str], None]) -> None:
+    for done in range(0, size, STEP):
+        log(f"filling the database: {done / 1e6:,.0f} of {size / 1e6:,.0f} MB")
+        try:
+            await _execute(routes.up[0], FILL.format(done // ROW + 1, min(size, done + STEP) // ROW))
+        except ERRORS as error:
+            raise UserError("--data", f"the database could not be filled: {words(error)}", "use less") from error
+
+
+async def write(routes: Routes, size: int, until: asyncio.Event) -> None:
+    """It works for a third of the time, so that the replicas of a lab can keep up."""
+
+    async def repeat() -> None:
+        while True:
+            started = monotonic()
+            with suppress(*ERRORS, IndexError):
+                await _execute(routes.up[0], COPY.format(min(size, LARGEST) // ROW))
+            await asyncio.sleep(min(10.0, max(0.5, 2 * (monotonic() - started))))
+
+    writer = asyncio.create_task(repeat())
+    try:
+        await until.wait()
+    finally:
+        writer.cancel()
+
+
+async def _execute(route: Route, script: str) -> None:
+    connection = await route.connect()
+    try:
+        await asyncio.wait_for(connection.execute(f"BEGIN; {script}; COMMIT"), PATIENCE)
+    finally:
+        connection.terminate()

@@ -1,0 +1,10 @@
+"""Files by which servers remember what matters after a disaster."""
+
+from __future__ import annotations
+
+HAS_DATABASE = "/etc/colonnade/has-database"
+"""On all servers of a site that has had a database. With it, etcd starts no new cluster, so Patroni runs no initdb."""
+LOST = "/etc/colonnade/lost-servers"
+"""Names of the servers that `recover` has given up. With it, a load balancer and the cache serve without a majority."""
+UNFINISHED_RESTORE = "/etc/colonnade/unfinished-restore"
+"""On database servers while a restore replaces their data. It has the command that finishes the restore."""

@@ -1,0 +1,1 @@
+"""`recover`: brings back a database that does not heal by itself."""

@@ -1,0 +1,87 @@
+"""Carries out one step of a recovery. Each may be repeated."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from colonnade.components import etcd, valkey
+from colonnade.components.patroni import drains
+from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG
+from colonnade.components.patroni.guards import start_command
+from colonnade.model.layout import Layout
+from colonnade.model.recovery import LOST
+from colonnade.model.site import Role
+from colonnade.recover.decide import Action, Step
+from colonnade.recover.read import KV
+from colonnade.recover.state import State
+from colonnade.remote.fleet import Fleet
+
+PATRONICTL = f"patronictl -c {CONFIG}"
+# For one start: with these settings each later one would remove all other members again.
+NEW_ETCD = """set -e
+folder=/run/systemd/system/etcd.service.d
+trap 'rm -f $folder/90-recover.conf; systemctl daemon-reload' EXIT
+trap '' HUP PIPE
+systemctl stop etcd
+mkdir -p $folder
+cat >$folder/90-recover.conf <<END
+[Service]
+ExecStartPre=
+ExecStartPost=
+Environment=ETCD_FORCE_NEW_CLUSTER=true ETCD_INITIAL_CLUSTER={member}
+END
+systemctl daemon-reload
+timeout 120 systemctl start etcd || {{ journalctl -u etcd -o cat -n 10 --no-pager; exit 1; }}"""
+
+
+@dataclass(frozen=True)
+class Repair:
+    layout: Layout
+    fleet: Fleet
+    lost: Collection[str]
+
+    async def carry_out(self, step: Step, state: State) -> None:
+        match step.action:
+            case Action.START_ETCD:
+                await self._run(step.servers, "systemctl start --no-block etcd", step)
+            case Action.NEW_ETCD:
+                await self._new_etcd(step, state)
+            case Action.START_PATRONI:
+                await self._run(step.servers, start_command(self.layout), step)
+            case Action.RESUME:
+                await self._run(step.servers, f"{PATRONICTL} resume", step)
+            case Action.PROMOTE:
+                # Patroni promotes the member that this key names, unless that is drained.
+                key = shlex.quote(json.dumps({"member": step.servers[0]}))
+                await self._run(
+                    step.servers, f"rm -f {drains.LINK} && {drains.WATCH} && {{ {KV} put failover {key}; }}", step
+                )
+            case Action.WITHOUT_REPLICA:
+                await self._run(step.servers, f"{PATRONICTL} edit-config --force --quiet {COMMIT_ALONE}", step)
+            case Action.WITHOUT_MAJORITY:
+                await self._without_majority(step)
+
+    async def _new_etcd(self, step: Step, state: State) -> None:
+        chosen = self.layout.site.by_name[step.servers[0]]
+        others = [voter.name for voter in state.voters if voter.name != chosen.name]
+        # If etcd has lost Patroni's keys, a blank server could be the first to start a database.
+        blank = [member.name for member in state.members if not member.has_data]
+        await self._run(blank, "systemctl stop 'patroni.*'", step)
+        await self._run(others, "systemctl stop 'etcd.servic[e]'", step)
+        await self._run(step.servers, NEW_ETCD.format(member=f"{chosen.name}={etcd.peer_url(chosen)}"), step)
+        await self._run(others, f"[ ! -e {etcd.JOIN} ] || systemctl start --no-block etcd", step)
+
+    async def _without_majority(self, step: Step) -> None:
+        # One after the other: the first Sentinel promotes a replica for all.
+        for name in step.servers:
+            command = f"echo {' '.join(sorted(self.lost))} >{LOST} && sync {LOST}"
+            if self.layout.site.by_name[name].has(Role.CACHE):
+                command += f" && {valkey.WITHOUT_MAJORITY} || {{ rm {LOST}; false; }}"
+            await self._run((name,), command, step)
+
+    async def _run(self, names: Collection[str], command: str, step: Step) -> None:
+        words, problem = f"/bin/sh -c {shlex.quote(command)}", f"could not {step.plan}"
+        await self.fleet.run_or_raise(lambda remote: remote.require(words, problem), names)

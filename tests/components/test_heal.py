@@ -1,0 +1,72 @@
+"""The decisions of the program that repairs replication."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from colonnade.components.patroni.guards import HEAL
+from colonnade.components.patroni.programs.heal import BATCH, Member, completed_sync, reason_to_wait, segment_names
+from tests.sites import designed, file_of
+
+PRIMARY = {"role": "primary", "state": "running"}
+
+
+def cluster(**replicas):
+    members = [{"name": name, "role": "replica", "state": state, "lag": lag} for name, (state, lag) in replicas.items()]
+    return {"members": [{"name": "a", "role": "leader", "state": "running"}, *members]}
+
+
+def going(found, primary=PRIMARY):
+    return [name for name in "bc" if not reason_to_wait(name, found, primary)]
+
+
+@pytest.mark.parametrize(
+    ("b", "c", "first"),
+    [
+        (("running", 9), ("running", 5), "b"),
+        (("running", 5), ("running", 5), "c"),
+        (("starting", "unknown"), ("running", 5), "b"),
+        (("creating replica", "unknown"), ("starting", "unknown"), "b"),
+        (("running", 5), ("start failed", "unknown"), "b"),
+        # Between two refusals a replica calls itself streaming.
+        (("streaming", 9), ("running", 5), "b"),
+    ],
+)
+def test_one_replica_is_copied_at_a_time_and_the_one_that_has_less_goes_first(b, c, first):
+    assert going(cluster(b=b, c=c)) == [first]
+
+
+def test_a_replica_that_streams_holds_no_other_back():
+    primary = {**PRIMARY, "replication": [{"application_name": "b", "state": "streaming"}]}
+    assert going(cluster(b=("streaming", 9), c=("running", 5)), primary) == ["c"]
+
+
+def test_no_data_is_given_up_without_a_primary_or_while_patroni_is_paused():
+    found = cluster(b=("running", 9), c=("running", 5))
+    assert going(found, {}) == going(found, {**PRIMARY, "state": "stopping"}) == going({**found, "pause": True}) == []
+
+
+def test_segments_are_those_of_the_primarys_history(tmp_path):
+    settings = json.loads(file_of(designed("trio"), "b", f"{HEAL}.json"))
+    member = Member({**settings, "paths": {**settings["paths"], "data": str(tmp_path)}})
+    assert member.timeline_history() == [(1, 0)]
+    (tmp_path / "pg_wal").mkdir()
+    # Timeline 2 was left behind by a restore.
+    (tmp_path / "pg_wal/00000002.history").write_text("1\t1/5000000\tno recovery target specified\n")
+    (tmp_path / "pg_wal/0000000A.history").write_text("1\t0/FF0000A0\tbefore\n\n3\t1/1000000\tno recovery target\n")
+    names = segment_names("0000000100000000000000FE", member.timeline_history())
+    assert len(names) == BATCH
+    assert names[:4] == [
+        "0000000100000000000000FE",
+        "0000000300000000000000FF",
+        "000000030000000100000000",
+        "0000000A0000000100000001",
+    ]
+
+
+def test_an_election_without_listed_replicas_needs_them_all():
+    assert completed_sync({"leader": "a"}, set("abcd")) == {"leader": "a", "sync_standby": "b,c,d", "quorum": 2}
+    assert completed_sync({"leader": "a", "sync_standby": "b"}, set("abc")) is None
+    assert completed_sync({}, set("abc")) is None

@@ -1,0 +1,118 @@
+"""What does not heal by itself."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+
+import pytest
+
+from colonnade import lab
+from colonnade.cli.lab import spec_of
+from colonnade.components.shared.postgres_paths import DATA
+from colonnade.lab import root_filesystem
+from tests.lab.backups.queries import ask, keys
+from tests.lab.database import PATRONICTL, limited, roles, rows, sql
+from tests.lab.disasters.documented import documented, run_documented
+from tests.lab.machines import lost, on
+from tests.lab.releases import applied
+from tests.lab.sites import LabSite
+from tests.lab.traffic import traffic
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+TWO_LOST = "Two of three servers are lost"
+
+
+def written(site: LabSite) -> set[str]:
+    with traffic(site) as running:
+        running.await_writes(5)
+    return set(running.seen.acknowledged)
+
+
+def has_sessions(site: LabSite) -> bool:
+    visit = ["curl", "-sf", "-m", "20", "--cacert", str(site.ca), f"{site.addresses[0]}visits.json"]
+    return subprocess.run(visit, capture_output=True).returncode == 0
+
+
+def is_strict(site: LabSite) -> bool:
+    return "synchronous_mode: quorum" in on(site, site.primary("patroni"), f"{PATRONICTL} show-config")
+
+
+def test_the_last_server_takes_writes_and_the_lost_ones_return_as_replicas(site: LabSite):
+    assert "nothing to recover" in site.run("recover", "-e", "lab").stdout
+    primary, *replicas = roles(site)
+    # The survivor is the primary of nothing.
+    survivor = next(name for name in replicas if name != site.primary("valkey"))
+    (other,) = set(replicas) - {survivor}
+    before = written(site)
+    site.lab("stop", primary)
+    site.lab("stop", other)
+
+    refused = site.run("recover", "-e", "lab", "--yes", check=False)
+    assert refused.returncode == 4 and f"--lost {primary}" in refused.stderr and "not declared lost" in refused.stderr
+    recover, apply = documented(TWO_LOST, db2=primary, db3=other)
+    assert site.run(*recover[:-1], check=False).returncode == 3
+    output = site.run(*recover).stderr
+    assert f"promote {survivor}" in output and re.search(r"lacks [\d,]+ bytes .* at most \d+ s", output)
+    assert "nothing to recover" in site.run(*recover).stdout
+    until(lambda: has_sessions(site), "the site serves no session", 60)
+    after = written(site)
+    assert f"{survivor}: commits: commits are on this server only" in site.status()["reasons"]
+
+    # Together they are the majority of the etcd that they know.
+    for name in (primary, other):
+        site.lab("start", name)
+    until(lambda: site.status()["tiers"]["database"]["alive"] == 3 and is_strict(site), "they do not follow", 240)
+    assert site.primary("patroni") == survivor
+    site.run(*apply)
+    site.await_verdict()
+    assert before | after <= keys(site)
+
+
+def test_blank_servers_start_no_empty_database_and_join_after_a_recovery(site: LabSite):
+    survivor, *replicas = roles(site)
+    before, machines = written(site), spec_of(site.session)
+    for name in replicas:
+        site.lab("stop", name)
+        root_filesystem.delete(machines.named(name))
+    on(site, survivor, "systemctl stop etcd && mv /usr/bin/etcd /usr/bin/etcd.off")
+    lab.up(machines, print)
+    failed = site.run("apply", "-e", "lab", "--yes", check=False)
+    assert failed.returncode == 1
+    for name in replicas:
+        assert on(site, name, f"ls -A {DATA} /var/lib/etcd/colonnade 2>/dev/null || true") == ""
+    on(site, survivor, "mv /usr/bin/etcd.off /usr/bin/etcd && systemctl stop etcd")
+
+    site.run("recover", "-e", "lab", "--yes")
+    ask(site, "CREATE TABLE recovered (); DROP TABLE recovered")
+    site.run("apply", "-e", "lab", "--yes", timeout=900)
+    site.await_verdict()
+    until(lambda: is_strict(site), "commits need no replica")
+    assert before <= keys(site)
+
+
+def test_a_replica_that_is_too_far_behind_is_promoted_only_on_request(site: LabSite):
+    with applied(site, '[postgres]\ndurability = "none"'):
+        primary, *replicas = roles(site)
+        with limited(site, *replicas):
+            sql(site, primary, rows("large", 40), "SELECT pg_sleep(3)")
+            site.lab("stop", primary)
+        with lost(site, primary):
+            assert sum("blocks its promotion" in reason for reason in site.await_verdict("down")["reasons"]) == 2
+            output = run_documented(site, "No replica can be promoted", db1=primary)
+            missing = re.search(r"lacks ([\d,]+) bytes", output)
+            assert missing and 40e6 < int(missing[1].replace(",", "")) < 80e6
+            assert ask(site, "SELECT to_regclass('large') IS NULL", "--admin") == "t"
+
+
+def test_all_servers_are_back_and_none_leads(site: LabSite):
+    primary, *replicas = roles(site)
+    before = written(site)
+    for name in (*replicas, primary):
+        on(site, name, "ln -s ../drained.yml /etc/colonnade/patroni/conf.d/ && systemctl stop patroni")
+    assert "No acknowledged commit is lost" in run_documented(site, "All servers are back, and none leads")
+    for name in (*replicas, primary):
+        site.run("undrain", name, "-e", "lab")
+    site.await_verdict()
+    assert before <= keys(site)

@@ -1,0 +1,68 @@
+"""Backups beside a database with data in it."""
+
+from __future__ import annotations
+
+from time import time
+
+import pytest
+
+from tests.lab.database import journal, roles, rows, sql
+from tests.lab.machines import on
+from tests.lab.sites import LabSite
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+ARCHIVE = "/var/lib/pgbackrest/archive/colonnade"
+BACKUP = "/etc/colonnade/backups/backup"
+FULL_BACKUPS = "ls /var/lib/pgbackrest/backup/colonnade | grep 'F$'"
+# More than the 67 that may wait on a disk of the lab.
+SEGMENTS = 90
+SEGMENT = "SELECT pg_logical_emit_message(false, 'test', 'a write'), pg_sleep(0.7), pg_walfile_name(pg_switch_wal())"
+# A fifth of the disk and 60 MB stay free.
+FILL = "set -- $(df --output=avail,size -BM /var|tail -1|tr -d M); fallocate -l $(($1 - $2 / 5 - 60))M /var/lib/filler"
+
+
+def test_a_dead_repository_makes_no_hole_in_the_other(site: LabSite):
+    primary, *_ = roles(site)
+    dead, other = ("b", "a") if primary == "a" else ("a", "b")
+    on(site, dead, "systemctl stop colonnade-backup-server")
+    try:
+        names = [line.rpartition("|")[2] for line in sql(site, primary, *[SEGMENT] * SEGMENTS).splitlines()]
+
+        def missing() -> set[str]:
+            return set(names) - {name[:24] for name in on(site, other, f"find {ARCHIVE} -printf '%f\\n'").split()}
+
+        until(lambda: not missing(), "segments are missing in the repository that answers", 120)
+        waiting = "SELECT count(*) < 30 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'"
+        until(lambda: sql(site, primary, waiting) == "t", "WAL piles up on the primary", 120)
+    finally:
+        on(site, dead, "systemctl start colonnade-backup-server")
+
+
+def test_stuck_replicas_stop_no_backup(site: LabSite):
+    _, *replicas = roles(site)
+    for replica in replicas:
+        sql(site, replica, "SELECT pg_wal_replay_pause()")
+    try:
+        assert "again, from the primary" in on(site, "a", f"{BACKUP} full 2>&1")
+    finally:
+        for replica in replicas:
+            sql(site, replica, "SELECT pg_wal_replay_resume()")
+
+
+def test_a_copy_beside_the_database_expires_no_backup(site: LabSite):
+    started = time()
+    sql(site, site.primary("patroni"), rows("large", 100))
+    for _ in range(2):
+        on(site, "a", f"{BACKUP} full")
+    before = on(site, "a", FULL_BACKUPS)
+    try:
+        on(site, "a", FILL)
+        on(site, "a", "/etc/colonnade/backups/beside start --type=immediate")
+        assert on(site, "a", "df --output=avail,size /var/lib | awk 'END { print ($1 < $2 / 5) }'").strip() == "1"
+        on(site, "a", "systemctl start colonnade-backup-watch")
+        assert set(before.split()) <= set(on(site, "a", FULL_BACKUPS).split())
+        assert "older backups are deleted" not in journal(site, "a", "colonnade-backup-watch", started)
+    finally:
+        on(site, "a", "rm -f /var/lib/filler; /etc/colonnade/backups/beside stop")
+    sql(site, site.primary("patroni"), "DROP TABLE large")

@@ -1,0 +1,48 @@
+"""Settings of PostgreSQL that need a restart."""
+
+from __future__ import annotations
+
+from time import time
+
+import pytest
+
+from tests.lab.database import PATRONICTL, journal, roles, sql
+from tests.lab.machines import on
+from tests.lab.releases import applied
+from tests.lab.sites import LabSite
+from tests.lab.traffic import traffic
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+SHOW = ("SHOW shared_preload_libraries", "SHOW max_locks_per_transaction")
+STARTED = "SELECT extract(epoch FROM pg_postmaster_start_time())"
+
+
+def test_they_take_effect_on_replicas_first_and_a_lower_value_does_too(site: LabSite):
+    former, *replicas = roles(site)
+    settings = (
+        '[postgres]\nsettings = { shared_preload_libraries = "pg_stat_statements", max_locks_per_transaction = 99 }'
+    )
+    with traffic(site), applied(site, settings):
+        assert [sql(site, name, *SHOW).split() for name in roles(site)] == [["pg_stat_statements", "99"]] * 3
+        assert site.primary("patroni") != former
+        assert max(float(sql(site, name, STARTED)) for name in replicas) < float(sql(site, former, STARTED))
+    assert [sql(site, name, *SHOW) for name in roles(site)] == ["64"] * 3
+    assert "Pending restart" not in on(site, former, f"{PATRONICTL} list")
+
+
+def test_a_replica_that_does_not_start_gets_its_old_value_back_and_the_rest_is_left_alone(site: LabSite):
+    primary, *replicas = roles(site)
+    spec, started = site.spec.read_text(), time()
+    site.spec.write_text(f'{spec}\n[postgres]\nsettings = {{ shared_preload_libraries = "missing" }}\n')
+    try:
+        plan = site.run("plan", "-e", "lab", check=False).stdout
+        assert "+shared_preload_libraries = missing" in plan and plan.count("restart patroni.service") == 3
+        failed = site.run("apply", "-e", "lab", "--yes", check=False)
+    finally:
+        site.spec.write_text(spec)
+    assert failed.returncode == 1 and "it runs with its former settings again" in failed.stderr
+    assert 'could not access file "missing"' in failed.stderr
+    site.await_verdict()
+    assert site.primary("patroni") == primary
+    assert sum("missing" in journal(site, name, "patroni", started) for name in replicas) == 1
+    assert "nothing to do" in site.run("plan", "-e", "lab").stdout
