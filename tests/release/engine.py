@@ -21,6 +21,7 @@ export*) cat "{folder}/files.tar" ;;
 build*|pull*)
     cat "{folder}/output"
     for word; do case $word in --iidfile=*) echo sha256:1 >"${{word#--iidfile=}}" ;; esac; done
+    [ "$1" = pull ] || (cd "$word" && find . ! -type d | sort >"{folder}/context")
     [ ! -f "{folder}/fails" ] || exit 1
     [ ! -f "{folder}/remote.json" ] || mv "{folder}/remote.json" "{folder}/inspect.json" ;;
 esac

@@ -8,7 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.errors import UserError
 from colonnade.release.build.ignore import ALWAYS, ignored, parse
+from colonnade.release.build.source_tree import read_source
 
 
 @pytest.mark.parametrize(
@@ -42,7 +44,7 @@ def test_last_match_decides() -> None:
     assert not ignored(rules, "keep.toml", False)
 
 
-@pytest.mark.parametrize("path", ["colonnade.toml", "colonnade.staging.toml", "x/colonnade.secrets.age", ".git"])
+@pytest.mark.parametrize("path", ["colonnade.toml", "colonnade.staging.toml", ".git"])
 def test_always_at_home(path: str) -> None:
     assert ignored(parse(ALWAYS), path, False)
 
@@ -79,3 +81,25 @@ def test_git_ignores_the_same(tmp_path: Path, seed: int) -> None:
         return any(ignored(rules, folder, True) for folder in folders) or ignored(rules, path, False)
 
     assert [path for path in FILES if is_out(path)] == asked.stdout.split(), lines
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_the_first_line_counts_however_the_file_was_saved(tmp_path: Path, encoding: str) -> None:
+    (tmp_path / ".colonnadeignore").write_bytes("orders.csv\r\nnotes".encode(encoding))
+    for name in ("orders.csv", "notes", "app.py"):
+        (tmp_path / name).touch()
+    assert [member.name for member in read_source(tmp_path).members] == ["app.py"]
+
+
+def test_a_pattern_that_only_looks_right_is_refused(tmp_path: Path) -> None:
+    (tmp_path / ".colonnadeignore").write_text("# data\u00a0\norders.csv\u00a0\n", encoding="utf-8")
+    with pytest.raises(UserError, match=r"colonnadeignore:2:11: the pattern has a no-break space"):
+        read_source(tmp_path)
+
+
+def test_a_loop_of_links_is_named_unless_it_is_ignored(tmp_path: Path) -> None:
+    (tmp_path / "loop").symlink_to("loop")
+    with pytest.raises(UserError, match="loop: a loop of links"):
+        read_source(tmp_path)
+    (tmp_path / ".colonnadeignore").write_text("loop")
+    assert read_source(tmp_path).members == ()

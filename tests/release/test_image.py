@@ -205,6 +205,20 @@ def test_gosu_runs_its_command_as_the_user_that_it_is(engine: FakeEngine, make: 
     assert files["usr/share/lintian/overrides/gosu"].read() == b"text"
 
 
+def test_own_files_reach_neither_the_engine_nor_the_release(engine: FakeEngine, make: Build, tmp_path: Path) -> None:
+    """An image that was built elsewhere may have them."""
+    own = (".colonnade/lab/root.key", "colonnade.secrets.age")
+    for name in own:
+        (tmp_path / "shop" / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "shop" / name).write_text("key")
+        engine.files[f"app/{name}"] = "key"
+    engine.write("1")
+    lines: list[str] = []
+    assert not {f"app/{name}" for name in own} & set(root(make(lines.append)))
+    assert (engine.folder / "context").read_text() == "./Dockerfile\n"
+    assert sum("own files, such as /app/.colonnade/lab/root.key" in line for line in lines) == 1
+
+
 def test_options_of_the_build(engine: FakeEngine, make: Build) -> None:
     image = replace(BUILT, target="live", build_args=(("NODE_ENV", "production"),), build_secrets=("NPM_TOKEN",))
     make(image=image)

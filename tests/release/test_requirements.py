@@ -31,6 +31,13 @@ def test_requirements_before_pyproject(folder: Path, write: Write) -> None:
     assert look(folder).names == {"flask-login"}
 
 
+@pytest.mark.parametrize("line", ['-r "base list.txt"', "--requirement='base list.txt'", r"-r base\ list.txt"])
+def test_an_included_name_may_be_quoted(folder: Path, write: Write, line: str) -> None:
+    write("base list.txt", "flask==3.1.3")
+    write("requirements.txt", line)
+    assert look(folder).names == {"flask"}
+
+
 def test_tools_of_developers_are_not_mistaken_for_requirements(folder: Path, write: Write) -> None:
     write("pyproject.toml", PROJECT)
     write("requirements-dev.txt", "pytest\n")

@@ -11,6 +11,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import ContainerImage
 from colonnade.release.build import container_engine as engines
+from colonnade.release.build.build_context import build_context
 from colonnade.release.build.container_engine import Engine
 
 ACROSS = "BUILDPLATFORM"
@@ -18,13 +19,14 @@ ACROSS = "BUILDPLATFORM"
 
 
 def build_or_pull(
-    app: App, image: ContainerImage, machine: str, secrets: dict[str, str], log: Callable[[str], None]
+    app: App, image: ContainerImage, machine: str, cache: Path, secrets: dict[str, str], log: Callable[[str], None]
 ) -> tuple[Engine, dict[str, Any]]:
     """The engine that has the image, and what it says of it."""
     where, platform = image.key(app.name), engines.PLATFORMS.get(machine, machine)
-    engine, name = (
-        _build(app, image, where, machine, secrets, log) if image.dockerfile else _find(image, where, machine, platform)
-    )
+    if image.dockerfile:
+        engine, name = _build(app, image, machine, cache, secrets, log)
+    else:
+        engine, name = _find(image, where, machine, platform)
     document = engine.describe(name) or {}
     if (given := document.get("Architecture")) != platform:
         text = f"the image is for {given} processors, and the servers have {platform}"
@@ -44,19 +46,24 @@ def check_image(app: App, image: ContainerImage, machine: str) -> None:
 def _build(
     app: App,
     image: ContainerImage,
-    where: str,
     machine: str,
+    cache: Path,
     secrets: dict[str, str],
     log: Callable[[str], None],
 ) -> tuple[Engine, str]:
+    where = image.key(app.name)
     engine = engines.installed(where)[0]
     options = [f"--tag=localhost/colonnade-{app.name}", f"--file={app.path / str(image.dockerfile)}"]
     options += engines.require_platform(where, machine, _builds_across(app, image))
     options += [f"--target={image.target}"] if image.target else []
     options += [f"--build-arg={name}={value}" for name, value in image.build_args]
-    with engines.secret_options(secrets) as secret, TemporaryDirectory(prefix="colonnade-") as folder:
+    with (
+        build_context(app.path, str(image.dockerfile), cache) as context,
+        engines.secret_options(secrets) as secret,
+        TemporaryDirectory(prefix="colonnade-") as folder,
+    ):
         identity = Path(folder, "id")
-        engine.run(where, "build", *options, *secret, f"--iidfile={identity}", str(app.path), log=log)
+        engine.run(where, "build", *options, *secret, f"--iidfile={identity}", str(context), log=log)
         return engine, identity.read_text().strip()
 
 

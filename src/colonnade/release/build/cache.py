@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import shutil
 import tempfile
 from collections.abc import Iterable, Iterator
@@ -30,6 +31,14 @@ def new_folder(path: Path) -> Iterator[Path]:
             half.replace(path)
     finally:
         shutil.rmtree(half, ignore_errors=True)
+
+
+def link_or_copy(source: str, target: str) -> None:
+    """A second name takes no room and no time. Between two disks there is none."""
+    try:
+        os.link(source, target)
+    except OSError:
+        shutil.copy2(source, target)
 
 
 def digests(members: Iterable[Member]) -> list[tuple[str, bool, str]]:

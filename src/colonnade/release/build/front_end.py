@@ -14,7 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.release.build import ignore
 from colonnade.release.build.archive import Member, unpack
-from colonnade.release.build.cache import digests, new_folder
+from colonnade.release.build.cache import digests, link_or_copy, new_folder
 from colonnade.release.build.failed_output import shown
 from colonnade.release.build.private_files import VARIABLES
 from colonnade.release.build.source_tree import Source, read_source
@@ -53,7 +53,7 @@ def _fill(app: App, source: tuple[Member, ...], variables: tuple[Member, ...], p
         # Not shipped, but needed here: `npm run build` alone is enough where they are installed.
         for packages in _package_folders(app.path, copy, source):
             # `npm ci` deletes them first: those of the copy, and not the user's.
-            shutil.copytree(app.path / packages, copy / packages, symlinks=True, copy_function=_link)
+            shutil.copytree(app.path / packages, copy / packages, symlinks=True, copy_function=link_or_copy)
         _run(app, copy)
         for packages in tuple(_package_folders(copy, copy, source)):
             shutil.rmtree(copy / packages)
@@ -70,14 +70,6 @@ def _package_folders(root: Path, copy: Path, source: tuple[Member, ...]) -> Iter
         ):
             yield directory / NODE
         folders[:] = [name for name in folders if name != NODE and (copy / directory / name).is_dir()]
-
-
-def _link(source: str, target: str) -> None:
-    """A second name takes no room and no time. Between two disks there is none."""
-    try:
-        os.link(source, target)
-    except OSError:
-        shutil.copy2(source, target)
 
 
 def _run(app: App, folder: Path) -> None:

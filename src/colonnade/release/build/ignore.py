@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from colonnade.errors import UserError
+from colonnade.spec.user_text import lookalike, read_text
 
 if TYPE_CHECKING:
     from pathspec.patterns.gitignore.spec import GitIgnoreSpecPattern
@@ -30,10 +31,8 @@ ALWAYS = (
     ".mypy_cache/",
     ".pytest_cache/",
     ".ruff_cache/",
-    ".colonnade/",
     FILE,
     "/colonnade*.toml",
-    "*.secrets.age",
 )
 
 
@@ -41,9 +40,21 @@ def rules(root: Path) -> tuple[Rule, ...]:
     """The rules for the tree at `root`."""
     path = root / FILE
     try:
-        return parse((*ALWAYS, *(path.read_text().splitlines() if path.is_file() else ())))
+        return parse((*ALWAYS, *(_lines(path) if path.is_file() else ())))
     except ValueError as error:
         raise UserError(str(path), str(error), "correct the line, or remove it") from error
+
+
+def _lines(path: Path) -> list[str]:
+    """A pattern that only looks like a file's name would ship that file."""
+    lines = read_text(path).split("\n")
+    for number, line in enumerate(lines, 1):
+        pattern = "" if line.startswith("#") else line.rstrip(" ")
+        for column in (1, len(pattern)) if pattern else ():
+            if character := lookalike(pattern[column - 1]):
+                text = f"the pattern has {character[0]} at its {'beginning' if column == 1 else 'end'}"
+                raise UserError(f"{path}:{number}:{column}", text, "delete it, or write ? if the file's name has it")
+    return lines
 
 
 def parse(lines: Iterable[str]) -> tuple[Rule, ...]:

@@ -18,6 +18,7 @@ from colonnade.release.build.image_checks import check_program, size_warning, wa
 from colonnade.release.build.image_start import INITIAL, WRITABLE, ImageConfig
 from colonnade.release.build.image_tree import ImageTree
 from colonnade.release.build.layer import Layer, layer
+from colonnade.release.build.own_files import is_own
 from colonnade.release.build.static_files import served
 from colonnade.release.build.uploads import report_local_files
 
@@ -31,13 +32,18 @@ def build_image(
 ) -> tuple[Layer, ...]:
     """Builds or pulls the image, and makes layers of its files. `machine` is the servers' processor."""
     where, began = image.key(app.name), perf_counter()
-    engine, document = build_or_pull(app, image, machine, secrets, log)
+    engine, document = build_or_pull(app, image, machine, cache, secrets, log)
     if warning := size_warning(document.get("Size", 0)):
         log(f"warning: {app.name}: {warning}")
     files = image_files.image_files(
         cache, f"{app.path} {app.name}", document["Id"], lambda: engine.files(document["Id"], where)
     )
-    tree, config = ImageTree(image_files.members(files)), ImageConfig.read(document, image.entrypoint)
+    members = image_files.members(files)
+    tree = ImageTree({name: member for name, member in members.items() if not is_own(name)})
+    if own := next(filter(is_own, members), None):
+        hint = "add **/.colonnade and **/*.secrets.age to the .dockerignore of its build"
+        log(f"warning: {app.name}: the image has colonnade's own files, such as /{own}; servers get none ({hint})")
+    config = ImageConfig.read(document, image.entrypoint)
     size = sum(path.stat().st_size for path in files.iterdir()) / 1e6
     log(f"{app.name}: image of {size:.0f} MB, {perf_counter() - began:.1f} s")
     check_program(app, config, tree, where)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
+from colonnade.spec.user_text import read_text
 
 SPEC = "colonnade*.toml"
 
@@ -16,8 +17,8 @@ SPEC = "colonnade*.toml"
 def read_toml(path: Path) -> dict[str, Any]:
     """Its content; nothing where there is no such file."""
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8")) if path.is_file() else {}
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+        return tomllib.loads(read_text(path)) if path.is_file() else {}
+    except tomllib.TOMLDecodeError as error:
         raise UserError(str(path), f"not TOML: {error}") from error
 
 
@@ -81,4 +82,4 @@ def package_name(folder: Path) -> str | None:
 
 
 def _text(path: Path) -> str:
-    return path.read_text(encoding="utf-8", errors="replace") if path.is_file() else ""
+    return read_text(path, "replace") if path.is_file() else ""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import re
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,8 +13,10 @@ from colonnade.release.build import locks
 from colonnade.release.build.app_servers import normalised
 from colonnade.release.build.project import declares_dependencies, dependencies, is_package, project_folders, read_toml
 from colonnade.spec import atomic_files
+from colonnade.spec.user_text import read_text
 
-INCLUDE = re.compile(r"^(-r|-c|--requirement|--constraint)[ =]*(?!\S*://)(\S+)")
+INCLUDE = re.compile(r"""^(-r|-c|--requirement|--constraint)[\s=]*(?!\S*://)((?:"[^"]*"|'[^']*'|\\ |\S)+)""")
+QUOTING = re.compile(r"""'([^']*)'|"([^"]*)"|\\( )""")
 COMMENT = re.compile(r"(^|\s)#.*")
 EXACT = re.compile(r"==|@|\.whl")
 PLAIN = ("requirements.txt", *(f"requirements/{name}.txt" for name in ("production", "prod", "base", "requirements")))
@@ -103,18 +104,12 @@ def _other(folder: Path) -> Path | None:
 
 def _lines(path: Path, paths: tuple[Path, ...]) -> Iterator[str]:
     """Lines without comments and continuations; an included file's in place of the line that includes it."""
-    joined = _text(path).replace("\\\r\n", " ").replace("\\\n", " ").splitlines()
+    joined = read_text(path, "replace").replace("\\\n", " ").splitlines()
     for line in filter(None, (COMMENT.sub("", line).strip() for line in joined)):
         if included := INCLUDE.match(line):
-            yield from _included(path, included[1], included[2], (*paths, path))
+            yield from _included(path, included[1], QUOTING.sub(r"\1\2\3", included[2]), (*paths, path))
         else:
             yield line
-
-
-def _text(path: Path) -> str:
-    """PowerShell writes UTF-16 where a user redirects `pip freeze`."""
-    data = path.read_bytes()
-    return data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig", errors="replace")
 
 
 def _included(path: Path, option: str, name: str, paths: tuple[Path, ...]) -> Iterator[str]:

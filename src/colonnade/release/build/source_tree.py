@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
@@ -15,6 +16,7 @@ from colonnade.model.app import App
 from colonnade.release.build.archive import Member, executable
 from colonnade.release.build.entry_point import missing_entry_point
 from colonnade.release.build.ignore import deciding, ignored, rules
+from colonnade.release.build.own_files import is_own
 from colonnade.release.build.private_files import is_private
 from colonnade.release.recognition.sources import is_environment
 
@@ -96,13 +98,16 @@ def _walk(root: Path, skip: Skip) -> Iterator[Member]:
 def _is_skipped(path: Path, skip: Skip) -> bool:
     """A virtual environment is one under any name; its links would lead out of the tree."""
     is_folder = path.is_dir()
-    return (is_folder and is_environment(path)) or skip(path, is_folder)
+    return is_own(path.name) or (is_folder and is_environment(path)) or skip(path, is_folder)
 
 
 def _member(root: Path, path: Path) -> Member:
     if not path.is_symlink():
         return Member(_name(root, path), path, executable(path))
     target = path.readlink()
+    if _is_loop(path):
+        hint = "remove the link, or name it in .colonnadeignore"
+        raise UserError(str(path), f"a loop of links: it leads to {target}, and never to a file", hint)
     if target.is_absolute() or not path.resolve().is_relative_to(root.resolve()):
         raise UserError(
             str(path),
@@ -110,6 +115,14 @@ def _member(root: Path, path: Path) -> Member:
             "copy the file into the folder, or name the link in .colonnadeignore",
         )
     return Member(_name(root, path), b"", target=str(target))
+
+
+def _is_loop(link: Path) -> bool:
+    try:
+        link.stat()
+    except OSError as error:
+        return error.errno == errno.ELOOP
+    return False
 
 
 def _name(root: Path, path: Path) -> str:

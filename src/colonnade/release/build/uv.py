@@ -11,6 +11,7 @@ from pathlib import Path
 from colonnade.errors import UserError
 from colonnade.release.build.app_servers import normalised
 from colonnade.release.build.failed_output import shown
+from colonnade.spec.user_text import read_text
 
 LIMIT = 900
 """Seconds: a hundred wheels over a slow line; past that something hangs."""
@@ -112,7 +113,7 @@ def complaint(folder: str, stderr: str, origin: str = "") -> UserError:
 def _line(folder: str, match: re.Match[str]) -> int:
     """uv counts characters."""
     try:
-        text = (Path(folder) / match[1]).read_text()
+        text = read_text(Path(folder) / match[1], "replace")
     except OSError:
         return 1
     return text[: int(match[2])].count("\n") + 1

@@ -1,0 +1,84 @@
+"""The one reader of text that users save or pipe in, whatever their editor or shell made of it."""
+
+from __future__ import annotations
+
+import codecs
+import re
+import sys
+import unicodedata
+from io import TextIOWrapper
+from pathlib import Path
+from typing import IO
+
+from colonnade.errors import UserError
+
+LARGEST = 8_000_000
+"""Bytes. A spec with a thousand servers has 0.1 MB, and a provider's JSON for them about 6."""
+STDIN = "stdin"
+MARKS = (
+    # UTF-32 first: one of its marks begins with one of UTF-16.
+    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
+    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "UTF-16"),
+)
+UNMARKED = ((re.compile(rb"(?:[\t-~]\0){4}"), "UTF-16LE"), (re.compile(rb"(?:\0[\t-~]){4}"), "UTF-16BE"))
+CURLY_QUOTES = "\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb"
+DASHES = "\u2010\u2011\u2012\u2013\u2014\u2212"
+
+
+def read_text(path: Path, errors: str = "strict") -> str:
+    """The file's text, with LF at the end of lines. Raises OSError, and UserError like `decode`."""
+    with path.open("rb") as file:
+        return _with_line_feeds(decode(file, str(path), errors))
+
+
+def read_stdin() -> str:
+    """Standard input, as `read_text` reads a file."""
+    is_encoded = isinstance(sys.stdin, TextIOWrapper)
+    return _with_line_feeds(decode(sys.stdin.buffer, STDIN) if is_encoded else sys.stdin.read())
+
+
+def decode(file: IO[bytes], where: str, errors: str = "strict") -> str:
+    """The text without a byte order mark. Raises UserError if it is too large, or in a code page that it does not name.
+
+    `errors` is that of `bytes.decode`, for files that another program judges.
+    """
+    data = file.read(LARGEST + 1)
+    if len(data) > LARGEST:
+        text = f"too large: expected at most {LARGEST // 1_000_000} MB of text"
+        raise UserError(where, text, "check that this is the right file")
+    encoding = _encoding(data)
+    try:
+        return data.decode(encoding, errors).lstrip("\ufeff")
+    except UnicodeDecodeError as error:
+        lines = data[: error.start].decode(encoding, "replace").lstrip("\ufeff").split("\n")
+        text = f"not {encoding} text (byte {error.start + 1})"
+        if encoding == "UTF-8":
+            text += ": it may be in a code page such as Windows-1252"
+        raise UserError(f"{where}:{len(lines)}:{len(lines[-1]) + 1}", text, "save it as UTF-8") from None
+
+
+def lookalike(char: str) -> tuple[str, str] | None:
+    """For a character that word processors and web pages put in place of a plain one: its name, and what to do."""
+    if char.isascii():
+        return None
+    code, category = f"U+{ord(char):04X}", unicodedata.category(char)
+    if char in CURLY_QUOTES:
+        return f"a curly quote ({code})", "replace it with a straight quote"
+    if char in DASHES:
+        return f"a typographic dash ({code})", "replace it with a hyphen (-)"
+    if category.startswith("Z"):
+        return f"a {'no-break' if 'NO-BREAK' in unicodedata.name(char) else 'special'} space ({code})", "retype it"
+    return (f"an invisible character ({code})", "delete it") if category == "Cf" else None
+
+
+def _encoding(data: bytes) -> str:
+    """PowerShell writes UTF-16 where output is redirected, and so do spreadsheets for "Unicode text"."""
+    for marks, encoding in MARKS:
+        if data.startswith(marks):
+            return encoding
+    return next((encoding for beginning, encoding in UNMARKED if beginning.match(data)), "UTF-8")
+
+
+def _with_line_feeds(text: str) -> str:
+    """Spreadsheets on a Mac may end lines with CR alone."""
+    return text.replace("\r\n" if "\n" in text else "\r", "\n")
