@@ -35,7 +35,11 @@ def test_a_command_reaches_the_shell_as_it_stands_in_the_spec(command: str) -> N
 
 @pytest.mark.parametrize(
     ("command", "status"),
-    [("true && false", 1), ("true; false", 1), ("X=1 sh -c 'exit $X'", 1), ("cd / && true", 0), ("sh -c 'exit 3'", 3)],
+    [
+        *(("true && false", 1), ("true; false", 1), ("X=1 sh -c 'exit $X'", 1), ("cd / && true", 0)),
+        *(("sh -c 'exit 3'", 3), ("true a#b && false", 1), ('true --x="a " && false', 1), (r"true \' ; false", 1)),
+        *(("true '$(' && false ')'", 1), ("true 2>&1;false", 1), ("true $#;false", 1), ("true;>/dev/null false", 1)),
+    ],
 )
 def test_every_program_of_a_list_runs(command: str, status: int) -> None:
     assert subprocess.run(("/bin/sh", "-c", executed(command)), check=False).returncode == status
@@ -43,7 +47,15 @@ def test_every_program_of_a_list_runs(command: str, status: int) -> None:
 
 @pytest.mark.parametrize(
     "command",
-    ["celery -A shop worker 2>&1", "node x --url 'http://h?a=1&b=2'", "gunicorn -w $(nproc) x:app"],
+    [
+        "celery -A shop worker 2>&1",
+        "node x --url 'http://h?a=1&b=2'",
+        "gunicorn -w $(nproc) x:app",
+        r"find . -exec true \;",
+        "run --sep=';'",
+        "run # a && b",
+        'run "$(cat "a;b")"',
+    ],
 )
 def test_one_program_gets_signals_itself(command: str) -> None:
     assert not is_list(command) and executed(command) == f"exec {command}"

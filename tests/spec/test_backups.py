@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 from colonnade.components.shared.backup_options import BackupOptions
 from colonnade.errors import UserError
 from colonnade.spec import Loaded
+from colonnade.spec.secrets.store import read_vault, set_secret
 from tests.spec.conftest import ALL
 
 SPEC = (
@@ -33,3 +35,12 @@ def test_the_text_of_its_ca_is_in_the_options(loads: Callable[[str], Loaded], tm
 def test_a_ca_that_is_not_there_is_named(loads: Callable[[str], Loaded]) -> None:
     with pytest.raises(UserError, match=r"storage\.pem"):
         loads(SPEC)
+
+
+def test_a_key_of_several_lines_is_refused(loads: Callable[[str], Loaded], tmp_path: Path) -> None:
+    (tmp_path / "storage.pem").write_text("PEM")
+    loaded = loads(SPEC)
+    set_secret(loaded, "S3_ID", "id")
+    set_secret(loaded, "S3_KEY", "[default]\naws_secret_access_key = key")
+    with pytest.raises(UserError, match="secret_key: the secret S3_KEY has several lines"):
+        read_vault(loaded, datetime.now(UTC))

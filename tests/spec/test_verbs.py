@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,8 @@ from colonnade.cli.init import init
 from colonnade.cli.schema import schema
 from colonnade.cli.secrets import app as secrets
 from colonnade.errors import UserError
-from colonnade.spec import starter
+from colonnade.spec import load, starter
+from colonnade.spec.secrets.store import read_vault
 from tests.spec.conftest import ALL, APP, HEAD
 
 
@@ -69,6 +71,12 @@ def test_secrets(run: CliRunner, cli: typer.Typer) -> None:
     assert run.invoke(cli, ["secrets", "list"]).stdout == ""
 
 
+def test_a_secret_from_a_windows_file_is_its_text(run: CliRunner, cli: typer.Typer) -> None:
+    Path("colonnade.toml").write_text(HEAD + ALL + APP)
+    assert run.invoke(cli, ["secrets", "set", "API_KEY"], input="hunter2\r\n".encode("utf-8-sig")).exit_code == 0
+    assert read_vault(load(Path("colonnade.toml")), datetime.now(UTC)).value("API_KEY") == "hunter2"
+
+
 def test_a_secret_is_never_an_argument(run: CliRunner, cli: typer.Typer) -> None:
     Path("colonnade.toml").write_text(HEAD + ALL + APP)
     assert run.invoke(cli, ["secrets", "set", "API_KEY", "hunter2"]).exit_code == 2
@@ -76,5 +84,5 @@ def test_a_secret_is_never_an_argument(run: CliRunner, cli: typer.Typer) -> None
 
 def test_a_secret_must_be_text(run: CliRunner, cli: typer.Typer) -> None:
     Path("colonnade.toml").write_text(HEAD + ALL + APP)
-    result = run.invoke(cli, ["secrets", "set", "API_KEY"], input=b"\xff\xfe")
+    result = run.invoke(cli, ["secrets", "set", "API_KEY"], input=b"caf\xe9")
     assert isinstance(result.exception, UserError)

@@ -16,6 +16,7 @@ from colonnade.spec import load
 from colonnade.spec.secrets import operator_key as keyring
 from colonnade.spec.secrets import operators
 from colonnade.spec.secrets import store as secrets
+from colonnade.spec.user_text import read_stdin
 
 SPEC = Path("colonnade.toml")
 Name = Annotated[str, typer.Argument(help="Name of the secret, as the spec has it.")]
@@ -108,6 +109,7 @@ def _value(name: str) -> str:
     if sys.stdin.isatty():
         return str(typer.prompt(name, hide_input=True, confirmation_prompt=True, err=True))
     try:
-        return sys.stdin.read().removesuffix("\n")
-    except UnicodeDecodeError:
-        raise UserError("", f"{name}: the value is not UTF-8 text", "encode it, for example with base64") from None
+        return read_stdin().removesuffix("\n")
+    except UserError as error:
+        hint = f"{error.hint}; encode binary data, for example with base64"
+        raise UserError(error.where, f"{name}: the value is {error.problem}", hint) from None

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
+import re
 from typing import Annotated
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 from pydantic_core import PydanticCustomError
 
 VARIABLE = r"^[A-Za-z_][A-Za-z0-9_]*$"
@@ -13,3 +15,19 @@ SecretName = Annotated[str, Field(pattern=VARIABLE)]
 
 def wrong_value(problem: str, hint: str) -> PydanticCustomError:
     return PydanticCustomError("spec", "{problem}", {"problem": problem, "hint": hint})
+
+
+def shaped(pattern: str, expected: str, example: str) -> AfterValidator:
+    """For text that a daemon's file has without quotes: it matches the pattern, and has only printable characters."""
+
+    def check(text: str) -> str:
+        if not (text.isprintable() and re.fullmatch(pattern, text)):
+            raise wrong_value(f"expected {expected}, got {json.dumps(text)}", f'write it like "{example}"')
+        return text
+
+    return AfterValidator(check)
+
+
+PORT = r"0*(\d{1,4}|[1-5]\d{4}|6[0-4]\d{3}|65[0-4]\d\d|655[0-2]\d|6553[0-5])"
+"""Up to 65535."""
+Region = Annotated[str, shaped(r"\S*", "the name of a region", "eu-central-1")]

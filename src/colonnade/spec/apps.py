@@ -10,13 +10,16 @@ from pathlib import Path
 
 from colonnade.components import discover
 from colonnade.components.app.environment import REFERENCES, unknown
+from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.spec.checks import app_hosts, images, uploads
 from colonnade.spec.checks.problems import Problem, nearest
+from colonnade.spec.checks.schedules import ScheduleError, check_schedule
 from colonnade.spec.paths import is_folder, resolve
 from colonnade.spec.tables.apps import AppTable, UploadsTable
 from colonnade.spec.toml.positions import Keys
+from colonnade.spec.user_text import read_text
 
 WAYS = ("asgi", "wsgi", "command")
 RUNS = {"granian": ("asgi", "wsgi"), "gunicorn": ("wsgi",), "uvicorn": ("asgi",)}
@@ -81,7 +84,10 @@ def _page(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         return
     page = resolve(app.path, folder) / app.maintenance
     try:
-        size = len(page.read_text(encoding="utf-8").encode())
+        size = len(read_text(page).encode())
+    except UserError as error:
+        yield Problem(keys, f"{error.where}: {error.problem}", error.hint)
+        return
     except (OSError, ValueError):
         yield Problem(keys, f'there is no page "{app.maintenance}"', "the path is relative to the application's folder")
         return
@@ -112,7 +118,11 @@ def _pages(app: AppTable, keys: Keys) -> Iterator[Problem]:
 
 
 def _background(app: AppTable, keys: Keys) -> Iterator[Problem]:
-    for name in app.jobs:
+    for name, job in app.jobs.items():
+        try:
+            check_schedule(job.at)
+        except ScheduleError as error:
+            yield Problem((*keys, "jobs", name, "at"), *error.args)
         if name in app.processes:
             hint = "their units would have the same name; rename one of them"
             yield Problem((*keys, "jobs", name), "a process has this name too", hint, at_key=True)
@@ -149,7 +159,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,
         drill=Pages(**app.drill.model_dump()),
-        maintenance=(resolve(app.path, folder) / app.maintenance).read_text() if app.maintenance else None,
+        maintenance=read_text(resolve(app.path, folder) / app.maintenance) if app.maintenance else None,
         position=position,
         **plain,
     )
@@ -164,7 +174,7 @@ def _uploads(table: UploadsTable, folder: Path) -> Uploads:
     size = int(table.size[:-2]) * (1000 if table.size.endswith("TB") else 1)
     bucket = None
     if table.bucket and table.access_key and table.secret_key:
-        ca = resolve(table.ca, folder).read_text() if table.ca else None
+        ca = read_text(resolve(table.ca, folder)) if table.ca else None
         bucket = Bucket(table.bucket, table.access_key, table.secret_key, table.region, ca)
     juicefs = _executable(resolve(table.juicefs, folder)) if table.juicefs else None
     return Uploads(table.path, table.url, size, bucket, table.days, table.scripts, juicefs)

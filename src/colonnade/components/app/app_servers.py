@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 
 from colonnade.components.app.ending import WEBSOCKETS, closing
 from colonnade.model.app import App
@@ -21,20 +20,18 @@ IDLE = 75
 ESCAPED = str.maketrans({"\\": "\\\\", "'": "\\'", "%": "%%", "$": "$$"})
 
 
-SHELL_WORDS = re.compile(r"\w+=.*|cd|export|set|ulimit|umask|if|for|while|until|case|[!{]")
+SHELL_WORDS = re.compile(r"\w+=.*|cd|export|set|ulimit|umask|eval|if|for|while|until|case|[!{.]")
 """At the beginning: no program, but something that the shell does itself."""
-SUBSTITUTION = re.compile(r"\$\([^()]*\)")
+SUBSTITUTION = r"\$\([^()]*\)|\$\{[^{}]*\}|`[^`]*`"
+LITERAL = re.compile(rf"""\\.|'[^']*'|"(?:\\.|{SUBSTITUTION}|[^"])*+"|{SUBSTITUTION}|[<>]&|>\||(?<!&)&>""")
+"""What has an operator's characters and separates no programs: quoted text, substitutions, redirections."""
+COMMENT = re.compile(r"(?:^|\s)#.*")
 
 
 def is_list(command: str | None) -> bool:
     """Several programs. The shell stays, and passes no signal on."""
-    words = shlex.shlex(SUBSTITUTION.sub("x", command or ""), punctuation_chars=True)
-    words.whitespace_split = True
-    try:
-        first, *others = [*words] or [""]
-    except ValueError:
-        return False
-    return bool(SHELL_WORDS.fullmatch(first)) or any(set(word) <= set("();|&") for word in (first, *others) if word)
+    bare = COMMENT.sub("", LITERAL.sub("x", command or ""))
+    return bool(SHELL_WORDS.fullmatch(bare.strip().partition(" ")[0]) or re.search(r"[();|&]", bare))
 
 
 def executed(command: str) -> str:

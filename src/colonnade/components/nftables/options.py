@@ -8,8 +8,11 @@ from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
+from colonnade.model.option_values import PORT, shaped
 
-PortRule = Annotated[str, Field(pattern=r"^\d{1,5}/(tcp|udp)$")]
+PortRule = Annotated[
+    str, Field(pattern=r"^\d{1,5}/(tcp|udp)$"), shaped(rf"{PORT}/\w+", "a port up to 65535", "587/tcp")
+]
 
 
 class NftablesOptions(Table):

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Self
+from typing import Annotated, Self
 
 from pydantic import Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.option_values import SecretName, wrong_value
+from colonnade.model.option_values import PORT, Region, SecretName, shaped, wrong_value
 from colonnade.model.site import Role, Server, Site
 
 STANZA = "colonnade"
@@ -17,21 +17,23 @@ PUSH_WAL = "/etc/colonnade/backups/push-to-pgbackrest"
 """PostgreSQL's archive_command."""
 PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
 """Made with the first backup. No rotation changes it: older backups could not be read any more."""
+BucketName = Annotated[str, shaped(r"[^\s/]*", "the name of a bucket", "shop-backups")]
+Endpoint = Annotated[str, shaped(rf"[\w.-]+/?(:{PORT})?", "a host name, or host:port", "s3.example.com:9000")]
 
 
 class BackupOptions(Table):
     days: int = Field(
         default=14, ge=0, le=3650, examples=[30], description="days of point-in-time recovery; 0: no backups"
     )
-    bucket: str | None = Field(
+    bucket: BucketName | None = Field(
         default=None, examples=["shop-backups"], description="S3 bucket; two of the site's own servers when not set"
     )
-    endpoint: str = Field(
+    endpoint: Endpoint = Field(
         default="s3.us-east-1.amazonaws.com",
         examples=["fsn1.your-objectstorage.com"],
         description="host name of the storage, with its port when that is not 443",
     )
-    region: str = Field(default="us-east-1", description="the bucket's region")
+    region: Region = Field(default="us-east-1", description="the bucket's region")
     access_key: SecretName | None = Field(
         default=None, examples=["S3_ID"], description="name of the secret with the key's id"
     )

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from difflib import get_close_matches
 from typing import Any
 
@@ -15,9 +17,10 @@ from colonnade.spec.renamed_keys import new_name
 from colonnade.spec.tables import lookup as known
 from colonnade.spec.tables.model import spec_model
 from colonnade.spec.tables.site import SpecTable
-from colonnade.spec.tables.values import RULES
+from colonnade.spec.tables.values import HOST, HOSTNAME, RULES
 from colonnade.spec.toml.document import Document
 from colonnade.spec.toml.positions import Keys
+from colonnade.spec.user_text import lookalike
 
 LONGEST = 60
 """Characters of a wrong value that a message repeats."""
@@ -115,7 +118,23 @@ def _unfit(detail: ErrorDetails, keys: Keys) -> Problem:
         return Problem(keys, f"empty, expected {expected}", "give at least one")
     if detail["type"] == "literal_error":
         return Problem(keys, text, nearest(str(detail["input"]), _choices(node)))
+    if detail["type"] == "string_pattern_mismatch":
+        return Problem(keys, text, _correction(detail["input"], detail["ctx"]["pattern"]) or _explain(keys))
     return Problem(keys, text, _explain(keys))
+
+
+def _correction(text: str, pattern: str) -> str | None:
+    """For text that looks right, or that differs from a right one only in its spelling."""
+    if character := next(filter(None, map(lookalike, text)), None):
+        return f"the text has {character[0]}: {character[1]}"
+    spellings = [text.lower(), text.upper()] if text[:1].isdigit() else []
+    if pattern in (HOST, HOSTNAME) and not text.isascii():
+        # Python knows IDNA 2003 alone, which maps these to other letters than registries do.
+        if set(text.lower()) & {"\u00df", "\u03c2"}:
+            return "write the name in its xn-- form, as your registrar shows it"
+        with suppress(UnicodeError):
+            spellings.append(text.lower().encode("idna").decode())
+    return next((f'did you mean "{spelling}"?' for spelling in spellings if re.fullmatch(pattern, spelling)), None)
 
 
 def _choices(node: Mapping[str, Any] | None) -> list[str]:

@@ -73,16 +73,19 @@ def doubtful_certificates(loaded: Loaded, vault: Vault) -> tuple[Problem, ...]:
 
 
 def require_secrets(loaded: Loaded, vault: Vault) -> None:
-    """Raises UserError, at the name in the spec, for every secret that the spec names and that is not set."""
+    """Raises UserError, at the name in the spec, for every secret that the spec names and that is not usable."""
+    fail_on(_unusable(loaded, vault), loaded.positions)
+
+
+def _unusable(loaded: Loaded, vault: Vault) -> Iterator[Problem]:
     command = "colonnade secrets set" + (f" -e {loaded.environment}" if loaded.environment else "")
-    fail_on(
-        (
-            Problem(keys, f"the secret {name} is not set", f"{command} {name}")
-            for keys, name in _named(loaded)
-            if vault.value(name) is None
-        ),
-        loaded.positions,
-    )
+    for keys, name in _named(loaded):
+        value = vault.value(name)
+        if value is None:
+            yield Problem(keys, f"the secret {name} is not set", f"{command} {name}")
+        elif keys[-1] in ("access_key", "secret_key") and "\n" in value.rstrip():
+            # Each further line would be a line of a configuration file.
+            yield Problem(keys, f"the secret {name} has several lines, and a bucket's key has one", f"{command} {name}")
 
 
 def _named(loaded: Loaded) -> Iterator[tuple[Keys, str]]:

@@ -9,7 +9,7 @@ from pydantic import BeforeValidator, Field, model_validator
 from colonnade.components.nginx.options import BODY_SIZE
 from colonnade.components.shared.spec_table import Table
 from colonnade.components.valkey.options import MEMORY, Policy
-from colonnade.model.option_values import SecretName, wrong_value
+from colonnade.model.option_values import Region, SecretName, wrong_value
 from colonnade.spec.tables.values import (
     APP_NAME,
     BUCKET,
@@ -114,7 +114,7 @@ class UploadsTable(Table):
     secret_key: SecretName | None = Field(
         default=None, examples=["S3_KEY"], description="name of the secret with the bucket's key"
     )
-    region: str = Field(default="us-east-1", description="the bucket's region, where its address does not name it")
+    region: Region = Field(default="us-east-1", description="the bucket's region, where its address does not name it")
     ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the bucket's own CA, a file")
     days: int | None = Field(
         default=None,

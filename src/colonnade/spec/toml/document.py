@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 import tomllib
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
@@ -14,10 +16,14 @@ from colonnade.errors import UserError
 from colonnade.spec.checks.problems import Problem, fail_on
 from colonnade.spec.toml.positions import Keys, Positions, index
 from colonnade.spec.toml.syntax_errors import not_toml
+from colonnade.spec.user_text import decode
 
 IGNORED = "x-"
 LARGEST = 2**63
 """TOML promises whole numbers of 64 bits, no more."""
+ENDLESS_KEY = re.compile(r"""(?m)(?:^|[{,])[ \t\[]*+(?:(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+\.[ \t]*+){100}""")
+"""The time and memory that tomllib takes for a key grow with the square of its parts."""
+ADDRESS = re.compile(r"[0-9.]{7,15}|[0-9a-fA-F]*:[0-9a-fA-F:]+")
 
 
 @dataclass(frozen=True)
@@ -46,30 +52,31 @@ def read(path: Path, drafts: Mapping[str, str]) -> Document:
     Raises UserError for a file that is missing, unreadable or not TOML.
     """
     text = drafts[path.name] if path.name in drafts else read_text(path)
-    try:
-        return _parsed(path.name, text)
-    except (RecursionError, ValueError):  # tables in tables without end; numbers with thousands of digits
-        raise UserError(path.name, "too deep or too large to be a spec", "`colonnade init` writes an example") from None
+    if not ENDLESS_KEY.search(text):
+        with suppress(RecursionError, ValueError):  # tables in tables without end; numbers with thousands of digits
+            return _parsed(path.name, text)
+    raise UserError(path.name, "too deep or too large to be a spec", "`colonnade init` writes an example")
 
 
 def _parsed(file: str, text: str) -> Document:
     try:
-        data = _without_notes(tomllib.loads(text))
+        whole = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         raise not_toml(file, text, str(error)) from None
-    document = Document(data, index(file, text), written=data)
+    data, positions = _without_notes(whole), index(file, text)
+    document = Document(data, positions, tuple(_ignored_servers(whole, positions)), written=data)
     fail_on(_unusable(data, ()), document.positions)
     return document
 
 
 def read_text(path: Path) -> str:
+    """With the file's own line endings, which an edit keeps."""
     try:
-        return path.read_bytes().decode("utf-8-sig")
+        with path.open("rb") as file:
+            return decode(file, path.name)
     except FileNotFoundError:
         hint = f"`colonnade init {path.name}` writes one to begin with; -f names another"
         raise UserError(path.name, "there is no such file", hint) from None
-    except UnicodeDecodeError as error:
-        raise UserError(path.name, f"not UTF-8 text (byte {error.start + 1})", "save it as UTF-8") from None
     except (OSError, ValueError) as error:
         raise UserError(path.name, f"cannot be read: {error}", "name a readable file with -f") from None
 
@@ -78,6 +85,20 @@ def _without_notes(value: Any) -> Any:
     if isinstance(value, dict):
         return {key: _without_notes(item) for key, item in value.items() if not key.startswith(IGNORED)}
     return [_without_notes(item) for item in value] if isinstance(value, list) else value
+
+
+def _ignored_servers(data: dict[str, Any], positions: Positions) -> Iterator[str]:
+    """A server may have a name like x-1."""
+    for role, servers in _table(data.get("servers")).items():
+        for name, server in _table(servers).items():
+            address = _table(server).get("address", server)
+            if name.startswith(IGNORED) and isinstance(address, str) and ADDRESS.fullmatch(address):
+                where = positions.key(("servers", role, name))
+                yield f"{where}: {name} is ignored, as its name begins with {IGNORED}: rename it if it is a server"
+
+
+def _table(value: Any) -> dict[str, Any]:
+    return value if isinstance(value, dict) else {}
 
 
 def _unusable(value: Any, keys: Keys) -> Iterator[Problem]:
