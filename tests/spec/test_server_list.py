@@ -60,7 +60,7 @@ all:
     ],
 )
 def test_every_server_with_an_address_is_found(text: str, servers: dict[str, list[str]]) -> None:
-    assert {server.name: list(server.addresses) for server in listed_servers(text)} == servers
+    assert {server.name: list(server.addresses) for server in listed_servers(text).servers} == servers
 
 
 def suggested(text: str) -> Suggestion:

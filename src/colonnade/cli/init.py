@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 from typing import Annotated
 
@@ -15,7 +14,7 @@ from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.recognise import recognise
 from colonnade.release.recognition.spec_text import spec_text
 from colonnade.spec import starter
-from colonnade.spec.server_list import listed_servers
+from colonnade.spec.server_list import read_server_list
 from colonnade.spec.sqlite_files import local_database_note
 from colonnade.spec.suggested_roles import suggest
 from colonnade.spec.template import with_servers
@@ -61,12 +60,7 @@ def init(
 
 def _server_table(source: Path) -> str:
     """`[servers]` for what the file lists; reports what was guessed."""
-    try:
-        text = sys.stdin.read() if str(source) == "-" else source.read_text(encoding="utf-8")
-    except (OSError, ValueError) as error:
-        problem = getattr(error, "strerror", None) or "not a text file"
-        raise UserError(str(source), f"cannot be read: {problem}", "name a file with your servers") from None
-    suggestion = suggest(listed_servers(text))
+    suggestion = suggest(read_server_list(source))
     for note in suggestion.notes:
         log(f"note: {note}")
     return suggestion.text

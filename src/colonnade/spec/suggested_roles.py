@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from ipaddress import ip_address, ip_network
+from itertools import count
 
 from colonnade.errors import UserError
 from colonnade.model.site import Role
 from colonnade.spec.checks.servers import LEAST, TAKEN, VOTERS
-from colonnade.spec.server_list import ListedServer
+from colonnade.spec.server_list.entries import is_private
+from colonnade.spec.server_list.merge import ListedServer, Listing
 from colonnade.spec.servers import EVERY
 
 ROLE_WORDS = {
@@ -24,7 +25,6 @@ ROLE_WORDS = {
     Role.MONITOR: "grafana metrics mon monitor monitoring prometheus",
 }
 ROLES = {word: role for role, words in ROLE_WORDS.items() for word in words.split()}
-PRIVATE = [ip_network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")]
 STAND_INS = {Role.LB: (Role.WEB, Role.APP), Role.WEB: (Role.LB, Role.APP), Role.APP: (Role.WEB, Role.LB)}
 """Whose servers have a role that no name says."""
 DATABASES = 3
@@ -40,25 +40,26 @@ class Suggestion:
     notes: tuple[str, ...]
 
 
-def suggest(listed: Sequence[ListedServer]) -> Suggestion:
+def suggest(listing: Listing) -> Suggestion:
     """UserError when there are too few servers for a site."""
-    named = _named(listed)
+    named = _named(listing.servers)
     if len(named) < LEAST:
         text = f"{len(named)} servers with an address were found, and a site has three or more"
-        raise UserError("", text, 'a line for each server, like "web1 203.0.113.2"')
+        raise UserError("", text, 'a line for each server, like "web1 203.0.113.2"', detail="\n".join(listing.notes))
     roles, notes = _roles(named)
-    is_private = all(any(map(_is_private, server.addresses)) for server in named.values())
-    values = {name: _value(server, is_private) for name, server in named.items()}
-    return Suggestion(_table(roles, values), tuple(notes))
+    all_private = all(any(map(is_private, server.addresses)) for server in named.values())
+    values = {name: _value(server, all_private) for name, server in named.items()}
+    return Suggestion(_table(roles, values), (*listing.notes, *notes))
 
 
 def _named(listed: Iterable[ListedServer]) -> dict[str, ListedServer]:
     """By names that a spec can have."""
     named: dict[str, ListedServer] = {}
+    counters: dict[str, Iterator[int]] = {}
     for server in listed:
         name = re.sub(r"[^a-z0-9]+", "-", server.name).strip("-")[:28].strip("-") or _word(server.group)
         name = name if name[:1].isalpha() else f"server-{name}"[:28].strip("-")
-        numbers = (f"{name}{number}" for number in range(1, len(named) + 2))
+        numbers = (f"{name}{number}" for number in counters.setdefault(name, count(1)))
         is_free = name not in TAKEN and name not in named and server.name
         named[name if is_free else next(n for n in numbers if n not in named)] = server
     return named
@@ -94,8 +95,8 @@ def _roles(named: Mapping[str, ListedServer]) -> tuple[dict[str, list[str]], lis
 
 def _odd(names: list[str]) -> tuple[list[str], list[str]]:
     """Those that can vote, and the others. Without any, three servers are chosen."""
-    count = (len(names) - 1) // 2 * 2 + 1 if len(names) >= LEAST else 0
-    return names[:count], names[count:]
+    voters = (len(names) - 1) // 2 * 2 + 1 if len(names) >= LEAST else 0
+    return names[:voters], names[voters:]
 
 
 def _role(name: str, server: ListedServer) -> Role | None:
@@ -114,17 +115,13 @@ def _by_number(names: list[str]) -> tuple[dict[str, list[str]], list[str]]:
     return {"lb": front[:2], "web": front[2:4], "app": front[4:], "db": databases}, notes
 
 
-def _value(server: ListedServer, is_private: bool) -> str:
+def _value(server: ListedServer, all_private: bool) -> str:
     """The address, and the public one beside a private one."""
-    if not is_private:
+    if not all_private:
         return json.dumps(server.addresses[0])
-    address = next(filter(_is_private, server.addresses))
-    public = next((other for other in server.addresses if not _is_private(other)), None)
+    address = next(filter(is_private, server.addresses))
+    public = next((other for other in server.addresses if not is_private(other)), None)
     return f'{{ address = "{address}", public = "{public}" }}' if public else json.dumps(address)
-
-
-def _is_private(address: str) -> bool:
-    return any(ip_address(address) in network for network in PRIVATE)
 
 
 def _table(roles: Mapping[str, list[str]], values: Mapping[str, str]) -> str:

@@ -1,0 +1,60 @@
+"""Names and addresses of servers as people have them: lines, a provider's table, Terraform's output, an inventory."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+import yaml
+
+from colonnade.errors import UserError
+from colonnade.spec.server_list.entries import Entry, Mention
+from colonnade.spec.server_list.lines import in_lines
+from colonnade.spec.server_list.merge import Listing, merge
+from colonnade.spec.server_list.trees import in_tree
+from colonnade.spec.user_text import STDIN, read_stdin, read_text
+from colonnade.spec.user_trees import read_json, read_yaml
+
+JSON = re.compile(r'\s*(\{\s*"|\[\s*["{\[])')
+TERRAFORM = re.compile(r'\s*[\w-]+ = ([\[{"<]|to(list|map|set)\()')
+"""What `terraform output` prints without -json."""
+
+
+def read_server_list(source: Path) -> Listing:
+    """`-` is standard input. Raises UserError for a file that cannot be read."""
+    if str(source) == "-":
+        return listed_servers(read_stdin(), STDIN)
+    try:
+        return listed_servers(read_text(source), str(source))
+    except OSError as error:
+        raise UserError(str(source), f"cannot be read: {error.strerror}", "name a file with your servers") from None
+
+
+def listed_servers(text: str, where: str = STDIN) -> Listing:
+    """Every server with an address, and a note for whatever else might have been one."""
+    return merge(_entries(text, where))
+
+
+def _entries(text: str, where: str) -> Iterable[Entry]:
+    if JSON.match(text):
+        try:
+            return in_tree(read_json(text, where))
+        except json.JSONDecodeError as error:
+            position = f"{where}:{error.lineno}:{error.colno}"
+            raise UserError(position, f"not JSON: {error.msg}", "save the whole output of the command") from None
+    with suppress(yaml.YAMLError):
+        tree = read_yaml(_as_yaml(text) if TERRAFORM.match(text) else text, where)
+        # Most text is YAML of some kind.
+        entries = list(in_tree(tree)) if isinstance(tree, dict | list) else []
+        if any(isinstance(entry, Mention) and entry.addresses for entry in entries):
+            return entries
+    return in_lines(text)
+
+
+def _as_yaml(terraform: str) -> str:
+    """In YAML's style with brackets, which needs a comma after each value."""
+    text = re.sub(r"to(?:list|map|set)\(|(?<=[\]}])\)", "", terraform).replace(" = ", ": ")
+    return "{" + re.sub(r"(?m)(?<=[^\[{,\s]) *$", ",", text) + "}"

@@ -1,0 +1,99 @@
+"""What the readers of a list find, and the words and addresses that they all must recognise."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from ipaddress import ip_address, ip_interface, ip_network
+
+PRIVATE = [ip_network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")]
+NAME_KEYS = ("name", "hostname", "host name", "server name", "instance name", "vm name", "display name", "label")
+"""As `spaced` writes them, the best first."""
+FOREIGN = re.compile(
+    r"\b(gateways?|gw|(net)?mask|dns|name ?servers?|resolvers?|broadcast|subnets?|cidrs?|routes?|routers?|ntp|ipmi|bmc|"
+    r"ilo|idrac|comments?|notes?|description|firewalls?|allowed|ssh (common|extra) args|user data|version)\d*\b"
+)
+"""In the key or heading of an address that is not the server's own."""
+FLOATING = re.compile(r"\b(floating|vips?|(virtual|reserved|failover) (ip|ips|address|addresses))\d*\b")
+DECORATED = re.compile(r"(?:[\w.-]+@)?(?:([\d.]+):\d+|\[(.*)\](?::\d+)?|(.*))", re.DOTALL)
+"""With a user before it, or a port after it."""
+MISTYPED = re.compile(r"\d{1,4}(\.[\dOol]{1,4}){3,4}")
+COMMENT = re.compile(r"(^|\s)#.*")
+WORDS = re.compile(r"[^\s,;|\u2502=\"'\u201c\u201d()\[\]{}\u200b\ufeff]+")
+
+
+@dataclass(frozen=True, slots=True)
+class Mention:
+    """One place that speaks of a server."""
+
+    where: str
+    name: str
+    """As the list has it; may be empty."""
+    addresses: tuple[str, ...]
+    group: str = ""
+    position: tuple[int, int] | None = None
+    """In a list of addresses, with its length: Terraform has one list of private and one of public addresses."""
+
+
+@dataclass(frozen=True, slots=True)
+class Skipped:
+    where: str
+    reason: str
+
+    def __str__(self) -> str:
+        return f"{self.where}: skipped, as {self.reason}"
+
+
+Entry = Mention | Skipped
+
+
+def spaced(key: str) -> str:
+    """`PrivateIpAddress` and `private_ip_address` → `private ip address`."""
+    return " ".join(re.findall(r"[^\W_]+", re.sub(r"(?<=[a-z])(?=[A-Z])", " ", key))).lower()
+
+
+def address_in(word: str) -> str | None:
+    """An address that a server can have: no network, mask or loopback address."""
+    match = DECORATED.fullmatch(word.strip())
+    try:
+        interface = ip_interface(match[match.lastindex or 0] if match else "")
+    except ValueError:
+        return None
+    address, network = interface.ip, interface.network
+    is_network = network.num_addresses > 2 and address == network.network_address
+    is_special = address.is_unspecified or address.is_loopback or address.is_multicast or address.is_link_local
+    return None if is_network or is_special or address.is_reserved else str(address)
+
+
+def addresses_in(text: str) -> tuple[str, ...]:
+    return tuple(filter(None, map(address_in, WORDS.findall(text))))
+
+
+def mistyped(where: str, text: str) -> list[Skipped]:
+    """Words that were meant as addresses."""
+    words = (word.partition("/")[0] for word in WORDS.findall(text))
+    return [Skipped(where, f"{word} is not a valid address") for word in words if _is_mistyped(word)]
+
+
+def foreign(where: str, key: str, addresses: tuple[str, ...]) -> list[Skipped]:
+    """Addresses under a key that names no server."""
+    if FLOATING.search(spaced(key)):
+        return [Skipped(where, f'it is a floating address: for the site, write vip = "{ip}"') for ip in addresses]
+    return [Skipped(where, f"{', '.join(addresses)} is listed under {key}")] if addresses else []
+
+
+def is_foreign(key: str) -> bool:
+    words = spaced(key)
+    return bool(FOREIGN.search(words) or FLOATING.search(words))
+
+
+def is_private(address: str) -> bool:
+    return any(ip_address(address) in network for network in PRIVATE)
+
+
+def _is_mistyped(word: str) -> bool:
+    try:
+        ip_address(word)
+    except ValueError:
+        return bool(MISTYPED.fullmatch(word))
+    return False

@@ -1,0 +1,102 @@
+"""Lists with a server on each line: plain ones, tables, /etc/hosts, an inventory in INI form, ssh_config."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from colonnade.spec.server_list.entries import (
+    COMMENT,
+    NAME_KEYS,
+    WORDS,
+    Entry,
+    Mention,
+    Skipped,
+    address_in,
+    addresses_in,
+    foreign,
+    is_foreign,
+    mistyped,
+    spaced,
+)
+from colonnade.spec.server_list.tables import Header, header_in, in_row
+
+SECTION = re.compile(r"\[([\w.-]+)(:vars|:children)?\]|([\w-]+):")
+"""Of an Ansible inventory, or a heading like `db:`."""
+SSH_HOST = re.compile(r"(?im)^[ \t]*Host[ \t]+(\S+).*\n((?:[ \t]+.*\n)*?)[ \t]+HostName[ \t]+(\S+).*")
+NO_NAME = re.compile(
+    r"(?i)[0-9a-f]{8}-[0-9a-f-]{27}|i-[0-9a-f]{8,}|running|active|stopped|online|offline|on|off|ansible_\w+"
+)
+"""An id or a status, which a table may begin with."""
+
+
+def in_lines(text: str) -> Iterator[Entry]:
+    """Each line with text is a server, a heading, a comment, or is skipped."""
+    # The lines keep their numbers.
+    text = SSH_HOST.sub(lambda host: f"{host[1]} {host[3]}" + "\n" * host[0].count("\n"), text)
+    lines = [(f"line {number}", line) for number, line in enumerate(text.split("\n"), 1) if re.search(r"\w", line)]
+    header, first = _first_header([line for _, line in lines])
+    group, kind = "", ""
+    for index, (where, line) in enumerate(lines):
+        bare = COMMENT.sub("", line).strip()
+        is_row = header is not None and header.delimiter == ";"
+        if not bare or (bare.startswith((";", "//")) and not is_row) or index == first:
+            continue
+        if section := SECTION.fullmatch(bare):
+            group, kind = section[1] or section[3], section[2] or ""
+        elif index < first:
+            yield Skipped(where, "it is above the table's header")
+        elif kind:
+            yield from foreign(where, bare.partition("=")[0].strip(), addresses_in(bare))
+        elif (another := header_in(line)) and _is_complete(another):
+            header = another
+        elif header and (cells := header.cells(line)):
+            yield from in_row(where, header, cells, _name(bare), group)
+        else:
+            yield from in_line(where, bare, group)
+
+
+def _first_header(lines: list[str]) -> tuple[Header | None, int]:
+    """With its index. One that lacks names or addresses counts only above all addresses."""
+    partial: tuple[Header | None, int] = (None, -1)
+    rows = 0
+    for index, line in enumerate(lines):
+        header = header_in(line.lstrip("#"))
+        if header and _is_complete(header) and not (rows and line.startswith("#")):
+            return header, index
+        if header and not rows and not line.startswith("#"):
+            partial = (header, index)
+        rows += bool(addresses_in(line))
+        # A title may have an address. More of them are a list.
+        if rows > 2:
+            break
+    return partial
+
+
+def _is_complete(header: Header) -> bool:
+    return header.name_column is not None and header.has_address_column
+
+
+def in_line(where: str, line: str, group: str) -> Iterator[Entry]:
+    """Without a header the word before an address says whose it is, unless that is the server's name."""
+    words, name = WORDS.findall(line), _name(line)
+    own = list[str]()
+    for before, word in zip(("", *words), words, strict=False):
+        if not (address := address_in(word)):
+            continue
+        if before == name or not is_foreign(before):
+            own.append(address)
+        else:
+            yield from foreign(where, before, (address,))
+    yield from mistyped(where, line)
+    yield Mention(where, name, tuple(own), group)
+
+
+def _name(line: str) -> str:
+    for key, value in re.findall(r"\b(\w+)=[\"']?([\w.-]+)", line):
+        if spaced(key) in NAME_KEYS:
+            return str(value)
+    # Variables follow the name of an inventory's host, which may be an address.
+    words = WORDS.findall(re.sub(r"\s\w+=.*", "", line))
+    names = (word for word in words if word[0].isalpha() and not address_in(word) and not NO_NAME.fullmatch(word))
+    return next(names, "").rstrip(":")

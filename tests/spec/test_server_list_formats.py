@@ -1,0 +1,170 @@
+"""A list is read by its structure and header, and what is no server is named."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from colonnade.errors import UserError
+from colonnade.spec.server_list import listed_servers, read_server_list
+from colonnade.spec.suggested_roles import suggest
+
+TWO = {"web1": {"10.1.0.5"}, "db1": {"10.1.0.6"}}
+PAIRS = {"web1": {"10.1.0.5", "198.51.100.5"}, "db1": {"10.1.0.6", "198.51.100.6"}}
+NUMBERS = (("web1", 5), ("db1", 6))
+
+
+def servers(text: str) -> dict[str, set[str]]:
+    listed = listed_servers(text).servers
+    by_name = {server.name: set(server.addresses) for server in listed}
+    assert len(by_name) == len(listed)
+    return by_name
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "City,Name,IP,Netmask,Gateway\nOslo,web1,10.1.0.5,255.255.0.0,10.1.0.1\nOslo,db1,10.1.0.6,255.255.0.0,10.1.0.2",
+        'Note;Host name;IP address\n"old; slow";web1;10.1.0.5\n;db1;10.1.0.6\n;;\n',
+        "STATE NAME IPV4\nup web1 10.1.0.5\nup db1 10.1.0.6",
+        "PLAN        NAME   IP\nsmall one   web1   10.1.0.5\n            db1    10.1.0.6  # was 10.1.0.9",
+        "+--+\n| ID | Name | Networks |\n+--+\n| ab | web1 | lan=10.1.0.5 |\n| 12 | db1 | lan=10.1.0.6 |\n+--+",
+        "# name   ip\nweb1    10.1.0.5\ndb1     10.1.0.6",
+        "# server addresses\n10.1.0.5 web1\n10.1.0.6 db1",
+        "Rechner\tIP\nweb1\t10.1.0.5\ndb1\t10.1.0.6",
+        "web1 10.1.0.5/16\ndb1 root@10.1.0.6:22",
+        "[all]\n;web0 ansible_host=10.1.0.4\nweb1 ansible_host=10.1.0.5\ndb1 ansible_host=10.1.0.6\n[db]\ndb1",
+        "Host web1\n  HostName 10.1.0.5\nHost db1\n  HostName 10.1.0.6",
+        "web1: 10.1.0.5\ndb1: 10.1.0.6",
+        "all:\n  vars: {key: !vault x}\n  hosts:\n    web1: {ansible_host: 10.1.0.5}\n    db1: {ip: 10.1.0.6}",
+        '{"_meta": {"hostvars": {"web1": {"ip": "10.1.0.5"}, "db1": {"ip": "10.1.0.6"}}}, "db": {"hosts": ["db1"]}}',
+        '{"name": "web1", "ip": "10.1.0.5"}\n{"name": "db1", "ip": "10.1.0.6"}',
+        'name = "shop"\nweb_ips = tolist([\n  "10.1.0.5",\n])\nips = {\n  "db1" = "10.1.0.6"\n}\n',
+    ],
+)
+def test_names_and_addresses_without_a_note(text: str) -> None:
+    assert servers(text) == TWO
+    assert listed_servers(text).notes == ()
+
+
+def aws(name: str, number: int) -> object:
+    interface = {"Association": {"PublicIp": f"198.51.100.{number}"}, "Groups": [{"GroupName": "default"}]}
+    tags = [{"Key": "team", "Value": "ops"}, {"Key": "Name", "Value": name}]
+    return {"Instances": [{"PrivateIpAddress": f"10.1.0.{number}", "NetworkInterfaces": [interface], "Tags": tags}]}
+
+
+def droplet(name: str, number: int) -> object:
+    networks = [
+        {"ip_address": f"{net}.{number}", "netmask": "255.255.240.0", "gateway": f"{net}.{number + 10}"}
+        for net in ("10.1.0", "198.51.100")
+    ]
+    return {"image": {"name": "Debian"}, "name": name, "networks": {"v4": networks}}
+
+
+def resource(name: str, number: int) -> object:
+    attributes = {"private_ip": f"10.1.0.{number}", "public_ip": f"198.51.100.{number}"}
+    return {"mode": "managed", "type": "aws_instance", "name": name[:-1], "instances": [{"attributes": attributes}]}
+
+
+RECORD = {"mode": "managed", "type": "dns_record", "name": "www", "instances": [{"attributes": {"ip": "192.0.2.1"}}]}
+
+
+@pytest.mark.parametrize(
+    "tree",
+    [
+        {"Reservations": [aws(*server) for server in NUMBERS]},
+        [droplet(*server) for server in NUMBERS],
+        {"resources": [*(resource(*server) for server in NUMBERS), RECORD]},
+        {name: sorted(addresses) for name, addresses in PAIRS.items()},
+    ],
+)
+def test_a_record_is_one_server(tree: object) -> None:
+    assert servers(json.dumps(tree)) == PAIRS
+
+
+def test_lists_of_private_and_public_addresses_are_paired() -> None:
+    outputs = {"public_ips": ["198.51.100.5", "198.51.100.6"], "private_ips": ["10.1.0.5", "10.1.0.6"]}
+    listing = listed_servers(json.dumps({name: {"value": value} for name, value in outputs.items()}))
+    assert ([set(server.addresses) for server in listing.servers], listing.notes) == ([*PAIRS.values()], ())
+    outputs["public_ips"].pop()
+    assert "the lists differ in length" in listed_servers(json.dumps(outputs)).notes[0]
+
+
+LINES = "web1 10.1.0.5\ndb1 10.1.0.6\n"
+VIP = 'floating address: for the site, write vip = "10.1.0.99"'
+
+
+@pytest.mark.parametrize(
+    ("text", "note"),
+    [
+        (f"{LINES}web2 10.1.0.256", "line 3: skipped, as 10.1.0.256 is not a valid address"),
+        (f"{LINES}web2 web2.example.com", "line 3: skipped, as it has no IP address"),
+        (f"{LINES}127.0.0.1 localhost", "line 3: skipped, as it has no IP address"),
+        (f"{LINES}web2 10.1.0.5", "line 3: skipped, as 10.1.0.5 is the address of web1"),
+        (f"{LINES}[db:vars]\nbackup_host=10.1.0.2", "line 4: skipped, as 10.1.0.2 is listed under backup_host"),
+        (f"{LINES}[all:vars]\nkeepalived_vip=10.1.0.99", VIP),
+        (f"{LINES}vip 10.1.0.99", VIP),
+        (f"Our machines (gateway 10.1.0.1)\n{LINES}", "line 1: skipped, as 10.1.0.1 is listed under gateway"),
+        (f"Machines behind 10.1.0.1\nname ip\n{LINES}", "line 1: skipped, as it is above the table's header"),
+        ("web1 10.1.0.5 10.1.0.1\ndb1 10.1.0.6 10.1.0.1", "10.1.0.1: skipped, as 2 servers have this address"),
+        ('{"web1": "10.1.0.5", "db1": "10.1.0.6", "lb_floating_ip": {"value": "10.1.0.99"}}', VIP),
+        ("web1: 10.1.0.5\ndb1: 10.1.0.6\ndb2: 10.1.0.777", "db2: skipped, as 10.1.0.777 is not a valid address"),
+        ("all:\n hosts:\n  web1: {ip: 10.1.0.5}\n  db1: {ip: 10.1.0.6}\n  db2:", "all.hosts.db2: skipped"),
+    ],
+)
+def test_what_is_no_server_is_named(text: str, note: str) -> None:
+    assert servers(text) == TWO
+    (given,) = listed_servers(text).notes
+    assert note in given
+
+
+def test_servers_with_one_name_stay_apart() -> None:
+    assert list(servers("a.east.example.com 10.1.0.5\na.west.example.com 10.1.0.6")) == ["a-east", "a-west"]
+    suggestion = suggest(listed_servers("node 10.1.0.5\nnode 10.1.0.6\nnode 10.1.0.7"))
+    assert 'node = "10.1.0.5", node1 = "10.1.0.6", node2 = "10.1.0.7"' in suggestion.text
+    assert suggestion.notes[0] == "line 2: taken as another server than the node of line 1"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "name,role,ip\nserver1,web,10.1.0.5\nserver2,web,10.1.0.6\nserver3,db,10.1.0.7",
+        "[all]\nserver1 10.1.0.5\nserver2 10.1.0.6\nserver3 10.1.0.7\n[web]\nserver1\nserver2\n[db]\nserver3",
+        "web:\n  hosts:\n    10.1.0.5:\n    10.1.0.6:\ndb:\n  hosts:\n    10.1.0.7:",
+    ],
+)
+def test_roles_come_from_a_column_or_a_group(text: str) -> None:
+    assert re.search(r'(?m)^db = \{ \w+ = "10.1.0.7" \}$', suggest(listed_servers(text)).text)
+
+
+def test_with_too_few_servers_the_error_has_the_notes() -> None:
+    with pytest.raises(UserError, match="2 servers") as caught:
+        suggest(listed_servers(f"{LINES}db2 10.1.0.300"))
+    assert "line 3" in caught.value.detail
+
+
+def test_a_file_from_windows(tmp_path: Path) -> None:
+    (tmp_path / "servers").write_bytes(LINES.replace("\n", "\r\n").encode("utf-16"))
+    assert read_server_list(tmp_path / "servers") == listed_servers(LINES)
+
+
+ALIASES = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for n in range(1, 40))
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        (ALIASES, "too deep or too large"),
+        ("a: " + "[" * 5000, "too deep or too large"),
+        ("[" * 100_000, "too deep or too large"),
+        ('{"web1": "10.1.0.5",\n', "stdin:2:1: not JSON"),
+        ("name: a\nip: 10.1.0.5\nname: b\nip: 10.1.0.6", "stdin:3: name is defined twice"),
+    ],
+    ids=["aliases", "deep YAML", "deep JSON", "truncated", "twice"],
+)
+def test_what_cannot_be_read_is_refused(text: str, problem: str) -> None:
+    with pytest.raises(UserError, match=problem):
+        listed_servers(text)
