@@ -29,6 +29,8 @@ def servers(text: str) -> dict[str, set[str]]:
     [
         "City,Name,IP,Netmask,Gateway\nOslo,web1,10.1.0.5,255.255.0.0,10.1.0.1\nOslo,db1,10.1.0.6,255.255.0.0,10.1.0.2",
         'Note;Host name;IP address\n"old; slow";web1;10.1.0.5\n;db1;10.1.0.6\n;;\n',
+        'Name,Note,IP\nweb1,"was\n10.1.0.9",10.1.0.5\ndb1,,10.1.0.6',
+        "```yaml\n\x1b[32mweb1\x1b[0m:\u00a010.1.0.5\ndb1: 10.1.0.6\n```",
         "STATE NAME IPV4\nup web1 10.1.0.5\nup db1 10.1.0.6",
         "PLAN        NAME   IP\nsmall one   web1   10.1.0.5\n            db1    10.1.0.6  # was 10.1.0.9",
         "+--+\n| ID | Name | Networks |\n+--+\n| ab | web1 | lan=10.1.0.5 |\n| 12 | db1 | lan=10.1.0.6 |\n+--+",
@@ -162,8 +164,9 @@ ALIASES = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for 
         ("[" * 100_000, "too deep or too large"),
         ('{"web1": "10.1.0.5",\n', "stdin:2:1: not JSON"),
         ("name: a\nip: 10.1.0.5\nname: b\nip: 10.1.0.6", "stdin:3: name is defined twice"),
+        ("all:\n  hosts:\n\tweb1: {ip: 10.1.0.5}", "stdin:3:1: not YAML"),
     ],
-    ids=["aliases", "deep YAML", "deep JSON", "truncated", "twice"],
+    ids=["aliases", "deep YAML", "deep JSON", "truncated", "twice", "tab"],
 )
 def test_what_cannot_be_read_is_refused(text: str, problem: str) -> None:
     with pytest.raises(UserError, match=problem):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable
-from contextlib import suppress
 from pathlib import Path
 
 import yaml
@@ -21,6 +20,9 @@ from colonnade.spec.user_trees import read_json, read_yaml
 JSON = re.compile(r'\s*(\{\s*"|\[\s*["{\[])')
 TERRAFORM = re.compile(r'\s*[\w-]+ = ([\[{"<]|to(list|map|set)\()')
 """What `terraform output` prints without -json."""
+INVENTORY = re.compile(r"(?m)^[ \t]+hosts:")
+PASTED = re.compile(r"(?m)\x1b\[[\d;]*m|^(```|//).*")
+"""A terminal's colours, Markdown's fences, and comments, which JSON does not have."""
 
 
 def read_server_list(source: Path) -> Listing:
@@ -35,7 +37,7 @@ def read_server_list(source: Path) -> Listing:
 
 def listed_servers(text: str, where: str = STDIN) -> Listing:
     """Every server with an address, and a note for whatever else might have been one."""
-    return merge(_entries(text, where))
+    return merge(_entries(PASTED.sub("", text).replace("\u00a0", " "), where))
 
 
 def _entries(text: str, where: str) -> Iterable[Entry]:
@@ -45,13 +47,16 @@ def _entries(text: str, where: str) -> Iterable[Entry]:
         except json.JSONDecodeError as error:
             position = f"{where}:{error.lineno}:{error.colno}"
             raise UserError(position, f"not JSON: {error.msg}", "save the whole output of the command") from None
-    with suppress(yaml.YAMLError):
+    try:
         tree = read_yaml(_as_yaml(text) if TERRAFORM.match(text) else text, where)
-        # Most text is YAML of some kind.
-        entries = list(in_tree(tree)) if isinstance(tree, dict | list) else []
-        if any(isinstance(entry, Mention) and entry.addresses for entry in entries):
-            return entries
-    return in_lines(text)
+    except yaml.YAMLError as error:
+        if INVENTORY.search(text) and isinstance(error, yaml.MarkedYAMLError) and (mark := error.problem_mark):
+            position = f"{where}:{mark.line + 1}:{mark.column + 1}"
+            raise UserError(position, f"not YAML: {error.problem}", "correct the line; indent with spaces") from None
+        return in_lines(text)
+    # Most text is YAML of some kind.
+    entries = list(in_tree(tree)) if isinstance(tree, dict | list) else []
+    return entries if any(isinstance(entry, Mention) and entry.addresses for entry in entries) else in_lines(text)
 
 
 def _as_yaml(terraform: str) -> str:

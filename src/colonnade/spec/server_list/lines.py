@@ -24,17 +24,16 @@ from colonnade.spec.server_list.tables import Header, header_in, in_row
 SECTION = re.compile(r"\[([\w.-]+)(:vars|:children)?\]|([\w-]+):")
 """Of an Ansible inventory, or a heading like `db:`."""
 SSH_HOST = re.compile(r"(?im)^[ \t]*Host[ \t]+(\S+).*\n((?:[ \t]+.*\n)*?)[ \t]+HostName[ \t]+(\S+).*")
+QUOTED_CELL = re.compile(r'(?m)(?<![^,;\t\n])"(?:[^"]|"")*+"(?=[,;\t]|$)')
 NO_NAME = re.compile(
-    r"(?i)[0-9a-f]{8}-[0-9a-f-]{27}|i-[0-9a-f]{8,}|running|active|stopped|online|offline|on|off|ansible_\w+"
+    r"(?i)[0-9a-f]{8}-[0-9a-f-]{27}|i-[0-9a-f]{8,}|running|active|stopped|online|offline|on|off|ansible_\w+:?"
 )
 """An id or a status, which a table may begin with."""
 
 
 def in_lines(text: str) -> Iterator[Entry]:
     """Each line with text is a server, a heading, a comment, or is skipped."""
-    # The lines keep their numbers.
-    text = SSH_HOST.sub(lambda host: f"{host[1]} {host[3]}" + "\n" * host[0].count("\n"), text)
-    lines = [(f"line {number}", line) for number, line in enumerate(text.split("\n"), 1) if re.search(r"\w", line)]
+    lines = list(_numbered(text))
     header, first = _first_header([line for _, line in lines])
     group, kind = "", ""
     for index, (where, line) in enumerate(lines):
@@ -54,6 +53,16 @@ def in_lines(text: str) -> Iterator[Entry]:
             yield from in_row(where, header, cells, _name(bare), group)
         else:
             yield from in_line(where, bare, group)
+
+
+def _numbered(text: str) -> Iterator[tuple[str, str]]:
+    """Lines with text. A host of ssh_config becomes one line, and so does a row with line breaks in its cells."""
+    text = SSH_HOST.sub(lambda host: f"{host[1]} {host[3]}" + "\n" * host[0].count("\n"), text)
+    number = 1
+    for line in QUOTED_CELL.sub(lambda cell: cell[0].replace("\n", "\v"), text).split("\n"):
+        if re.search(r"\w", line):
+            yield f"line {number}", line.replace("\v", " ")
+        number += 1 + line.count("\v")
 
 
 def _first_header(lines: list[str]) -> tuple[Header | None, int]:
