@@ -23,6 +23,7 @@ from colonnade.release.build.requirements import Requirements
 from colonnade.release.build.source_tree import read
 from colonnade.release.build.wheels import Choice, Resolver, Target
 from colonnade.spec import atomic_files
+from colonnade.spec.user_text import read_text
 
 LEFT_OUT = ("/bin/", "/include/", "/.lock", "__pycache__/")
 """Scripts carry the operator's interpreter in their first line; headers are for compilers, which the servers do not
@@ -121,7 +122,7 @@ def settings(requirements: Requirements) -> list[tuple[str, str]]:
     folder = requirements.folder
     paths = [path for name in ("pyproject.toml", "uv.toml") if (path := folder / name).is_file()]
     # To search a folder with the packages of a front end takes long.
-    if any(BY_FILE.search(text) for text in (*requirements.lines, *(path.read_text() for path in paths))):
+    if any(BY_FILE.search(text) for text in (*requirements.lines, *(read_text(path, "replace") for path in paths))):
         paths += folder.rglob("*.whl")
     return sorted((path.name, _digest(path)) for path in paths)
 
