@@ -67,7 +67,8 @@ AREAS = {
     ),
     "images": Area(
         _in("lab", "images guestbook_image foreign_images container_engines"),
-        "release/build/image release/build/layer release/build/container onhost/layers",
+        "release/build/image release/build/layer release/build/container release/build/build_ "
+        "release/build/dockerignore onhost/layers",
     ),
     "machines": Area(
         _in("golden", "accepted") + _in("lab", "machines disk firewall thirty_machines"),
