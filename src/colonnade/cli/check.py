@@ -19,6 +19,7 @@ from colonnade.release.build.check import check as check_app
 from colonnade.release.build.uv import UnreachableError
 from colonnade.release.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.spec.checks.problems import fail_on
+from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates
 from colonnade.spec.sqlite_files import local_database_note
 
@@ -54,6 +55,7 @@ def _inspect(session: Session) -> list[Finding]:
 
 def check_apps(session: Session) -> None:
     """UserError for what would fail a deploy, as far as it is known without a server."""
+    refuse_unanswered(session.loaded.path)
     targets = build_targets(session)
     for app in session.site.apps:
         try:

@@ -25,6 +25,7 @@ from colonnade.release.build.bundle import Bundle, build
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
 from colonnade.release.upload import UploadProgress
+from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[
     bool, typer.Option("--reachable", help="skip servers that cannot be reached; they keep their release")
@@ -65,6 +66,7 @@ def deploy(
 ) -> None:
     """Build a release and deploy it, one server at a time. Rolls back if it is unhealthy."""
     session = open_session(file, environment)
+    refuse_unanswered(session.loaded.path)
     lower_priority(session)
     deployed = list[Deployed]()
     report = deployed.append if output == "json" else print_text

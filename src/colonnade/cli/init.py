@@ -7,12 +7,16 @@ from typing import Annotated
 
 import typer
 
-from colonnade.cli.common.session import log
+from colonnade.cli.common.options import OutputOption
+from colonnade.cli.common.session import log, print_json
+from colonnade.cli.output.init import as_document, left_out_lines, question_lines
 from colonnade.errors import UserError
 from colonnade.release.build.requirements import has_requirements
+from colonnade.release.recognition.deployment_files import deployment_files
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.recognise import recognise
 from colonnade.release.recognition.spec_text import spec_text
+from colonnade.release.recognition.valid_keys import drop_invalid
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.sqlite_files import local_database_note
@@ -38,24 +42,50 @@ ServersOption = Annotated[
 
 
 def init(
-    path: Annotated[Path, typer.Argument(help="Where to write it.")] = SPEC, servers: ServersOption = None
+    path: Annotated[Path, typer.Argument(help="Where to write it.")] = SPEC,
+    servers: ServersOption = None,
+    output: OutputOption = "text",
 ) -> None:
     """Create a colonnade.toml for the app in its folder. Reads the app's source and runs none of it."""
     table = _server_table(servers) if servers else ""
     if table and path.exists():
         log(f"{path} already exists and is not overwritten: put this in place of its [servers]")
-        print(table, end="")
+        if output == "json":
+            print_json({"version": 1, "servers": table})
+        else:
+            print(table, end="")
         return
     folder = path.absolute().parent
     app = recognise(folder) if folder.is_dir() and not path.exists() else None
+    if app:
+        drop_invalid(app, folder)
+        if output == "text" and sys.stdin.isatty() and sys.stderr.isatty():
+            _ask_dangerous(app)
+            drop_invalid(app, folder)
     text = spec_text(starter(), folder.name, app) if app else starter()
     _write(path, with_servers(text, table) if table else text)
+    notes = _notes(path.parent, app) if app else [_no_app(folder)]
     if app:
-        _report(path.parent, app)
+        _report(path.parent, app, notes)
     else:
-        log(NO_APP.format(folder=folder))
+        log(notes[0])
     missing = "`vip`" if table else "your servers"
     log(f"wrote {path}: fill in {missing}, or try it with `-e lab`")
+    for line in question_lines(app) if app else ():
+        log(line)
+    if output == "json":
+        print_json(as_document(path, app, notes))
+
+
+def _no_app(folder: Path) -> str:
+    files = ", ".join(map(str, deployment_files(folder)))
+    return NO_APP.format(folder=folder) + (f"\n  these files were not read: {files}" if files else "")
+
+
+def _ask_dangerous(app: FoundApp) -> None:
+    for entry in app.account.questions:
+        if entry.is_dangerous:
+            entry.answer(typer.confirm(str(entry), default=False, err=True))
 
 
 def _server_table(source: Path) -> str:
@@ -76,8 +106,8 @@ def _write(path: Path, text: str) -> None:
         raise UserError(str(path), f"cannot be written: {error.strerror}", "name a file in a folder of yours") from None
 
 
-def _report(folder: Path, app: FoundApp) -> None:
-    """What was found, what else was written, and what could not be known."""
+def _report(folder: Path, app: FoundApp, notes: list[str]) -> None:
+    """What was found, what else was written, and what was left out."""
     keys = app.keys | app.image
     entry = next(keys[key] for key in ("wsgi", "asgi", "dockerfile", "image", "command") if key in keys)
     log(f"found {app.framework}: {entry}{'' if app.path == '.' else f' in {app.path}'}")
@@ -85,9 +115,14 @@ def _report(folder: Path, app: FoundApp) -> None:
         if not (folder / name).exists():
             _write(folder / name, text)
             log(f"wrote {folder / name}: the app's settings on the site")
+    for line in (*left_out_lines(app), *(f"note: {note}" for note in notes)):
+        log(line)
+
+
+def _notes(folder: Path, app: FoundApp) -> list[str]:
+    notes = []
     if not app.image and not has_requirements(folder / app.path):
-        log("note: there are no requirements: write the app's packages to requirements.txt")
+        notes.append("there are no requirements: write the app's packages to requirements.txt")
     if note := local_database_note(folder / app.path):
-        log(f"note: {note}")
-    for remark in app.remarks:
-        log(f"note: {remark}")
+        notes.append(note)
+    return [*notes, *app.remarks]

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.cli.init import init
 from colonnade.model.app import App
-from colonnade.release.recognition.compose import container_port
+from colonnade.release.recognition.dockerfile import container_port
 from colonnade.spec import load
 
 DOCKERFILE = """\
@@ -73,9 +73,9 @@ def test_a_compose_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> N
     assert app.uploads
     assert app.uploads.path == "/app/photos"
     printed = capsys.readouterr().err
-    assert "db is replaced by the site's PostgreSQL" in printed
-    assert "proxy is replaced by the site's load balancers" in printed
-    assert "search is left out: it runs elasticsearch:9" in printed
+    assert "db (compose.yaml): replaced by the site's PostgreSQL" in printed
+    assert "proxy (compose.yaml): replaced by the site's load balancers" in printed
+    assert "search (compose.yaml): it runs elasticsearch:9" in printed
 
 
 def test_variables_of_an_env_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -86,11 +86,11 @@ def test_variables_of_an_env_file(tmp_path: Path, capsys: pytest.CaptureFixture[
     app = app_of(tmp_path)
     assert dict(app.env) == {"MAIL_FROM": "a b", "LEVEL": "debug", "COLOR": ""}
     assert app.secrets == ("API_TOKEN",)
-    assert "lost.env is not here" in capsys.readouterr().err
+    assert "lost.env (compose.yaml): it is not here" in capsys.readouterr().err
 
 
 def test_variables_have_the_values_that_compose_gives_them(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """But for those of the app that only `.env` has: any of them may be a secret."""
+    """But for those of `.env` that may be secret."""
     (tmp_path / ".env").write_text("TAG=7\nMAIL_URL=smtp://me:hidden@mail\n")
     lines = ("SITE: https://${HOST:-shop.example.com}/x", "MAIL: ${MAIL_URL}", "COLOR: ${COLOR}", "QUIET: true")
     keys = (
@@ -102,7 +102,8 @@ def test_variables_have_the_values_that_compose_gives_them(tmp_path: Path, capsy
     assert app.image
     assert (app.image.name, app.port) == ("ghcr.io/acme/shop:7", 8000)
     assert dict(app.env) == {"SITE": "https://shop.example.com/x", "MAIL": "", "COLOR": "", "QUIET": "true"}
-    assert "set in env what compose takes from your shell: MAIL, COLOR" in capsys.readouterr().err
+    printed = capsys.readouterr().err
+    assert all(f"{name} (compose.yaml): the project has no value for it" in printed for name in ("MAIL", "COLOR"))
 
 
 def test_a_database_is_never_the_app(tmp_path: Path) -> None:
@@ -129,8 +130,8 @@ def test_what_has_no_place_is_named(tmp_path: Path, capsys: pytest.CaptureFixtur
     (tmp_path / "compose.yaml").write_text(services)
     app_of(tmp_path)
     printed = capsys.readouterr().err
-    for key in ("privileged", "devices", "cap_add", "networks", "secrets"):
-        assert f"{key} of web is not supported" in printed
+    for key in ("privileged", "devices", "cap_add", "secrets"):
+        assert f"web.{key} (compose.yaml): it is not supported" in printed
     assert "it runs mysql:8, and the site has PostgreSQL" in printed
 
 
@@ -145,13 +146,11 @@ def test_a_python_app_needs_no_image(tmp_path: Path, capsys: pytest.CaptureFixtu
     ("stated", "port"),
     [
         ("80", 80),
-        (8000, 8000),
         ("8080:80/tcp", 80),
         ("127.0.0.1:8080:4000", 4000),
         ("3000-3005", 3000),
-        ({"target": 5000}, 5000),
         ("8000:${PORT}", None),
     ],
 )
-def test_the_port_inside(stated: int | str | dict[str, int], port: int | None) -> None:
+def test_the_port_inside(stated: str, port: int | None) -> None:
     assert container_port(stated) == port

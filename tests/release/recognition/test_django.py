@@ -31,7 +31,7 @@ def plain(tmp_path: Path) -> FoundApp:
         tmp_path,
         manage=SET.format("mysite.settings"),
         mysite__wsgi=SET.format("mysite.settings") + "application = get_wsgi_application()\n",
-        mysite__settings="ROOT_URLCONF = 'mysite.urls'\nMEDIA_ROOT = 'media'\n" + SQLITE,
+        mysite__settings="ROOT_URLCONF = 'mysite.urls'\nMEDIA_ROOT = 'media'\nMEDIA_URL = 'media/'\n" + SQLITE,
         mysite__urls=URLS.format(""),
     )
 

@@ -107,7 +107,7 @@ app = Flask(__name__)
     app = project(app=reading)
     assert app.env == {"POSTGRES_HOST": "${DATABASE_HOST}", "DB_USER": "${DATABASE_USER}", "REGION": ""}
     assert app.secrets == ["STRIPE_KEY"]
-    assert "values that only you know: REGION in env" in app.remarks
+    assert [entry.name for entry in app.account.questions] == ["REGION", "connection to POSTGRES_HOST"]
 
 
 @pytest.mark.parametrize(

@@ -2,168 +2,214 @@
 
 from __future__ import annotations
 
+import os
 import re
-import shlex
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from colonnade.release.recognition.compose_file import Service, read_services
-from colonnade.release.recognition.compose_variables import add_environment, pairs
-from colonnade.release.recognition.dockerfile import choose_health, read_dockerfile
+from colonnade.release.recognition.account import Risk
+from colonnade.release.recognition.compose_file import ComposeFile, Service
+from colonnade.release.recognition.dockerfile import add_health_check, add_ports, read_stages
+from colonnade.release.recognition.documents import as_command, as_list, as_table, as_text, read_text
+from colonnade.release.recognition.environment import add_variables
 from colonnade.release.recognition.found_app import FoundApp
+from colonnade.release.recognition.interpolation import Unresolved, assignments
+from colonnade.release.recognition.processes import DEVELOPMENT, add_process, add_web_command
+from colonnade.release.recognition.services import add_service, role_of
+from colonnade.release.recognition.variables import Variable, is_secret
+from colonnade.release.recognition.volumes import add_volumes, is_source
 
 FILES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
-REPLACED = (
-    (re.compile(r"postgres|postgis|timescale|pgbouncer"), "the site's PostgreSQL"),
-    (re.compile(r"redis|valkey|keydb|dragonfly"), "the site's Valkey"),
-    (re.compile(r"nginx|traefik|caddy|haproxy|certbot|letsencrypt"), "the site's load balancers and web servers"),
-)
-"""By the name of their image."""
-ONCE = re.compile(r"beat|sched|cron|clock")
-MIGRATION = re.compile(r"migrat")
-OTHER_DATABASES = re.compile(r"mysql|mariadb|percona|mongo")
+READ = ("build", "image", "command", "entrypoint", "environment", "env_file", "volumes", "profiles", "restart")
+READ_OF_WEB = (*READ, "ports", "expose", "healthcheck")
+NO_EFFECT = {
+    **dict.fromkeys(("version", "name", "container_name", "hostname", "labels"), "it only names things"),
+    **dict.fromkeys(("depends_on", "links", "networks"), "the app reaches the site's services by its variables"),
+    **dict.fromkeys(("init", "tty", "stdin_open", "logging", "pull_policy", "develop"), "systemd runs the app"),
+    "volumes": "the volumes of each service are listed",
+    "healthcheck": "systemd restarts a process that ends",
+    "user": "each app has its own user",
+}
 NO_PLACE = {
     "privileged": "an app is never root",
     "cap_add": "an app has no capabilities",
     "devices": "an app has no devices",
-    "networks": "an app reaches the site's services at the addresses in its variables",
     "secrets": "colonnade secrets set NAME makes a variable of one, not a file",
+    "working_dir": "commands start in the image's WORKDIR, or in the folder of a Python app",
 }
 """Keys of a service, and why."""
+DEVELOPMENT_STAGE = re.compile(r"dev(elop(ment)?)?|local|test")
 
 
-def recognise(root: Path) -> FoundApp | None:
-    """None where there is no such file, or no service in it that could be the app."""
-    path = next((root / name for name in FILES if (root / name).is_file()), None)
-    if path is None:
-        return None
-    services = read_services(path)
-    app_services = {
-        name: service for name, service in services.items() if not replacement(service) and not _stores(service)
-    }
-    built = {service["image"] for service in app_services.values() if "build" in service and "image" in service}
-    web = next(iter(sorted(app_services, key=lambda name: _rank(name, app_services[name], built))), None)
+def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
+    """The image of the web service; None where no service could be the app."""
+    web = _web_service(compose.services)
     if web is None:
         return None
-    app = FoundApp(path.name, ".")
-    _build(app, app_services[web], web)
-    _start(app, app_services[web])
-    add_environment(app, app_services[web], root)
-    app.remarks += [
-        f"{key} of {web} is not supported: {why}" for key, why in NO_PLACE.items() if app_services[web].get(key)
-    ]
-    for name, service in services.items():
-        if name != web:
-            _add(app, name, service, app_services[web])
-    _volumes(app, app_services[web])
-    _finish(app, app_services[web], root)
+    app, service = FoundApp(source, "."), compose.services[web]
+    if "build" not in service:
+        entry = app.account.declare("service", web, source)
+        app.put(entry, "image", as_text(service["image"]))
+        if isinstance(service["image"], Unresolved):
+            entry.ask("compose takes a part of the image's name from your shell. What is it? Set image", Risk.FAILURE)
+        return app
+    build = service["build"]
+    app.path = build["context"]
+    app.put(app.account.declare("service", web, source), "dockerfile", as_text(build.get("dockerfile", "Dockerfile")))
+    if "target" in build:
+        _add_target(app, root, as_text(build["target"]), source)
+    for name, value in as_table(build.get("args")).items():
+        entry = app.account.declare("build step", f"ARG {name}", source)
+        if isinstance(value, Unresolved) or (value and is_secret(name, value)):
+            entry.ask("the Dockerfile's default counts. Does it need a value in build_args or build_secrets?")
+        else:
+            app.put(entry, f"build_args.{name}", value)
+    others = (key for key in build if key not in ("context", "dockerfile", "target", "args"))
+    app.account.declare_keys(others, source, {}, f"{web}.build.")
     return app
 
 
-def replacement(service: Service) -> str | None:
-    """What the site has in its place."""
-    image = "" if "build" in service else str(service.get("image", ""))
-    return next((instead for pattern, instead in REPLACED if pattern.search(image)), None)
-
-
-def _stores(service: Service) -> bool:
-    return "build" not in service and bool(OTHER_DATABASES.search(str(service.get("image", ""))))
-
-
-def _rank(name: str, service: Service, built: Collection[str]) -> tuple[bool, bool, bool, bool]:
-    """Built here, also by another service; with a port for others or one inside; called as such."""
-    is_built = "build" in service or service.get("image") in built
-    return not is_built, "ports" not in service, "expose" not in service, name not in ("web", "app")
-
-
-def _build(app: FoundApp, service: Service, name: str) -> None:
-    build = service.get("build")
-    if build is None:
-        app.image["image"] = str(service.get("image", name))
-        return
-    table = {"context": build} if isinstance(build, str) else build
-    app.path = str(Path(table.get("context", ".")))
-    app.image["dockerfile"] = table.get("dockerfile", "Dockerfile")
-    if "target" in table:
-        app.image["target"] = table["target"]
-    app.build_args = dict(pairs(table.get("args")))
-
-
-def _start(app: FoundApp, service: Service) -> None:
-    for key in ("entrypoint", "command"):
-        if key in service:
-            app.image[key] = words(service[key])
-    ports = [*service.get("ports", ()), *service.get("expose", ())]
-    if ports and (port := container_port(ports[0])):
-        app.image["port"] = port
-
-
-def container_port(stated: int | str | Mapping[str, Any]) -> int | None:
-    """None where a variable without a default says it: then the image's EXPOSE counts."""
-    text = str(stated["target"] if isinstance(stated, Mapping) else stated)
-    match = re.search(r"(?:^|:)(\d+)(?:-\d+)?(?:/\w+)?$", text)
-    return int(match[1]) if match else None
-
-
-def words(command: str | list[str]) -> str:
-    """On one line, unless a script in quotes has several."""
-    if not isinstance(command, str):
-        return shlex.join(map(str, command))
-    has_script = re.search(r"""(["'])[^"']*\n[^"']*\1""", command)
-    return command.strip() if has_script else " ".join(command.split())
-
-
-def _add(app: FoundApp, name: str, service: Service, web: Service) -> None:
-    """A service beside the app's."""
-    short = re.sub(r"[^a-z0-9_]", "_", name.lower())[:21]
-    if instead := replacement(service):
-        app.remarks.append(f"{name} is replaced by {instead}")
-    elif _stores(service):
-        app.remarks.append(
-            f"{name} is left out: it runs {service['image']}, and the site has PostgreSQL. Move the data there, "
-            "or run that database elsewhere and name its address in env"
-        )
-    elif not _has_image_of(service, web):
-        what = "another image" if "build" in service else service.get("image", "nothing")
-        app.remarks.append(
-            f"{name} is left out: it runs {what}. An app of yours gets a table [apps.{short}] of its own"
-        )
-    elif "command" not in service:
-        app.remarks.append(f"{name} is left out: it starts the same as the app")
-    elif MIGRATION.search(name):
-        app.keys["migrate"] = words(service["command"])
-    elif ONCE.search(name):
-        app.jobs[short] = words(service["command"])
+def _add_target(app: FoundApp, root: Path, target: str, source: str) -> None:
+    entry = app.account.declare("build step", f"stage {target}", source)
+    stages = read_stages(read_text(root / app.path / str(app.image["dockerfile"])))
+    production = next((name for name in stages if re.fullmatch(r"prod(uction)?|release|runtime", name)), None)
+    if production and DEVELOPMENT_STAGE.fullmatch(target):
+        app.image["target"] = production
+        entry.ask(f"it is for development, so the spec has the stage {production}. Is that the right one?")
     else:
-        app.processes[short] = words(service["command"])
+        app.put(entry, "target", target)
+
+
+def _web_service(services: Mapping[str, Service], folder: str | None = None) -> str | None:
+    """`folder` is that of a Python app: its service is built from it or from a folder above."""
+    built = {as_text(service["image"]) for service in services.values() if "build" in service and "image" in service}
+
+    def rank(name: str) -> tuple[bool, ...]:
+        service = services[name]
+        is_built = "build" in service or as_text(service.get("image")) in built
+        is_named = name in ("web", "app", "django", "server", "backend", "api")
+        has_port = "ports" in service or "expose" in service
+        return not is_built, "profiles" in service, not (is_named and has_port), not has_port, not is_named
+
+    def can_be_app(service: Service) -> bool:
+        if "build" not in service:
+            return "image" in service and not role_of(as_text(service["image"]))
+        context = service["build"]["context"]
+        if role_of(as_text(service["build"].get("dockerfile")).rpartition("/")[0] or context):
+            return False
+        return folder is None or context == "." or f"{folder}/".startswith(f"{context}/")
+
+    return min((name for name, service in services.items() if can_be_app(service)), key=rank, default=None)
+
+
+def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) -> None:
+    """For an app that runs in an image, and for a Python app that does not."""
+    services = compose.services
+    for path in compose.files:
+        app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
+    app.account.declare_keys(compose.other_keys, source, NO_EFFECT)
+    web = _web_service(services, None if app.image else app.path)
+    own = [name for name in services if web and (name == web or _has_image_of(services[name], services[web]))]
+    for name in (name for name in services if name not in own):
+        build = services[name].get("build")
+        image = f"an image built from {build['context']}" if build else as_text(services[name].get("image"))
+        add_service(app, name, image or "no image", source)
+    if web is None:
+        return
+    _add_web(app, root, web, services[web], source)
+    awaited = {
+        name
+        for service in services.values()
+        for name, dependency in as_table(service.get("depends_on")).items()
+        if as_table(dependency).get("condition") == "service_completed_successfully"
+    }
+    for name in (name for name in own if name != web):
+        _add_worker(app, root, name, services[name], services[web], name in awaited, source)
+
+
+def _add_web(app: FoundApp, root: Path, name: str, service: Service, source: str) -> None:
+    command, entrypoint = as_command(service.get("command")), as_command(service.get("entrypoint"))
+    if "entrypoint" in service and app.image:
+        # compose drops the image's CMD with its ENTRYPOINT, and the spec's `entrypoint` keeps it.
+        app.put(app.account.declare("setting", f"{name}.entrypoint", source), "entrypoint", command and entrypoint)
+    if command or entrypoint or not app.image:
+        add_web_command(app, name, command or entrypoint, source)
+    ports = [as_table(port).get("target", port) for key in ("ports", "expose") for port in as_list(service.get(key))]
+    add_ports(app, list(map(as_text, ports)), source)
+    add_health_check(app, as_command(as_table(service.get("healthcheck")).get("test")), source)
+    add_volumes(app, _mounts(service), source)
+    variables = _variables(app, root, service, source)
+    is_for_development = DEVELOPMENT.search(command) or any(map(is_source, _mounts(service)))
+    if is_for_development:
+        question = "it mounts or watches the source, so it is for development. Are its values right for production?"
+        app.account.declare("setting", name, source).ask(question, Risk.FAILURE)
+    if is_for_development and not app.image:
+        for variable in variables:
+            app.account.declare("variable", variable.name, variable.source).leave_out("it is for development")
+    else:
+        add_variables(app, root, variables)
+    _add_other_keys(app, name, [key for key in service if key not in READ_OF_WEB], source)
+
+
+def _add_worker(
+    app: FoundApp, root: Path, name: str, service: Service, web: Service, is_awaited: bool, source: str
+) -> None:
+    if "profiles" in service:
+        app.account.declare("process", name, source).leave_out("compose starts it only on request: it has profiles")
+        return
+    entrypoint = as_command(service.get("entrypoint"))
+    own_entrypoint = "" if entrypoint == app.image.get("entrypoint") else entrypoint
+    command = f"{own_entrypoint} {as_command(service.get('command'))}".strip()
+    runs_once = is_awaited or service.get("restart") in ("no", "false")
+    if add_process(app, name, command, source, runs_once).state == "left out":
+        return
+    if own_entrypoint and app.image and app.image.get("entrypoint") != "":
+        question = 'its command starts through the entry point of the app. Is that right? If not, set entrypoint = ""'
+        app.account.declare("setting", f"{name}.entrypoint", source).ask(question)
+    for variable, value in service.get("environment", {}).items():
+        if web.get("environment", {}).get(variable) != value:
+            question = f"only {name} has this value, and all processes share env. Can it go there, or in the command?"
+            app.account.declare("variable", variable, source).ask(question, Risk.FAILURE)
+    add_volumes(app, (mount for mount in _mounts(service) if mount not in _mounts(web)), source)
+    own_keys = [key for key in service if service[key] != web.get(key) and (key == "env_file" or key not in READ)]
+    _add_other_keys(app, name, own_keys, source)
+
+
+def _add_other_keys(app: FoundApp, name: str, keys: list[str], source: str) -> None:
+    for key in (key for key in keys if key in NO_PLACE):
+        question = f"it is not supported: {NO_PLACE[key]}. Does the app work without it?"
+        app.account.declare("setting", f"{name}.{key}", source).ask(question, Risk.FAILURE)
+    app.account.declare_keys((key for key in keys if key not in NO_PLACE), source, NO_EFFECT, f"{name}.")
+
+
+def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list[Variable]:
+    """`environment` counts before a file, and a later file before an earlier one."""
+    variables = dict[str, Variable]()
+    for file in service.get("env_file", ()):
+        entry = app.account.declare("file", file, source)
+        if (root / file).is_file():
+            entry.use("apps.web")
+        else:
+            entry.ask("it is not here. Which variables does it have? Add them to env and secrets", Risk.FAILURE)
+        values = assignments(read_text(root / file), {})
+        variables |= {name: Variable(name, file, value) for name, value in values.items()}
+    variables |= {name: Variable(name, source, value) for name, value in service.get("environment", {}).items()}
+    return list(variables.values())
 
 
 def _has_image_of(service: Service, web: Service) -> bool:
-    if "build" in service:
-        return bool(service["build"] == web.get("build"))
+    if "build" in service and "build" in web:
+        defaults = {"context": ".", "dockerfile": "Dockerfile", "target": None}
+        return all(service["build"].get(key, value) == web["build"].get(key, value) for key, value in defaults.items())
     return "image" in service and service["image"] == web.get("image")
 
 
-def _volumes(app: FoundApp, service: Service) -> None:
-    """Named volumes keep data; folders of this computer are for development."""
-    volumes = [
-        v if isinstance(v, str) else f"{v.get('source', '')}:{v.get('target', '')}" for v in service.get("volumes", ())
-    ]
-    kept = [volume.split(":")[1] for volume in volumes if re.match(r"\w[\w.-]*:/", volume)]
-    if kept:
-        app.uploads = kept[0]
-    if len(kept) > 1:
-        app.remarks.append(f"only one folder can be kept, {kept[0]}: see what {', '.join(kept[1:])} is for")
+def _mounts(service: Service) -> list[str]:
+    return [_mount(volume) for volume in as_list(service.get("volumes"))]
 
 
-def _finish(app: FoundApp, service: Service, root: Path) -> None:
-    """The Dockerfile tells what compose does not."""
-    check = (service.get("healthcheck") or {}).get("test")
-    if check:
-        choose_health(app, words(check))
-    file = root / app.path / str(app.image.get("dockerfile", ""))
-    if file.is_file():
-        read_dockerfile(app, file)
-    elif not check:
-        choose_health(app, "")
+def _mount(volume: Any) -> str:
+    if not isinstance(volume, dict):
+        return as_text(volume)
+    return f"{volume.get('source', '')}:{volume.get('target', '')}:{'ro' if volume.get('read_only') == 'true' else ''}"

@@ -9,6 +9,7 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.release.build.app_servers import SITE_SETTINGS
 from colonnade.release.recognition import health
+from colonnade.release.recognition.django_files import Settings, add_media, review_settings
 from colonnade.release.recognition.django_settings import DATABASE, site_settings
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.settings_modules import (
@@ -18,7 +19,6 @@ from colonnade.release.recognition.settings_modules import (
     settings_module,
 )
 from colonnade.release.recognition.sources import Module, argument, name_of, named_from, text_of, texts_in
-from colonnade.release.recognition.uploads import uploads_folder
 from colonnade.release.recognition.workers import installed_apps
 
 MOST = 1000
@@ -39,9 +39,12 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     settings = settings_for_servers(settings, project_modules)
     app = FoundApp("Django", folder.relative_to(root).as_posix())
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
-    app.keys[kind] = f"{entry.name}:application"
+    web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
+    app.put(web, kind, f"{entry.name}:application")
     chain = settings_chain(folder, settings)
-    _serve(app, settings, chain, "python manage.py" if manage else "django-admin")
+    own = Settings(root, chain)
+    _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
+    review_settings(app, own)
     pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
     return app
@@ -73,16 +76,13 @@ def _entry(modules: Iterable[Module]) -> Module | None:
     return by_name.get("wsgi") or asgi
 
 
-def _serve(app: FoundApp, settings: str, chain: tuple[Module, ...], manage: str) -> None:
+def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, ...], manage: str) -> None:
     """The project's own settings are written for a developer's computer: the site's are in a file beside manage.py."""
-    values = {name: value for module in chain for name, value in module.values.items()}
-    texts = {text for module in chain for text in texts_in(module.tree)}
+    values = own.values
+    texts = {text for module in own.chain for text in texts_in(module.tree)}
     spatial = any("postgis" in text or "spatialite" in text for text in texts)
-    if "MEDIA_ROOT" in values and not _stores_elsewhere(values):
-        app.uploads, app.uploads_url = uploads_folder(chain) or "media", "/media/"
-    text = site_settings(
-        settings, spatial, "wagtail" in texts, app.uploads, app.uploads_url, _has_static_elsewhere(values)
-    )
+    url = add_media(app, own, modules) if "MEDIA_ROOT" in values and not _stores_elsewhere(values) else None
+    text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
     if "node_modules" in texts:
         app.remarks.append(
             "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"
@@ -95,6 +95,9 @@ def _serve(app: FoundApp, settings: str, chain: tuple[Module, ...], manage: str)
         "collect": f"{manage} collectstatic --noinput",
         "migrate": f"{manage} migrate --noinput",
     }
+    if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
+        app.keys["collect"] += f" && {manage} compress --force"
+        app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
 
 
 def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:

@@ -39,8 +39,7 @@ STATIC_ROOT = Path(__file__).parent / "staticfiles"
 '''
 
 UPLOADS = """
-# What visitors upload is the same on all app servers, and nginx serves it.
-MEDIA_URL = "{url}"
+# What visitors upload is the same on all app servers.
 MEDIA_ROOT = Path(__file__).parent / "{folder}"
 """
 
@@ -62,7 +61,8 @@ def site_settings(
 ) -> str:
     """The file for a project whose settings are in this module. `spatial`: it stores places on a map. `wagtail`: its
     pages are in this CMS. `uploads` is its folder for files of visitors. `static_elsewhere`: in an object store."""
-    text = TEXT + (OWN_STATIC if static_elsewhere else "") + (UPLOADS if uploads else "") + (WAGTAIL if wagtail else "")
+    media = (UPLOADS if uploads else "") + ('MEDIA_URL = "{url}"\n' if url else "")
+    text = TEXT + (OWN_STATIC if static_elsewhere else "") + media + (WAGTAIL if wagtail else "")
     return text.format(
         settings=settings,
         folder=uploads,

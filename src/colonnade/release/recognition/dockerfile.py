@@ -3,53 +3,121 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from pathlib import Path
+from collections.abc import Sequence
+from pathlib import Path, PurePosixPath
 
-from colonnade.release.recognition import health
+from colonnade.release.recognition.account import Risk
+from colonnade.release.recognition.documents import read_text
 from colonnade.release.recognition.found_app import FoundApp
+from colonnade.release.recognition.processes import DESTRUCTIVE
+from colonnade.release.recognition.services import role_of
+from colonnade.release.recognition.volumes import UPLOADS, add_volumes, add_writable, keep_folder
 
 NAMES = ("Dockerfile", "Containerfile")
+MANIFESTS = ("package.json", "go.mod", "Gemfile", "composer.json", "mix.exs", "Cargo.toml", "pom.xml")
 PAGE = re.compile(r"https?://[^/\s'\"]+(/[A-Za-z0-9/_.-]+)")
 OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
+APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
+Stage = list[tuple[str, str]]
+"""Instructions with their arguments, after those of the stage that it is built on."""
 
 
-def recognise(root: Path) -> FoundApp | None:
-    name = next((name for name in NAMES if (root / name).is_file()), None)
-    if name is None:
+def recognise(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    """By the Dockerfile nearest to the root."""
+    file = next((file for file in files if file.name in NAMES and not role_of(file.parent.name)), None)
+    if file is None:
         return None
-    app = FoundApp("Dockerfile", ".")
-    app.image["dockerfile"] = name
-    read_dockerfile(app, root / name)
+    is_own_project = any((root / file.parent / name).is_file() for name in MANIFESTS)
+    context = file.parent if is_own_project else PurePosixPath()
+    app = FoundApp("Dockerfile", str(context))
+    app.put(app.account.declare("file", str(file), str(file)), "dockerfile", str(file.relative_to(context)))
+    if file.parent.name:
+        question = f'the image is built from the folder "{context}". Is that right? If not, change path and dockerfile'
+        app.account.declare("build step", "context", str(file)).ask(question)
     return app
 
 
-def read_dockerfile(app: FoundApp, path: Path) -> None:
-    """Port, health page and writable folders, where nothing else has named them."""
-    instructions = dict(last_stage(path.read_text(encoding="utf-8", errors="replace")))
-    if port := re.match(r"\d+", instructions.get("EXPOSE", "")):
-        app.image.setdefault("port", int(port[0]))
-    folders = [name for words in OWNED.findall(instructions.get("RUN", "")) for name in words.split() if name != "."]
-    if folders:
-        app.image.setdefault("writable", folders)
-    choose_health(app, instructions.get("HEALTHCHECK", ""))
+def read_dockerfile(app: FoundApp, root: Path) -> None:
+    """Port, health page and folders of the stage that runs."""
+    source = str(PurePosixPath(app.path) / str(app.image["dockerfile"]))
+    if not any(entry.name == source for entry in app.account.entries):
+        app.account.declare("file", source, source).use("dockerfile")
+    stages = read_stages(read_text(root / source))
+    stage = stages.get(str(app.image.get("target")).lower()) or next(reversed(stages.values()), [])
+
+    def arguments(instruction: str) -> list[str]:
+        return [argument for name, argument in stage if name == instruction]
+
+    add_ports(app, " ".join(arguments("EXPOSE")[::-1]).split(), source)
+    add_volumes(app, re.findall(r"/[^\s\",\]]*", " ".join(arguments("VOLUME"))), source)
+    for folder in " ".join(OWNED.findall("\n".join(arguments("RUN")))).split():
+        _add_owned(app, folder, source)
+    _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
+    add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
+    start = " ".join(re.findall(r'[^\s",\[\]]+', " ".join(arguments("CMD")[-1:])))
+    if "command" not in app.keys and DESTRUCTIVE.search(start.lower()):
+        question = f"`{start}` may change or delete data each time a worker starts. Is it safe? If not, set command"
+        entry = app.account.declare("process", "CMD", source)
+        entry.ask(question, Risk.DESTRUCTIVE)
 
 
-def choose_health(app: FoundApp, check: str) -> None:
-    """The page that a container's health check asks for."""
-    if "health" in app.keys:
+def _add_owned(app: FoundApp, folder: str, source: str) -> None:
+    if folder == ".":
         return
-    if page := PAGE.search(check):
-        app.keys["health"] = page[1]
+    entry = app.account.declare("volume", folder, source)
+    if app.uploads and app.uploads.startswith(f"{folder}/"):
+        entry.leave_out(f"{app.uploads} in it is kept")
+    elif UPLOADS.search(folder) or PurePosixPath(folder).name == "data":
+        keep_folder(app, entry)
     else:
-        health.choose(app, (), "/")
+        add_writable(app, entry, [folder])
 
 
-def last_stage(text: str) -> Iterator[tuple[str, str]]:
-    """Its instructions, of which the last of each kind counts; all of RUN in one text."""
-    lines = re.sub(r"(?m)^\s*#.*\n", "", text).replace("\\\n", " ").splitlines()
-    starts = [i for i, line in enumerate(lines) if re.match(r"(?i)\s*FROM\s", line)]
-    instructions = [line.split(None, 1) for line in lines[starts[-1] if starts else 0 :] if len(line.split()) > 1]
-    yield from ((name.upper(), value) for name, value in instructions if name.upper() != "RUN")
-    yield "RUN", "\n".join(part for name, value in instructions if name.upper() == "RUN" for part in value.split("&&"))
+def _add_base_image(app: FoundApp, image: str, source: str) -> None:
+    if re.search(r"(^|/)php:.*apache", image):
+        add_writable(app, app.account.declare("setting", f"FROM {image}", source), APACHE)
+    elif re.search(r"nginx|httpd|apache|openresty", image):
+        question = "the image is read-only, and its server writes a PID file and caches. Which folders go in writable?"
+        app.account.declare("setting", f"FROM {image}", source).ask(question, Risk.FAILURE)
+
+
+def add_ports(app: FoundApp, ports: Sequence[str], source: str) -> None:
+    """The first one is taken for HTTP."""
+    for stated in ports:
+        entry, port = app.account.declare("port", stated, source), container_port(stated)
+        if not app.image:
+            entry.leave_out("the site gives each worker its port")
+        elif port is None:
+            entry.ask("a variable holds it. Does the app read $PORT? If not, set port")
+        else:
+            app.put(entry, "port", port)
+
+
+def container_port(stated: str) -> int | None:
+    """None where a variable without a default says it."""
+    match = re.search(r"(?:^|:)(\d{1,5})(?:-\d+)?(?:/\w+)?$", stated)
+    return int(match[1]) if match else None
+
+
+def add_health_check(app: FoundApp, check: str, source: str) -> None:
+    """`check` is a command that requests a page, or the page's path."""
+    page = PAGE.search(check) or re.fullmatch(r"(/[\w/.-]*)", check)
+    if page:
+        app.put(app.account.declare("setting", "health check", source), "health", page[1])
+    elif check:
+        app.account.declare("setting", "health check", source).leave_out("it requests no page")
+
+
+def read_stages(text: str) -> dict[str, Stage]:
+    """By name, or by number for those without one."""
+    stages, stage = dict[str, Stage](), Stage()
+    for line in re.sub(r"\\[ \t]*\n", " ", re.sub(r"(?m)^[ \t]*#.*\n", "", text)).splitlines():
+        match = re.fullmatch(r"\s*(\w+)\s+(?:--platform=\S+\s+)?(\S.*)", line)
+        if match and match[1].upper() == "FROM":
+            base, *rest = match[2].split()
+            stage = list(stages.get(base.lower(), [("FROM", base)]))
+            stages[rest[-1].lower() if rest else str(len(stages))] = stage
+        elif match:
+            stage.append((match[1].upper(), match[2]))
+    return stages

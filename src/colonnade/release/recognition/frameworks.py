@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Iterable, Mapping
 
 from colonnade.release.recognition.mounts import origin
 from colonnade.release.recognition.sources import Module, name_of
@@ -32,13 +33,21 @@ CLASSES = {
 NAMES = frozenset(name.rpartition(".")[2] for name in CLASSES)
 
 
-def framework(module: Module, call: ast.Call) -> str:
+def framework(module: Module, call: ast.Call, subclasses: Mapping[str, str]) -> str:
     """Whose application the call makes; empty for other calls."""
     name = name_of(call.func)
+    name = subclasses.get(name, name)
     last = name.rpartition(".")[2]
     if last in NAMES:
         return CLASSES.get(".".join(origin(module, name))) or CLASSES.get(name, "")
     return last if last in KINDS else ""
+
+
+def subclasses_in(modules: Iterable[Module]) -> dict[str, str]:
+    """The project's own classes of applications, with the framework's class that each derives from."""
+    classes = (node for module in modules for node in module.tree.body if isinstance(node, ast.ClassDef))
+    bases = ((node.name, name_of(base).rpartition(".")[2]) for node in classes for base in node.bases)
+    return {name: base for name, base in bases if base in KINDS}
 
 
 def entry_point(kind: str, module: str, name: str) -> str:

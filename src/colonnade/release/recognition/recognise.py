@@ -2,17 +2,51 @@
 
 from __future__ import annotations
 
-from pathlib import Path
+from collections.abc import Sequence
+from pathlib import Path, PurePosixPath
 
-from colonnade.release.recognition import compose, django, dockerfile, web_app
+from colonnade.errors import UserError
+from colonnade.release.recognition import compose, django, dockerfile, health, web_app
+from colonnade.release.recognition.account import Kind, Risk
+from colonnade.release.recognition.compose_file import read_compose
+from colonnade.release.recognition.deployment_files import deployment_files, list_unread, read_files
+from colonnade.release.recognition.environment import add_variables
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.sources import DEVELOPERS, Module, named_from, read_modules
-from colonnade.release.recognition.variables import database_url, dialects, fill, variables
+from colonnade.release.recognition.python_needs import add_needs
+from colonnade.release.recognition.site_values import database_url
+from colonnade.release.recognition.sources import DEVELOPERS, named_from, read_modules
+from colonnade.release.recognition.stacks import add_conventions
+from colonnade.release.recognition.variables import dialects, variables
 from colonnade.release.recognition.workers import add_workers
+
+PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
+"""A project with one of these has its compose file for development."""
 
 
 def recognise(root: Path) -> FoundApp | None:
     """The Python application in `root`, else one with a compose file or a Dockerfile; None where there is none."""
+    files = deployment_files(root)
+    app = _python_app(root, files)
+    if app is None or _is_tool(app, root):
+        app = _image_app(root, files)
+    if app:
+        list_unread(app, files)
+        if app.secrets:
+            app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
+    return app
+
+
+def _is_tool(app: FoundApp, root: Path) -> bool:
+    """Whether a Python app is in a subfolder of a project in another language. package.json is no sign of that."""
+    manifests = (name for name in dockerfile.MANIFESTS if name != "package.json")
+    return app.path != "." and (root / "Dockerfile").is_file() and any((root / name).is_file() for name in manifests)
+
+
+def _compose_name(root: Path) -> str | None:
+    return next((name for name in compose.FILES if (root / name).is_file()), None)
+
+
+def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     modules = tuple(module for module in read_modules(root) if module.path.stem not in DEVELOPERS)
     if app := django.recognise(root, modules):
         modules = tuple(named_from(root / app.path, m) for m in modules if m.path.is_relative_to(root / app.path))
@@ -20,26 +54,54 @@ def recognise(root: Path) -> FoundApp | None:
     elif app := web_app.recognise(root, modules):
         add_workers(app, modules)
     else:
-        return compose.recognise(root) or dockerfile.recognise(root)
-    _fill_variables(app, modules)
-    if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
-        kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
-        app.remarks.append(
-            f'{file} is not used; to run the app in its image, write dockerfile = "{file}" instead of {kind}'
-        )
-    return app
-
-
-def _fill_variables(app: FoundApp, modules: tuple[Module, ...]) -> None:
-    app_variables = variables(modules)
-    filled = fill(app_variables)
-    app.env = {**filled.env, **app.env}
+        return None
+    app_variables = variables(root, modules)
     url = database_url(text for module in modules for text in dialects(module))
     if url and "DATABASE_URL" in {variable.name for variable in app_variables}:
         app.env["DATABASE_URL"] = url
-    app.secrets += filled.secrets
-    app.env |= dict.fromkeys(filled.open, "")
-    if filled.secrets:
-        app.remarks.append(f"secrets that only you have: colonnade secrets set {filled.secrets[0]}")
-    if filled.open:
-        app.remarks.append(f"values that only you know: {', '.join(filled.open)} in env")
+    read_files(app, root, files)
+    if name := _compose_name(root):
+        try:
+            compose.read_services(app, root, read_compose(root, root / name), name)
+        except UserError as error:
+            question = f"{error.problem}. Which commands, variables and volumes does it have?"
+            app.account.declare("file", name, name).ask(question, Risk.FAILURE)
+    add_variables(app, root, app_variables)
+    add_needs(app, root)
+    _declare_suggested(app)
+    if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
+        kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
+        source = str(PurePosixPath(app.path, file))
+        reason = f'to run the app in its image, write dockerfile = "{file}" instead of {kind}'
+        app.account.declare("file", source, source).leave_out(reason)
+    return app
+
+
+def _declare_suggested(app: FoundApp) -> None:
+    """Commands and folders that only the source tells of."""
+    keys: dict[str, Kind] = {key: "build step" for key in ("collect", "migrate") if key in app.keys}
+    keys |= {f"{table}.{name}": "process" for table in ("processes", "jobs") for name in getattr(app, table)}
+    if app.uploads:
+        keys["uploads"] = "volume"
+    for key, kind in keys.items():
+        if not app.account.used_for(key):
+            app.account.declare(kind, key.rpartition(".")[2], "the source").use(key)
+
+
+def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    app = dockerfile.recognise(root, files)
+    name = None if app and set(PLATFORMS) & set(files) else _compose_name(root)
+    if name:
+        services = read_compose(root, root / name)
+        app = compose.recognise(root, services, name) or app
+        if app:
+            compose.read_services(app, root, services, name)
+    if app is None:
+        return None
+    read_files(app, root, files)
+    if "dockerfile" in app.image:
+        add_conventions(app, root)
+        dockerfile.read_dockerfile(app, root)
+    if "health" not in app.keys:
+        health.choose(app, (), "/")
+    return app

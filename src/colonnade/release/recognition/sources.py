@@ -93,10 +93,10 @@ def import_root(root: Path, path: Path) -> Path:
     return folder
 
 
-def python_files(root: Path) -> Iterator[Path]:
+def python_files(root: Path, skipped: frozenset[str] = SKIPPED) -> Iterator[Path]:
     for folder, folders, files in os.walk(root):
         directory = Path(folder)
-        folders[:] = [n for n in folders if n not in SKIPPED and n[0] != "." and not is_environment(directory / n)]
+        folders[:] = [n for n in folders if n not in skipped and n[0] != "." and not is_environment(directory / n)]
         yield from (
             directory / name for name in files if name.endswith(".py") and not name.startswith(("test_", "conftest"))
         )

@@ -1,87 +1,57 @@
-"""The environment variables that a project reads, and which of them the site can fill in."""
+"""The environment variables that the source of a Python project reads."""
 
 from __future__ import annotations
 
 import ast
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from pathlib import Path
 
-from colonnade.components.app.environment import SET
 from colonnade.release.recognition.sources import Module, argument, name_of, text_of, texts_in
 
 READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "config")
 """`config` is python-decouple's."""
-DATABASE = r"(?:DATABASE|DB|POSTGRES|POSTGRESQL|PG|SQL|RDS)"
-CACHE = r"(?:REDIS|VALKEY|CACHE|BROKER|CELERY_BROKER|CELERY_RESULT|RESULT|RQ|RQ_REDIS|DRAMATIQ_BROKER|CHANNEL)"
-OWN = r"(?:(?<!_)|(?<=SITE_)|(?<=APP_)|(?<=WEB_)|(?<=PUBLIC_)|(?<=DJANGO_))"
-"""No domain of a mail service or an object store."""
-DIALECT = re.compile(r"^postgresql\+\w+(?=://)")
-KNOWN = tuple(
-    (re.compile(rf"^(?:\w+_)?(?:{pattern})$"), value)
-    for pattern, value in (
-        (rf"{DATABASE}_?(?:URL|URI|DSN)|SQLALCHEMY_DATABASE_URI", "${DATABASE_URL}"),
-        (rf"{DATABASE}_?(?:HOST|HOSTNAME|SERVER)", "${DATABASE_HOST}"),
-        (rf"{DATABASE}_?PORT", "${DATABASE_PORT}"),
-        (rf"{DATABASE}_?(?:NAME|DB|DATABASE)", "${DATABASE_NAME}"),
-        (rf"{DATABASE}_?(?:USER|USERNAME)", "${DATABASE_USER}"),
-        (rf"{DATABASE}_?(?:PASSWORD|PASSWD|PASS|PWD)", "${DATABASE_PASSWORD}"),
-        (
-            rf"{CACHE}_?(?:URL|URI|LOCATION)|(?:CELERY|RESULT)_BACKEND|CELERY_BROKER|(?<!USE_)(?<!ENABLE_)REDIS",
-            "${REDIS_URL}",
-        ),
-        (r"(?:REDIS|VALKEY)_?HOST", "${VALKEY_HOST}"),
-        (r"(?:REDIS|VALKEY)_?PORT", "${VALKEY_PORT}"),
-        (r"(?:REDIS|VALKEY)_?(?:USER|USERNAME)", "${VALKEY_USER}"),
-        (r"(?:REDIS|VALKEY)_?(?:PASSWORD|PASS)", "${VALKEY_PASSWORD}"),
-        (r"SECRET_KEY", "${SECRET_KEY}"),
-        (rf"ALLOWED_HOSTS?|SERVER_NAME|{OWN}DOMAIN(?:_NAME)?", "${DOMAIN}"),
-        (r"CSRF_TRUSTED_ORIGINS|(?:SITE|BASE|PUBLIC|FRONTEND)_URL", "https://${DOMAIN}"),
-        (r"DEBUG", "0"),
-    )
-)
-SECRET = re.compile(r"PASSWORD|SECRET|TOKEN|KEY|DSN|CREDENTIAL")
+SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
+WITH_PASSWORD = re.compile(r"://[^/\s]*:[^/\s]*@")
 
 
 @dataclass(frozen=True, slots=True)
 class Variable:
-    """One that the project reads."""
+    """One that the project reads or sets."""
 
     name: str
-    required: bool
-    """The project does not start without it."""
+    source: str
+    value: str | None = None
+    """None where the project has none, or one that is computed."""
+    required: bool = True
+    """False: the app has a default, which `value` is."""
+    switch: str | None = None
+    """It is read only while this variable is on, which it is not by default."""
+    is_confidential: bool = False
+    """The project keeps it with its secrets."""
 
 
-@dataclass(frozen=True, slots=True)
-class Filled:
-    """What of them goes into the spec."""
-
-    env: dict[str, str]
-    secrets: tuple[str, ...]
-    open: tuple[str, ...]
-    """Required ones of which only the operator knows the value."""
+def is_secret(name: str, value: str | None) -> bool:
+    """A switch such as USE_TOKENS=true is none."""
+    if (value or "").lower() in ("true", "false"):
+        return False
+    return bool(SECRET.search(name.upper()) or WITH_PASSWORD.search(value or ""))
 
 
-def variables(modules: Iterable[Module]) -> tuple[Variable, ...]:
+def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
     """Each once; required when one place needs it."""
-    required_by_name = dict[str, bool]()
-    for variable in (variable for module in modules for variable in _of_module(module)):
-        required_by_name[variable.name] = required_by_name.get(variable.name, False) or variable.required
-    return tuple(Variable(name, required) for name, required in required_by_name.items())
+    by_name = dict[str, Variable]()
+    for module in modules:
+        source, switches = module.path.relative_to(root).as_posix(), _switches(module)
+        for node, variable in _of_module(module):
+            read = replace(variable, source=source, switch=switches.get(node))
+            by_name[read.name] = max(by_name.get(read.name, read), read, key=_need)
+    return tuple(by_name.values())
 
 
-def fill(app_variables: Iterable[Variable]) -> Filled:
-    env, secrets, unknown = dict[str, str](), list[str](), list[str]()
-    for variable in app_variables:
-        name = variable.name
-        value = next((value for pattern, value in KNOWN if pattern.match(name.upper())), None)
-        if name in SET:
-            continue  # Every app has it.
-        if value is not None:
-            env[name] = value
-        elif variable.required:
-            (secrets if SECRET.search(name.upper()) else unknown).append(name)
-    return Filled(env, tuple(secrets), tuple(unknown))
+def _need(variable: Variable) -> tuple[bool, bool]:
+    return variable.required and not variable.switch, variable.required
 
 
 def dialects(module: Module) -> Iterator[str]:
@@ -91,25 +61,36 @@ def dialects(module: Module) -> Iterator[str]:
         yield "postgresql+asyncpg://"
 
 
-def database_url(texts: Iterable[str]) -> str | None:
-    """With the driver that the first of these URLs names, as `postgresql+asyncpg://`; None where none does."""
-    dialect = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
-    place = "${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
-    return f"{dialect}://{place}" if dialect else None
+def _switches(module: Module) -> dict[ast.AST, str]:
+    """Nodes below `if env.bool("NAME", False):`, also where a name holds that value."""
+    switches = dict[ast.AST, str]()
+    for node in (node for node in ast.walk(module.tree) if isinstance(node, ast.If)):
+        test = module.values.get(name_of(node.test), node.test)
+        switch = next(_of_call(test), None) if isinstance(test, ast.Call) else None
+        if isinstance(test, ast.Call) and switch and not switch.required:
+            default = argument(test, 1, "default")
+            if default is None or (isinstance(default, ast.Constant) and not default.value):
+                switches |= {inner: switch.name for statement in node.body for inner in ast.walk(statement)}
+    return switches
 
 
-def _of_module(module: Module) -> Iterator[Variable]:
+def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
     optional = frozenset(_looked_for(module))
     for node in ast.walk(module.tree):
         if isinstance(node, ast.Subscript):
             # A WSGI request's `environ` is another one.
             if name_of(node.value) == "os.environ" and isinstance(node.ctx, ast.Load) and text_of(node.slice):
                 name = str(text_of(node.slice))
-                yield Variable(name, name not in optional)
+                yield node, Variable(name, "", required=name not in optional)
         elif isinstance(node, ast.Call):
-            yield from _of_call(node)
+            yield from ((node, variable) for variable in _of_call(node))
         elif isinstance(node, ast.ClassDef) and any(name_of(base).endswith("BaseSettings") for base in node.bases):
-            yield from _of_settings(node)
+            yield from ((node, variable) for variable in _of_settings(node))
+
+
+def literal(node: ast.expr | None) -> str | None:
+    """A text, a number or a truth value, as a variable would hold it."""
+    return str(node.value) if isinstance(node, ast.Constant) and node.value is not None else None
 
 
 def _looked_for(module: Module) -> Iterator[str | None]:
@@ -123,13 +104,13 @@ def _of_call(call: ast.Call) -> Iterator[Variable]:
     function = name_of(call.func)
     name = text_of(argument(call, 0, "name"))
     if function == "dj_database_url.config":
-        yield Variable(text_of(argument(call, 9, "env")) or "DATABASE_URL", False)
+        yield Variable(text_of(argument(call, 9, "env")) or "DATABASE_URL", "", required=False)
     elif name and re.fullmatch(r"[A-Za-z_]\w*", name):
-        if function in READERS:
-            optional = function != "config" or argument(call, 1, "default") is not None
-            yield Variable(name, not optional)
-        elif function == "env" or function.startswith("env."):
-            yield Variable(name, argument(call, 1, "default") is None)
+        default = argument(call, 1, "default")
+        if function in ("config", "env") or function.startswith("env."):
+            yield Variable(name, "", literal(default), required=default is None)
+        elif function in READERS:
+            yield Variable(name, "", literal(default), required=False)
 
 
 def _of_settings(definition: ast.ClassDef) -> Iterator[Variable]:
@@ -143,4 +124,4 @@ def _of_settings(definition: ast.ClassDef) -> Iterator[Variable]:
             and isinstance(field.target, ast.Name)
             and field.target.id != "model_config"
         ):
-            yield Variable(f"{prefix}{field.target.id}".upper(), field.value is None)
+            yield Variable(f"{prefix}{field.target.id}".upper(), "", literal(field.value), field.value is None)

@@ -10,7 +10,7 @@ from posixpath import normpath
 
 from colonnade.release.recognition import health
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported
+from colonnade.release.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
 from colonnade.release.recognition.sources import Module, argument, name_of, text_of
 from colonnade.release.recognition.uploads import uploads_folder
 
@@ -49,14 +49,16 @@ class Entry:
 def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     """The most likely application of the project."""
     modules = tuple(module for module in modules if not module.configures_alembic)
-    factories = {entry.name: entry for entry in _factories(modules)}
-    entries = sorted((*_variables(modules, factories), *factories.values()), key=lambda entry: entry.rank)
+    subclasses = subclasses_in(modules)
+    factories = {entry.name: entry for entry in _factories(modules, subclasses)}
+    entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
     if not entries:
         return None
     entry = entries[0]
     kind = KINDS[entry.kind]
     app = FoundApp(entry.kind, _path(root, entry.module))
-    app.keys[kind] = entry_point(kind, entry.module.name, entry.name)
+    web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
+    app.put(web, kind, entry_point(kind, entry.module.name, entry.name))
     _static(app, root, entry, modules)
     _migrate(app, root, entry, modules)
     _uploads(app, modules)
@@ -70,24 +72,25 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     return app
 
 
-def _variables(modules: Iterable[Module], factories: dict[str, Entry]) -> Iterator[Entry]:
+def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasses: dict[str, str]) -> Iterator[Entry]:
     """`app = Flask(__name__)`, and `app = create_app()`."""
     for module in modules:
         for name, value in module.values.items():
             if isinstance(value, ast.Call):
-                if kind := framework(module, value):
+                if kind := framework(module, value, subclasses):
                     yield Entry(module, name, kind, value, module)
                 elif factory := factories.get(f"{name_of(value.func).rpartition('.')[2]}()"):
                     yield Entry(module, name, factory.kind, factory.call, factory.home)
 
 
-def _factories(modules: Iterable[Module]) -> Iterator[Entry]:
+def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterator[Entry]:
     """Functions without required parameters that make an application; aiohttp's may be coroutines."""
     for module in modules:
         for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
             required = len(function.args.args) - len(function.args.defaults)
             calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
-            constructor, kind = next(((call, kind) for call in calls if (kind := framework(module, call))), (None, ""))
+            constructors = ((call, kind) for call in calls if (kind := framework(module, call, subclasses)))
+            constructor, kind = next(constructors, (None, ""))
             if (
                 constructor
                 and not required

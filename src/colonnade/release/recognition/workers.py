@@ -5,11 +5,18 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
+from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.sources import Module, name_of, text_of, texts_in
 
 SCHEDULES = ("beat_schedule", "CELERY_BEAT_SCHEDULE", "CELERYBEAT_SCHEDULE")
-BY_MANAGE = {"django_rq": "rqworker default", "django_dramatiq": "rundramatiq", "django_q": "qcluster"}
+BY_MANAGE = {
+    "django_rq": "rqworker default",
+    "django_dramatiq": "rundramatiq",
+    "django_q": "qcluster",
+    "huey": "run_huey",
+    "background_task": "process_tasks",
+}
 """Django's apps that bring a command for their worker."""
 
 
@@ -33,7 +40,8 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
     ]
     if not apps:
         if any("celery" in imported for imported in _imports(modules)):
-            app.remarks.append("Celery is used, and its application was not found: add its worker to processes")
+            question = "its application was not found. What starts its worker? Add that to processes"
+            app.account.declare("process", "Celery", app.framework).ask(question, Risk.FAILURE)
         return
     module, name = apps[0]
     place = module.name if name in ("app", "celery") else f"{module.name}:{name}"

@@ -1,0 +1,54 @@
+"""What `init` reports of a project: as lines, and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from colonnade.release.recognition.account import Entry
+from colonnade.release.recognition.found_app import FoundApp
+
+QUIET = ("variable", "setting", "port", "build step", "extension")
+"""A project has many of these. Those that are left out are in the JSON alone."""
+
+
+def left_out_lines(app: FoundApp) -> Iterator[str]:
+    entries = (entry for entry in app.account.entries if entry.state == "left out" and entry.kind not in QUIET)
+    yield from (f"left out: {entry}" for entry in entries)
+
+
+def question_lines(app: FoundApp) -> Iterator[str]:
+    questions = app.account.questions
+    yield from (f"open ({entry.risk.label}): {entry}" for entry in questions)
+    if any(entry.is_dangerous for entry in questions):
+        yield "check and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
+
+
+def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[str, Any]:
+    """Open entries come first, the worst first."""
+    entries = [*app.account.questions, *(e for e in app.account.entries if e.state != "open")] if app else []
+    return {
+        "version": 1,
+        "spec": str(path),
+        "found": app.framework if app else None,
+        "notes": list(notes),
+        "account": [_entry(entry) for entry in entries],
+    }
+
+
+def _entry(entry: Entry) -> dict[str, Any]:
+    return {
+        "kind": entry.kind,
+        "name": entry.name,
+        "source": entry.source,
+        "state": entry.state,
+        "key": _full_key(entry.detail) if entry.state == "used" else None,
+        "reason": entry.detail if entry.state == "left out" else None,
+        "question": entry.detail if entry.state == "open" else None,
+        "risk": entry.risk.label if entry.state == "open" else None,
+    }
+
+
+def _full_key(key: str) -> str:
+    return key if key in ("apps.web", "firewall.egress") else f"apps.web.{key}"

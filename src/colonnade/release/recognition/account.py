@@ -1,0 +1,92 @@
+"""What a project declares, and what became of each entry: used, left out or open."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from enum import IntEnum
+from typing import Literal
+
+Kind = Literal[
+    "file", "service", "process", "variable", "volume", "port", "build step", "database", "extension", "setting"
+]
+State = Literal["used", "left out", "open"]
+UNREAD = "init does not read it. Does the app need it?"
+
+
+class Risk(IntEnum):
+    """What a wrong answer costs, the worst first."""
+
+    DATA_LOSS = 1
+    DESTRUCTIVE = 2
+    EXPOSURE = 3
+    FAILURE = 4
+    REVIEW = 5
+
+    @property
+    def label(self) -> str:
+        return self.name.lower().replace("_", " ")
+
+
+@dataclass(slots=True)
+class Entry:
+    """It is open until a rule decides on it, so nothing is dropped by omission."""
+
+    kind: Kind
+    name: str
+    source: str
+    """The file that declares it."""
+    state: State = "open"
+    detail: str = UNREAD
+    """By state: the key, the reason or the question."""
+    risk: Risk = Risk.REVIEW
+    on_yes: Callable[[], object] | None = None
+    """Changes the spec and decides on the entry. Without it, yes accepts that the entry is left out."""
+
+    def use(self, key: str) -> None:
+        self.state, self.detail = "used", key
+
+    def leave_out(self, reason: str) -> None:
+        self.state, self.detail = "left out", reason
+
+    def ask(self, question: str, risk: Risk = Risk.REVIEW, on_yes: Callable[[], object] | None = None) -> None:
+        self.state, self.detail, self.risk, self.on_yes = "open", question, risk, on_yes
+
+    def answer(self, yes: bool) -> None:
+        """It stays open if the operator declines and the spec has no safe alternative."""
+        if yes and self.on_yes:
+            self.on_yes()
+        elif yes or (self.on_yes and self.risk != Risk.DATA_LOSS):
+            self.leave_out("you chose so")
+
+    @property
+    def is_dangerous(self) -> bool:
+        return self.state == "open" and self.risk < Risk.FAILURE
+
+    def __str__(self) -> str:
+        subject = self.name if self.name == self.source else f"{self.kind} {self.name} ({self.source})"
+        return " ".join(f"{subject}: {self.detail}".split())
+
+
+@dataclass(slots=True)
+class Account:
+    entries: list[Entry] = field(default_factory=list)
+
+    def declare(self, kind: Kind, name: str, source: str) -> Entry:
+        self.entries.append(Entry(kind, name, source))
+        return self.entries[-1]
+
+    def declare_keys(self, keys: Iterable[str], source: str, reasons: Mapping[str, str], prefix: str = "") -> None:
+        """Keys of a file that no rule has read. Those without a reason to leave them out stay open."""
+        for key in keys:
+            entry = self.declare("setting", f"{prefix}{key}", source)
+            if key in reasons:
+                entry.leave_out(reasons[key])
+
+    def used_for(self, key: str) -> list[Entry]:
+        return [entry for entry in self.entries if (entry.state, entry.detail) == ("used", key)]
+
+    @property
+    def questions(self) -> list[Entry]:
+        """The worst first."""
+        return sorted((entry for entry in self.entries if entry.state == "open"), key=lambda entry: entry.risk)

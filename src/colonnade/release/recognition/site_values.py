@@ -1,0 +1,98 @@
+"""The values that the site has for a project's variables, by their names and by what they hold today."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable
+
+DATABASE = r"(?:DATABASE|DB|POSTGRES|POSTGRESQL|PG|SQL|RDS|DATASOURCE)"
+CACHE = r"(?:REDIS|VALKEY|CACHE|BROKER|CELERY_BROKER|CELERY_RESULT|RESULT|RQ|RQ_REDIS|DRAMATIQ_BROKER|CHANNEL)"
+PARTS = {
+    "HOST": "HOST|HOSTNAME|SERVER",
+    "PORT": "PORT",
+    "USER": "USER|USERNAME",
+    "PASSWORD": "PASSWORD|PASSWD|PASS|PWD",
+    "NAME": "NAME|DB|DATABASE",
+}
+BY_NAME = (
+    (rf"{DATABASE}_?(?:URL|URI|DSN)|SQLALCHEMY_DATABASE_URI", "${DATABASE_URL}"),
+    *((rf"{DATABASE}_?(?:{names})", f"${{DATABASE_{part}}}") for part, names in PARTS.items()),
+    (
+        rf"{CACHE}_?(?:URL|URI|LOCATION)|(?:CELERY|RESULT)_BACKEND|CELERY_BROKER|(?<!USE_)(?<!ENABLE_)REDIS",
+        "${REDIS_URL}",
+    ),
+    *((rf"(?:REDIS|VALKEY)_?(?:{names})", f"${{VALKEY_{part}}}") for part, names in PARTS.items() if part != "NAME"),
+    (r"ALLOWED_HOSTS?", "${DOMAIN}"),
+    (r"CSRF_TRUSTED_ORIGINS|SITE_URL", "https://${DOMAIN}"),
+)
+"""After any prefix."""
+BY_OWN_NAME = (
+    (r"SECRET_KEY(?:_BASE)?", "${SECRET_KEY}"),
+    (r"SERVER_NAME|DOMAIN(?:_NAME)?", "${DOMAIN}"),
+    (r"(?:BASE|PUBLIC|FRONTEND)_URL", "https://${DOMAIN}"),
+)
+"""After a prefix of the app alone: STRIPE_SECRET_KEY and MAILGUN_DOMAIN belong to other services."""
+OWN_PREFIXES = ("", "APP_", "SITE_", "WEB_", "PUBLIC_", "DJANGO_", "FLASK_")
+OF_APP = re.compile(r"(\w+?_)(?:ALLOWED_HOSTS|CSRF_TRUSTED_ORIGINS)")
+DEBUG = re.compile(r"(?:\w+_)?DEBUG")
+OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
+DIALECT = re.compile(r"^postgresql\+\w+(?=://)")
+PLACE = "${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
+LOCAL = re.compile(r"(?:^|[/@,])(?:localhost|127\.0\.0\.1|host\.docker\.internal)\b")
+
+
+def own_prefixes(project_names: Iterable[str], variable_names: Iterable[str]) -> frozenset[str]:
+    named = (f"{re.sub(r'[^A-Z0-9]', '_', name.upper())}_" for name in project_names)
+    shown = (match[1] for name in variable_names if (match := OF_APP.fullmatch(name)))
+    return frozenset((*OWN_PREFIXES, *named, *shown))
+
+
+def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | None:
+    name = name.upper()
+    if DEBUG.fullmatch(name):
+        return "0" if value is None else OFF.get(value, value)
+    for pattern, reference in BY_NAME:
+        if re.fullmatch(rf"(?:\w+_)?(?:{pattern})", name):
+            return reference
+    for pattern, reference in BY_OWN_NAME:
+        if (match := re.fullmatch(rf"(\w+_)??(?:{pattern})", name)) and (match[1] or "") in prefixes:
+            return None if _is_foreign_url(value or "") else reference
+    return None
+
+
+def is_external(name: str, host: str, prefixes: Collection[str]) -> bool:
+    """Whether it names another party's service, as ANALYTICS_DB_HOST=warehouse.example.net does."""
+    match = re.match(rf"(\w+_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY)", name.upper())
+    is_own = match is not None and (match[1] or "") in (*prefixes, "SPRING_")
+    return "." in host and not LOCAL.search(host) and not is_own
+
+
+def _is_foreign_url(value: str) -> bool:
+    return bool(re.match(r"https?://\w", value)) and not LOCAL.search(value) and "example.com" not in value
+
+
+def by_url(value: str) -> str | None:
+    """With the driver and the options of the project's URL. PgBouncer is on the app's server and offers no TLS."""
+    if re.match(r"(?:redis|valkey)s?://", value):
+        return "${REDIS_URL}"
+    if value.startswith("jdbc:postgresql://"):
+        return f"jdbc:postgresql://{PLACE}"
+    if not re.match(r"postgres(?:ql)?(?:\+\w+)?://", value):
+        return None
+    options = re.findall(r"(?<=[?&])(?:sslmode|schema|pgbouncer|connection_limit|pool|charset)=[\w-]+", value)
+    query = re.sub(r"sslmode=[\w-]+", "sslmode=disable", "&".join(options))
+    return (database_url([value]) or "${DATABASE_URL}") + (f"?{query}" if query else "")
+
+
+def database_url(texts: Iterable[str]) -> str | None:
+    """With the driver that the first of these URLs names, as `postgresql+asyncpg://`; None where none does."""
+    dialect = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
+    return f"{dialect}://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}" if dialect else None
+
+
+def part_of(name: str) -> tuple[str, str]:
+    """`REDIS_PAGES_` and `HOST` of REDIS_PAGES_HOSTNAME; no part for other names."""
+    for part, names in PARTS.items():
+        if match := re.fullmatch(rf"(.*?)(?:{names})", name.upper()):
+            return match[1], part
+    return name, ""
