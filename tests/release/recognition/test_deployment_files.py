@@ -133,7 +133,7 @@ COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
 )
 def test_other_platforms(tmp_path: Path, files: dict[str, str], keys: dict[str, object]) -> None:
     common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node mail.js"}}
-    assert initialised(tmp_path, NODE | files).app == common | keys
+    assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys
 
 
 def test_a_file_that_cannot_be_read_is_open(tmp_path: Path) -> None:
@@ -176,3 +176,33 @@ def test_rails(tmp_path: Path) -> None:
 def test_other_frameworks(tmp_path: Path, files: dict[str, str], migrate: str, secrets: list[str] | None) -> None:
     app = initialised(tmp_path, NODE | files).app
     assert (app["migrate"], app.get("secrets")) == (migrate, secrets)
+
+
+def test_the_image_knows_its_command_better_than_a_procfile(tmp_path: Path) -> None:
+    result = initialised(tmp_path, NODE | {"Procfile": "web: bin/of-buildpack"})
+    assert ("command" in result.app, result.risks) == (False, {"web": "review"})
+
+
+def test_a_dockerfile_that_builds_packages_is_not_the_app(tmp_path: Path) -> None:
+    files = {"deb/Dockerfile": "FROM debian", "ops/image/Dockerfile": "FROM debian\nEXPOSE 80"}
+    assert initialised(tmp_path, files).app["dockerfile"] == "ops/image/Dockerfile"
+
+
+def test_a_declared_health_page_replaces_a_fallback(tmp_path: Path) -> None:
+    check = {"healthcheck": {"test": ["CMD", "curl", "http://localhost/v1/ok"]}}
+    result = initialised(tmp_path, compose(check) | {"app.py": "app = FastAPI()", "requirements.txt": ""})
+    assert (result.app["health"], "warm" in result.app, result.notes) == ("/v1/ok", False, [])
+
+
+@pytest.mark.parametrize(
+    ("files", "name"),
+    [
+        (compose({"profiles": ["web"]}, mail={"build": ".", "command": "a", "profiles": ["mail"]}), "mail"),
+        (NODE | {"compose.yaml": "services: {web: {image: upstream/wiki}}"}, "web"),
+        (django() | {"uwsgi.ini": "if-env = A\nattach-daemon = ./a\nendif =\n"}, "attach-daemon ./a"),
+    ],
+    ids=["profiles for all", "an image beside a Dockerfile", "a condition"],
+)
+def test_what_depends_on_how_the_project_is_started_is_open(tmp_path: Path, files: dict[str, str], name: str) -> None:
+    result = initialised(tmp_path, files)
+    assert (result.risks[name], "processes" in result.app) == ("failure", False)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.release.recognition.projects import django, initialised
+from tests.release.recognition.projects import FLASK, django, initialised
 
 MEDIA = "MEDIA_ROOT = TOP / 'files'\nMEDIA_URL = '/f/'\n"
 
@@ -58,3 +58,10 @@ def test_steps_that_make_static_files(tmp_path: Path) -> None:
 def test_an_application_of_a_subclass(tmp_path: Path) -> None:
     files = {"base.py": "import flask\nclass Wiki(flask.Flask): ...\n", "serve.py": "app = Wiki('x')\n"}
     assert initialised(tmp_path, files).app["wsgi"] == "serve:app"
+
+
+@pytest.mark.parametrize(
+    ("url", "risks"), [("'sqlite:///a.db'", ["data loss"]), ("os.getenv('DATABASE_URL', 'sqlite:///a.db')", [])]
+)
+def test_a_database_in_a_file_that_no_variable_replaces(tmp_path: Path, url: str, risks: list[str]) -> None:
+    assert list(initialised(tmp_path, {"app.py": f"{FLASK}connect({url})"}).risks.values()) == risks

@@ -53,6 +53,9 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
         app.put(entry, "image", as_text(service["image"]))
         if isinstance(service["image"], Unresolved):
             entry.ask("compose takes a part of the image's name from your shell. What is it? Set image", Risk.FAILURE)
+        elif (root / "Dockerfile").is_file():
+            question = 'its image does not have your changes. Should dockerfile = "Dockerfile" replace image?'
+            entry.ask(question, Risk.FAILURE)
         return app
     build = service["build"]
     app.path = build["context"]
@@ -113,7 +116,7 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     own = [name for name in services if web and (name == web or _has_image_of(services[name], services[web]))]
     for name in (name for name in services if name not in own):
         build = services[name].get("build")
-        image = f"an image built from {build['context']}" if build else as_text(services[name].get("image"))
+        image = f'an image built from "{build["context"]}"' if build else as_text(services[name].get("image"))
         add_service(app, name, image or "no image", source)
     if web is None:
         return
@@ -156,7 +159,10 @@ def _add_worker(
     app: FoundApp, root: Path, name: str, service: Service, web: Service, is_awaited: bool, source: str
 ) -> None:
     if "profiles" in service:
-        app.account.declare("process", name, source).leave_out("compose starts it only on request: it has profiles")
+        entry = app.account.declare("process", name, source)
+        entry.leave_out("compose starts it only on request: it has profiles")
+        if "profiles" in web:
+            entry.ask("it has profiles, as the app has. Does it run all the time? Add it to processes", Risk.FAILURE)
         return
     entrypoint = as_command(service.get("entrypoint"))
     own_entrypoint = "" if entrypoint == app.image.get("entrypoint") else entrypoint

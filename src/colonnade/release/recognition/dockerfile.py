@@ -9,6 +9,7 @@ from pathlib import Path, PurePosixPath
 from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.documents import read_text
 from colonnade.release.recognition.found_app import FoundApp
+from colonnade.release.recognition.health import forget_fallback
 from colonnade.release.recognition.processes import DESTRUCTIVE
 from colonnade.release.recognition.services import role_of
 from colonnade.release.recognition.volumes import UPLOADS, add_volumes, add_writable, keep_folder
@@ -24,8 +25,9 @@ Stage = list[tuple[str, str]]
 
 
 def recognise(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
-    """By the Dockerfile nearest to the root."""
-    file = next((file for file in files if file.name in NAMES and not role_of(file.parent.name)), None)
+    """By the Dockerfile in the root, else the nearest one with a port: others build packages or tools."""
+    candidates = (file for file in files if file.name in NAMES and not role_of(file.parent.name))
+    file = min(candidates, key=lambda f: bool(f.parent.name) and "EXPOSE" not in read_text(root / f), default=None)
     if file is None:
         return None
     is_own_project = any((root / file.parent / name).is_file() for name in MANIFESTS)
@@ -43,8 +45,7 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
     source = str(PurePosixPath(app.path) / str(app.image["dockerfile"]))
     if not any(entry.name == source for entry in app.account.entries):
         app.account.declare("file", source, source).use("dockerfile")
-    stages = read_stages(read_text(root / source))
-    stage = stages.get(str(app.image.get("target")).lower()) or next(reversed(stages.values()), [])
+    stage = _stage(app, root)
 
     def arguments(instruction: str) -> list[str]:
         return [argument for name, argument in stage if name == instruction]
@@ -55,11 +56,21 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         _add_owned(app, folder, source)
     _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
     add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
-    start = " ".join(re.findall(r'[^\s",\[\]]+', " ".join(arguments("CMD")[-1:])))
+    start = default_command(app, root)
     if "command" not in app.keys and DESTRUCTIVE.search(start.lower()):
         question = f"`{start}` may change or delete data each time a worker starts. Is it safe? If not, set command"
         entry = app.account.declare("process", "CMD", source)
         entry.ask(question, Risk.DESTRUCTIVE)
+
+
+def _stage(app: FoundApp, root: Path) -> Stage:
+    stages = read_stages(read_text(root / app.path / str(app.image.get("dockerfile", ""))))
+    return stages.get(str(app.image.get("target")).lower()) or next(reversed(stages.values()), [])
+
+
+def default_command(app: FoundApp, root: Path) -> str:
+    """The words of CMD; empty where the app has no Dockerfile, or that has none."""
+    return " ".join(re.findall(r'[^\s",\[\]]+', dict(_stage(app, root)).get("CMD", "")))
 
 
 def _add_owned(app: FoundApp, folder: str, source: str) -> None:
@@ -104,6 +115,7 @@ def add_health_check(app: FoundApp, check: str, source: str) -> None:
     """`check` is a command that requests a page, or the page's path."""
     page = PAGE.search(check) or re.fullmatch(r"(/[\w/.-]*)", check)
     if page:
+        forget_fallback(app)
         app.put(app.account.declare("setting", "health check", source), "health", page[1])
     elif check:
         app.account.declare("setting", "health check", source).leave_out("it requests no page")

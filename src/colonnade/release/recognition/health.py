@@ -55,6 +55,14 @@ def _path(call: ast.Call, answers: bool, prefix: str = "") -> Iterator[str]:
         yield f"{prefix}{path}"
 
 
+def forget_fallback(app: FoundApp) -> None:
+    """For a project that names its health page."""
+    if remarks := [remark for remark in app.remarks if remark.startswith(("no health page", "no page"))]:
+        app.remarks.remove(remarks[0])
+        app.keys.pop("health", None)
+        app.keys.pop("warm", None)
+
+
 def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, login: str | None = None) -> None:
     """The health page; else the front page, an admin's `login`, another page or `fallback`; with what that costs."""
     paths = sorted(set(pages), key=lambda path: (len(path), path))

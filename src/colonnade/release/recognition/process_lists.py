@@ -8,6 +8,7 @@ from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.release.recognition.account import Risk
+from colonnade.release.recognition.dockerfile import default_command
 from colonnade.release.recognition.documents import as_command, read_text
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.processes import WEB_SERVER, add_process, add_web_command
@@ -18,18 +19,26 @@ UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon
 
 def read_procfile(app: FoundApp, root: Path, source: str) -> None:
     for name, command in re.findall(r"(?m)^([\w-]+):[ \t]*(.*)$", read_text(root / source)):
-        (add_web_command if name == "web" else add_process)(app, name, as_command(command), source)
+        if name != "web":
+            add_process(app, name, as_command(command), source)
+        elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
+            question = f"the image starts `{default}`. Should it start `{command}`? Then set command"
+            app.account.declare("process", name, source).ask(question)
+        else:
+            add_web_command(app, name, as_command(command), source)
 
 
 def read_uwsgi(app: FoundApp, root: Path, source: str) -> None:
     """Line by line, since an option can be there several times."""
+    is_conditional = False
     for option, value in re.findall(r"(?m)^[ \t]*([\w-]+)[ \t]*=[ \t]*(.*)$", read_text(root / source)):
-        if option == "attach-daemon":
+        is_conditional = option != "endif" and (is_conditional or option.startswith("if-"))
+        if option == "attach-daemon" and not is_conditional and not re.search(r"[%$@]\(", value):
             names = re.findall(r"(?<= )[a-z]\w*(?= |$)", value)
             add_process(app, names[0] if names else "daemon", as_command(value), source)
         elif UWSGI_WORK.fullmatch(option):
             # The value of env can be a secret.
-            name = f"{option} {value.partition('=')[0]}"
+            name = f"{option} {value.partition('=')[0] if option == 'env' else value}"
             question = "uWSGI does not run on the site. Does the app need this in env, processes, jobs or migrate?"
             app.account.declare("setting", name, source).ask(question, Risk.FAILURE)
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from contextlib import suppress
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +17,8 @@ from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.documents import as_table, as_text, read_document, read_text
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.services import add_extension, add_session_feature
-from colonnade.release.recognition.sources import MOST, SKIPPED, python_files
+from colonnade.release.recognition.sources import MOST, SKIPPED, Module, python_files, texts_in
+from colonnade.release.recognition.volumes import ask_about_sqlite
 
 SESSION_FEATURE = re.compile(
     r"\bpg_(?:try_)?advisory_lock\b|(?:(?<=import )|(?<=from ))(?:django_pglocks|pglock|procrastinate|pgpubsub)\b"
@@ -25,6 +28,7 @@ EXTENSION = re.compile(
     r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
     r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\b"
 )
+SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
 
 
@@ -41,6 +45,13 @@ def add_needs(app: FoundApp, root: Path) -> None:
         for name in sorted(features.keys() - seen):
             features[name](app, name, source)
         seen |= features.keys()
+
+
+def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """For an app that reads no variable of the site's database."""
+    urls = ((module, text) for module in modules for text in texts_in(module.tree) if SQLITE.match(text))
+    for module, url in islice(urls, 1):
+        ask_about_sqlite(app.account.declare("database", url, module.path.relative_to(root).as_posix()))
 
 
 def _document(path: Path) -> dict[str, Any]:

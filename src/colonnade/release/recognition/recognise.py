@@ -12,7 +12,7 @@ from colonnade.release.recognition.compose_file import read_compose
 from colonnade.release.recognition.deployment_files import deployment_files, list_unread, read_files
 from colonnade.release.recognition.environment import add_variables
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.python_needs import add_needs
+from colonnade.release.recognition.python_needs import add_needs, add_sqlite
 from colonnade.release.recognition.site_values import database_url
 from colonnade.release.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.release.recognition.stacks import add_conventions
@@ -68,6 +68,8 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
             app.account.declare("file", name, name).ask(question, Risk.FAILURE)
     add_variables(app, root, app_variables)
     add_needs(app, root)
+    if "${DATABASE_" not in str(app.env) and "DATABASE_URL" not in {variable.name for variable in app_variables}:
+        add_sqlite(app, root, modules)
     _declare_suggested(app)
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
         kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
