@@ -13,6 +13,7 @@ from tests.docs.pages import INLINE_CODE, ROOT, table_rows
 COMMANDS = {row[0].strip("`"): row[1] for row in table_rows((ROOT / "docs/commands.md").read_text())}
 # Modules whose dictionaries become a command's JSON.
 JSON_SOURCES = {
+    "init": ["cli/output/init.py", "cli/init.py"],
     "check": ["cli/output/check.py", "cli/output/findings.py"],
     "plan": ["cli/output/plan.py"],
     "patch": ["cli/output/patch.py"],

@@ -6,7 +6,6 @@ import json
 import re
 import shlex
 import tomllib
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -14,7 +13,7 @@ from typing import Any
 import yaml
 
 from colonnade.errors import UserError
-from colonnade.release.recognition.sources import read_file
+from colonnade.spec import user_text
 
 MOST_VALUES = 100_000
 """In one file, with its aliases expanded. A compose file of 50 services has about 3,000."""
@@ -31,9 +30,10 @@ class Loader(yaml.SafeLoader):
 
 def read_text(path: Path) -> str:
     """Empty for a file that is missing or cannot be read."""
-    content = read_file(path) if path.is_file() else b""
-    encoding = "utf-16" if content.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "utf-8-sig"
-    return content.decode(encoding, errors="replace").replace("\r\n", "\n")
+    try:
+        return user_text.read_text(path, errors="replace") if path.is_file() else ""
+    except OSError:
+        return ""
 
 
 def read_document(path: Path) -> dict[str, Any]:
