@@ -11,8 +11,8 @@ import pytest
 
 from tests.lab.backups.queries import ask, keys
 from tests.lab.backups.storage import Storage, storage
-from tests.lab.machines import on
 from tests.lab.disasters.documented import run_documented
+from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 

@@ -23,7 +23,7 @@ PROGRESS = r"copies the database: \d+ of \d+ MB, \d+ (s|min) left"
 def test_apply_waits_for_a_slow_copy_and_goes_on_with_it_after_an_interruption(site: LabSite):
     primary, replica, _ = roles(site)
     # 150 s at least, of which a start has 120.
-    sql(site, primary, rows("large", 270))
+    sql(site, primary, "DROP TABLE IF EXISTS large", rows("large", 270))
     on(site, replica, AS_NEW)
     started = time()
     with limited(site, replica, rule="limit rate over 2 mbytes/second drop"):
@@ -33,6 +33,6 @@ def test_apply_waits_for_a_slow_copy_and_goes_on_with_it_after_an_interruption(s
             apply.send_signal(signal.SIGKILL)
         assert any(re.search(PROGRESS, reason) for reason in site.status()["reasons"])
         assert re.search(PROGRESS, site.run("apply", "-e", "lab", "--yes").stderr)
-    assert journal(site, replica, "patroni", started).count("trying to bootstrap from leader") == 1
+    assert journal(site, replica, "patroni", started).count("waiting for checkpoint") == 1
     site.await_verdict()
     sql(site, primary, "DROP TABLE large")

@@ -35,7 +35,18 @@ APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
 FORGET = f"{ROOT}/forget"
 RESET = f"{ROOT}/reset"
 RESTART_SETTINGS = f"{ROOT}/restart-settings"
-PROGRAMS = ("before-stop", "on-role-change", "heed", "apply-dynamic", "kv", "forget", "reset", "replay", "progress")
+PROGRAMS = (
+    "before-stop",
+    "on-role-change",
+    "heed",
+    "apply-dynamic",
+    "kv",
+    "forget",
+    "reset",
+    "replay",
+    "progress",
+    "copy-primary",
+)
 DROP_IN = "/etc/systemd/system/patroni.service.d/50-colonnade.conf"
 NO_CLUSTER = "/etc/postgresql-common/createcluster.conf"
 

@@ -31,14 +31,15 @@ ETCD_PORT = 2379
 # old versions of rows for it, too.
 SLOTS_TTL = "2h"
 BEFORE_STOP = "/etc/colonnade/patroni/before-stop"
+COPY_PRIMARY = "/etc/colonnade/patroni/copy-primary"
 ON_ROLE_CHANGE = "/etc/colonnade/patroni/on-role-change"
 SYNCHRONOUS_MODE = {"none": False, "sync": True, "quorum": "quorum"}
 # Bytes that a replica may lack and still be promoted, where commits do not wait for replicas.
 ASYNCHRONOUS_LAG = 16 << 20
 # Otherwise Patroni knows which replicas have all acknowledged commits. What they lack of a bulk write is not committed.
 ANY_LAG = 1 << 62
-# Options of `patronictl edit-config` with which a primary commits alone, until `heal` sees a replica again. To turn only
-# strict mode off is not enough: Patroni 4.0 then leaves synchronous_standby_names as it is.
+# Options of `patronictl edit-config` with which a primary commits alone, until `heal` sees a replica again. To turn
+# only strict mode off is not enough: Patroni 4.0 then leaves synchronous_standby_names as it is.
 COMMIT_ALONE = f"-s synchronous_mode=false -s maximum_lag_on_failover={ASYNCHRONOUS_LAG} -s {WITHOUT_REPLICA}=true"
 
 
@@ -138,6 +139,7 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "use_unix_socket_repl": True,
         "data_dir": DATA,
         "bin_dir": BIN,
+        "bin_name": {"pg_basebackup": COPY_PRIMARY},
         "before_stop": BEFORE_STOP,
         "callbacks": {"on_role_change": ON_ROLE_CHANGE},
         # A former primary returns to where the new one began, and needs its WAL since the checkpoint before that. If it
