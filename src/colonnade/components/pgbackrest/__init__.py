@@ -81,7 +81,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
         METRICS=VERIFICATION,
-        ALL_REPOSITORIES=CONFIG,
         SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
         CHOICE=f"{SPOOL}/repositories",
         # Segments: a quarter of what may wait.

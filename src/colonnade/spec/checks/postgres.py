@@ -33,7 +33,8 @@ def problems(site: Site) -> Iterator[Problem]:
         elif setting.context == "internal":
             yield Problem(keys, "this setting cannot be changed", "remove it", at_key=True)
         elif not setting.accepts(value):
-            yield Problem(keys, f"expected {setting.expected}; found {json.dumps(value, ensure_ascii=False)}")
+            text = f"expected {setting.expected}, got {json.dumps(value, ensure_ascii=False)}"
+            yield Problem(keys, text, "correct it, or remove it for the default")
 
 
 def notes(site: Site) -> Iterator[Note]:

@@ -12,21 +12,26 @@ push() { pgbackrest --stanza="$STANZA" "$@" archive-push "$segment"; }
 # later. It fails where one of two repositories does not answer.
 grep -q stopping postmaster.pid && push --no-archive-async --io-timeout=2 && exit 0
 
-# A choice holds for a minute: to find out that a server is lost takes seconds.
-if [ -z "$(find "$CHOICE" -mmin -1 -size +0 2>/dev/null)" ]; then
-    if [ -z "$SINGLE_REPOSITORIES" ] || [ "$(find pg_wal/archive_status -name '*.ready' | wc -l)" -le "$BACKLOG" ]; then
-        push
-        exit
-    fi
-    set --
-    for config in $SINGLE_REPOSITORIES; do
-        push --config="$config" --no-archive-async --io-timeout=3 --reset-archive-push-queue-max && set -- "$@" "$config"
-    done
-    if [ $# = 1 ]; then
-        echo "archive-push: for a minute WAL goes only to the repository of $1" >&2
-        echo "$1" >"$CHOICE"
-    else
-        echo "$ALL_REPOSITORIES" >"$CHOICE"
-    fi
+if [ -z "$SINGLE_REPOSITORIES" ]; then
+    push
+    exit
 fi
-push --config="$(cat "$CHOICE")"
+
+# A choice holds for a minute: to find out that a server is lost takes seconds.
+config=$(find "$CHOICE" -mmin -1 -exec cat {} + 2>/dev/null)
+if [ -z "$config" ] && [ "$(find pg_wal/archive_status -name '*.ready' | wc -l)" -gt "$BACKLOG" ]; then
+    set --
+    for single in $SINGLE_REPOSITORIES; do
+        timeout 5 pgbackrest --stanza="$STANZA" --config="$single" --no-archive-async --reset-archive-push-queue-max \
+            archive-push "$segment" && set -- "$@" "$single"
+    done
+    config=all
+    [ $# != 1 ] || { config=$1; echo "archive-push: for a minute WAL goes only to the repository of $1" >&2; }
+    echo "$config" >"$CHOICE"
+fi
+case ${config:-all} in
+# The push goes on in the background. PostgreSQL calls again, and the backlog is looked at again.
+all) push --archive-timeout=5 ;;
+# A folder of its own: the push to all may hold its lock for long.
+*) push --config="$config" --spool-path="$CHOICE.spool" --lock-path="$CHOICE.spool" ;;
+esac
