@@ -42,7 +42,8 @@ def test_what_apply_and_deploy_have_reported_is_on_the_disk(site: LabSite):
 
 def test_the_replica_that_has_most_wins_although_it_has_replayed_least(site: LabSite):
     primary, slow, short = roles(site)
-    sql(site, slow, "SELECT pg_wal_replay_pause()")
+    # Patroni would end a pause that SQL asks for.
+    on(site, slow, "pkill -STOP -f '^postgres: .* startup'")
     # Small records, which take long to replay.
     sql(
         site, primary, LOCAL, "CREATE TABLE many (i int PRIMARY KEY)", "INSERT INTO many SELECT generate_series(1, 3e6)"

@@ -6,7 +6,7 @@ from time import time
 
 import pytest
 
-from tests.lab.database import journal, roles, rows, sql
+from tests.lab.database import journal, limited, roles, rows, sql
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
@@ -41,18 +41,13 @@ def test_a_dead_repository_makes_no_hole_in_the_other(site: LabSite):
 
 def test_stuck_replicas_stop_no_backup(site: LabSite):
     _, *replicas = roles(site)
-    for replica in replicas:
-        sql(site, replica, "SELECT pg_wal_replay_pause()")
-    try:
+    with limited(site, *replicas):
         assert "again, from the primary" in on(site, "a", f"{BACKUP} full 2>&1")
-    finally:
-        for replica in replicas:
-            sql(site, replica, "SELECT pg_wal_replay_resume()")
 
 
 def test_a_copy_beside_the_database_expires_no_backup(site: LabSite):
     started = time()
-    sql(site, site.primary("patroni"), rows("large", 100))
+    sql(site, site.primary("patroni"), "DROP TABLE IF EXISTS large", rows("large", 100))
     for _ in range(2):
         on(site, "a", f"{BACKUP} full")
     before = on(site, "a", FULL_BACKUPS)
