@@ -18,6 +18,7 @@ from tests.lab.waiting import until
 from tests.sites import designed, install_program
 
 pytestmark = pytest.mark.lab
+REPLICA = """echo /members/db2; echo '{"state": "running"}'"""
 
 
 @pytest.fixture
@@ -43,7 +44,7 @@ def test_kills_a_primary_whose_file_system_is_frozen(data: Path, tmp_path: Path)
     own = {"data": str(data), "socket": f"{data}/missing", "user": "nobody", "frozen_after": 0.5}
     settings.write_text(json.dumps(json.loads(settings.read_text()) | own))
     for command in ("systemctl", "etcdctl"):
-        (tmp_path / command).write_text(f"#!/bin/sh\necho {command} $(/usr/bin/id -u) >>{ran}\n")
+        (tmp_path / command).write_text(f"#!/bin/sh\necho {command} $(/usr/bin/id -u) >>{ran}\n{REPLICA}\n")
         (tmp_path / command).chmod(0o755)
     subprocess.run(["fsfreeze", "--freeze", data], check=True)
     with subprocess.Popen([program], env={"PATH": str(tmp_path)}) as canary:
