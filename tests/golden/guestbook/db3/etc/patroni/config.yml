@@ -60,6 +60,8 @@ postgresql:
   use_unix_socket_repl: true
   data_dir: /var/lib/postgresql/17/colonnade
   bin_dir: /usr/lib/postgresql/17/bin
+  bin_name:
+    pg_basebackup: /etc/colonnade/patroni/copy-primary
   before_stop: /etc/colonnade/patroni/before-stop
   callbacks:
     on_role_change: /etc/colonnade/patroni/on-role-change
