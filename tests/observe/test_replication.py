@@ -10,8 +10,8 @@ import pytest
 from colonnade.components.patroni import stop_objection
 from colonnade.components.patroni.probes import UNIT, read_commit, read_member, read_promotion
 from colonnade.model.probe import Output, Reading, Status
-from colonnade.observe import patience
 from colonnade.observe.status import judge
+from colonnade.remote import patience
 from tests.readings import all_well, spoiled
 from tests.sites import example
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from typing import Any
 
 import pytest
@@ -93,3 +94,19 @@ def test_a_unit_that_does_not_start_gets_its_former_settings_back(agent: Agent) 
     _, answer = agent.act(files(file(settings, "bad")), step)
     assert not answer["ok"] and answer["problem"].endswith("it runs with its former settings again")
     assert settings.read_text() == "good"
+
+
+@pytest.mark.parametrize(("share", "longest", "is_awaited"), [(80, 900, True), (3, 900, False), (80, 0, False)])
+def test_a_unit_on_a_busy_server_is_waited_for_and_reported(
+    agent: Agent, monkeypatch: pytest.MonkeyPatch, share: int, longest: int, is_awaited: bool
+) -> None:
+    for name, value in {"PROGRESS_EVERY": 0, "STARVED_SECONDS": longest, "CGROUPS": ""}.items():
+        monkeypatch.setattr(units, name, value)
+    monkeypatch.setattr(units, "run", lambda words: subprocess.CompletedProcess(words, 0, f"{agent.folder}\n"))
+    checks, pressure = agent.folder / "checks", agent.folder / "io.pressure"
+    stall = f"echo some avg10={share}.00 avg60=1.00 avg300=1.00 total=${{count}}000000 >{pressure}"
+    ready = f"echo >>{checks}; count=$(wc -l <{checks}); {stall}; [ $count -gt 3 ]"
+    *activities, answer = agent.act({**UNIT, "within": 0.01, "ready": ready})
+    assert answer["ok"] is is_awaited
+    expected = [f"the server is busy: web.service has waited {seconds} s for the disk" for seconds in (1, 2, 3)]
+    assert [line["activity"] for line in activities] == (expected if is_awaited else [])

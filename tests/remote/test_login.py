@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -112,3 +113,68 @@ def test_without_its_public_half_it_is_not_found_there(home: Path) -> None:
     path, _ = encrypted(home)
     refused = refusal(home, access=Access(key=path))
     assert (refused.problem, "ssh-add" in refused.hint) == ("the SSH key has a passphrase", True)
+
+
+@pytest.fixture
+def reports(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
+    """Of slow logins, with short time limits."""
+    reported: list[tuple[str, str]] = []
+    monkeypatch.setattr("colonnade.remote.login.CONNECT_TIMEOUT", 0.5)
+    monkeypatch.setattr("colonnade.remote.patience.EVERY", 0)
+    monkeypatch.setattr("colonnade.remote.patience.on_slow_login", lambda *report: reported.append(report))
+    return reported
+
+
+def test_a_busy_server_is_reported_and_waited_for(home: Path, reports: list[tuple[str, str]]) -> None:
+    key = asyncssh.generate_private_key("ssh-ed25519")
+    (home / "known_hosts").write_text(f"* {key.export_public_key().decode()}")
+
+    async def attempt(port: socket.socket) -> None:
+        async def serve_late() -> asyncssh.SSHAcceptor:
+            # Twice as long as a server that is off is waited for.
+            await asyncio.sleep(1)
+            return await asyncssh.listen(sock=port, server_factory=Open, server_host_keys=[key])
+
+        serving = asyncio.create_task(serve_late())
+        async with connect(WEB, Access()):
+            (await serving).close()
+
+    with silent_port(home) as port:
+        asyncio.run(attempt(port))
+    assert reports[0] == ("web1", "the login is slow: waiting for sshd's greeting")
+
+
+@pytest.mark.usefixtures("reports")
+@pytest.mark.parametrize(
+    ("more", "problem"),
+    [
+        ("", "accepts connections, but the login waited 1 s for sshd's greeting"),
+        ("  ProxyCommand sleep 2\n", "no answer on web1"),
+    ],
+)
+def test_a_silent_server_is_given_up(home: Path, more: str, problem: str) -> None:
+    with silent_port(home, more), pytest.raises(UserError, match=problem):
+        asyncio.run(log_in_and_out(Access(timeout=1)))
+
+
+def test_a_server_that_is_off_is_not_waited_for(home: Path, reports: list[tuple[str, str]]) -> None:
+    # The kernel drops new connections while the queue is full.
+    with (
+        silent_port(home) as port,
+        socket.create_connection(port.getsockname()),
+        pytest.raises(UserError, match="no answer on web1"),
+    ):
+        asyncio.run(log_in_and_out(Access(timeout=3600)))
+    assert not reports
+
+
+def silent_port(home: Path, more: str = "") -> socket.socket:
+    """The kernel accepts one connection, and no program answers."""
+    port = socket.create_server(("127.0.0.1", 0), backlog=0)
+    (home / "config").write_text(f"Host *\n  HostName 127.0.0.1\n  Port {port.getsockname()[1]}\n{more}")
+    return port
+
+
+async def log_in_and_out(access: Access) -> None:
+    async with connect(WEB, access):
+        pass

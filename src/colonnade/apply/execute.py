@@ -21,11 +21,11 @@ from colonnade.model.drain import Drain
 from colonnade.model.plan import PROGRAMS, RELEASE, Change, Plan
 from colonnade.model.probe import Reading
 from colonnade.model.replication import as_primary_sees
-from colonnade.observe.patience import Patience
 from colonnade.observe.run_probes import Readings, run_probes
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.patience import Patience
 
 # A switchover and a returning replica take seconds; a minute without progress means that something is wrong.
 RECOVERY_SECONDS = 60.0
@@ -130,7 +130,11 @@ class Execution:
             self.report(name, change.component, f"{change.action} {change.target}")
 
         self.report(name, changes[0].component, "")
-        await follow(remote, "apply", on_answer, steps=[dict(change.step) for change in changes])
+        steps = [dict(change.step) for change in changes]
+        for step in steps:
+            if "ready" in step:
+                step["within"] = max(step["within"], self.design.layout.site.access.timeout)
+        await follow(remote, "apply", on_answer, steps=steps)
 
     async def _domains(self, changes: Changes) -> list[tuple[str, ...]]:
         """Servers by failure domain. Where something stops, each server alone, those with an objection last."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection
+from dataclasses import replace
 
 from colonnade.drill.history import StatusSample
 from colonnade.drill.recorder import Recorder
@@ -27,9 +28,11 @@ async def check_status(target: DrillTarget) -> SiteStatus:
 async def _readings(target: DrillTarget) -> Readings:
     """Connects anew each time: a server that came back is seen, one that went is not waited for."""
     gate = asyncio.Semaphore(AT_ONCE_IN_LAB if target.lab else LOGINS_AT_ONCE)
+    # A frozen server accepts connections too, and must not delay the samples.
+    access = replace(target.site.access, timeout=0)
 
     async def probe_server(server: Server) -> Readings:
-        async with gate, open_fleet((server,), target.site.access) as fleet:
+        async with gate, open_fleet((server,), access) as fleet:
             return await run_probes(target.layout, fleet, (server.name,))
 
     results = await asyncio.gather(*(probe_server(server) for server in target.watched_site.servers))

@@ -80,6 +80,8 @@ class Access:
     """Balancers through which those are reached that have a private address alone; any that answers."""
     user_config: bool = True
     """The operator's ~/.ssh/config counts for all that is not set here."""
+    timeout: int = 60
+    """Seconds that a server which is on may make no progress with a login or the start of a unit."""
 
     def is_direct(self, server: Server) -> bool:
         return not self.via or bool(server.ssh or server.public) or any(server.name == jump.name for jump in self.via)

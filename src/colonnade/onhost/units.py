@@ -14,6 +14,12 @@ from colonnade.onhost.waiting import operator_is_gone
 DAEMON_RELOAD = ["systemctl", "daemon-reload"]
 # Seconds between two looks at the progress of long work.
 PROGRESS_EVERY = 2
+CGROUPS = "/sys/fs/cgroup"
+RESOURCES = {"cpu": "a processor", "io": "the disk", "memory": "memory"}
+# A unit that waits for one of them for this share of its time, in percent, is slow and not broken.
+STARVED = 50
+# Its wait has an end all the same, after so many seconds: a broken unit on a busy server looks alike.
+STARVED_SECONDS = 900
 
 
 class NotReady(Failed):
@@ -112,16 +118,19 @@ def stop(name: str, manifest: dict, forget: bool, component: str) -> None:
 
 def await_ready(step: dict) -> None:
     name, deadline, pause = step["name"], time.monotonic() + step["within"], 0.05
-    activity, next_look = "", time.monotonic() + PROGRESS_EVERY
+    activity, next_look, began = "", time.monotonic() + PROGRESS_EVERY, time.monotonic()
     while not operator_is_gone():
         state, _, condition = unit_states([name])[name]
-        if state == "active" and (not step["ready"] or shell(step["ready"], 5)[0] == 0):
+        waited = time.monotonic() - began
+        # On a busy server the check is slow too.
+        if state == "active" and (not step["ready"] or shell(step["ready"], min(30, 5 + waited / 4))[0] == 0):
             return
         if step["conditional"] and condition == "no":
             return
         if time.monotonic() > next_look:
             next_look = time.monotonic() + PROGRESS_EVERY
-            if (line := progress(step)) and line != activity:
+            line = progress(step) or (starvation(name) if waited < STARVED_SECONDS else "")
+            if line and line != activity:
                 activity, deadline = line, time.monotonic() + step["within"]
                 reply({"activity": line})
         if time.monotonic() > deadline or (state == "failed" and not step["ready"]):
@@ -134,6 +143,17 @@ def await_ready(step: dict) -> None:
 def progress(step: dict) -> str:
     code, output = shell(step["progress"], 10) if step.get("progress") else (0, "")
     return "" if code else output.strip()
+
+
+def starvation(name: str) -> str:
+    """What holds the unit back, by the kernel's pressure stall information. Empty if nothing does."""
+    group = run(["systemctl", "show", "-P", "ControlGroup", name]).stdout.strip()
+    for resource, words in RESOURCES.items() if group else ():
+        with suppress(OSError), open(f"{CGROUPS}{group}/{resource}.pressure") as file:
+            stalls = dict(word.split("=") for word in file.readline().split()[1:])
+            if float(stalls["avg10"]) >= STARVED:
+                return f"the server is busy: {name} has waited {int(stalls['total']) // 10**6} s for {words}"
+    return ""
 
 
 def journal(name: str) -> str:

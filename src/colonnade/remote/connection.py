@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import shlex
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -11,7 +10,7 @@ from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.remote.login import CONNECT_TIMEOUT, log_in, unreachable
+from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
 
 # asyncssh's own limit of a line is 64 kB; an answer of the agent is one line and may hold many hashes.
@@ -193,10 +192,6 @@ def _bytes(data: object) -> bytes:
 async def connect(server: Server, access: Access) -> AsyncIterator[Remote]:
     """Logs in; UserError with exit code 4 when that fails, saying why."""
     async with AsyncExitStack() as way:
-        try:
-            connection = await asyncio.wait_for(log_in(server, access, way), CONNECT_TIMEOUT)
-        except TimeoutError as error:
-            problem = f"no answer on {server.ssh_host} in {CONNECT_TIMEOUT:.0f} s"
-            raise unreachable(server, problem, "is it on?") from error
+        connection = await log_in(server, access, way)
         async with connection:
             yield Remote(server, connection, sudo=access.user != "root")

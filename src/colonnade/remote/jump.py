@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 from colonnade.model.site import Access, Server
 
@@ -18,6 +18,7 @@ class Connection(Protocol):
 
 
 Login = Callable[[Server], Awaitable[Connection]]
+Opened = TypeVar("Opened", bound=Connection)
 
 
 @dataclass
@@ -52,7 +53,7 @@ async def jump(access: Access, login: Login) -> AsyncIterator[Connection]:
         if not shared.users:
             if _jumps.get(key) is shared:
                 del _jumps[key]
-            _end(shared.login)
+            end_login(shared.login)
 
 
 async def _first(servers: tuple[Server, ...], login: Login) -> Connection:
@@ -67,9 +68,9 @@ async def _first(servers: tuple[Server, ...], login: Login) -> Connection:
     finally:
         for other in logins:
             if other is not winner:
-                _end(other)
+                end_login(other)
 
 
-def _end(login: asyncio.Future[Connection]) -> None:
+def end_login(login: asyncio.Future[Opened]) -> None:
     if not login.cancel() and not login.cancelled() and not login.exception():
         login.result().close()

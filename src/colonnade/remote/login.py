@@ -2,17 +2,41 @@
 
 from __future__ import annotations
 
+import asyncio
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Access, Server
-from colonnade.remote.jump import jump
+from colonnade.remote import patience
+from colonnade.remote.jump import end_login, jump
 from colonnade.remote.ssh_library import asyncssh
 
-# A server that has not completed a login by then is counted as unreachable for this run; a busy one needs 1 s.
+# A server that has not accepted the connection by then is unreachable: its kernel does that, however busy it is.
 CONNECT_TIMEOUT = 5.0
 KNOWN_HOSTS = Path("~/.ssh/known_hosts")
+
+
+class _Login(asyncssh.SSHClient):
+    """How far a login has come."""
+
+    _connection: asyncssh.SSHClientConnection | None = None
+
+    def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
+        self._connection = conn
+
+    @property
+    def awaited(self) -> str:
+        """Empty while there is no sign of the server."""
+        if self._connection is None:
+            return ""
+        known = self._connection.get_extra_info
+        if known("recv_cipher"):
+            return "authentication"
+        if known("server_version"):
+            return "the key exchange"
+        # A ProxyCommand has no peer, and starts whether the server is on or not.
+        return "sshd's greeting" if known("peername") else ""
 
 
 async def log_in(server: Server, access: Access, way: AsyncExitStack) -> asyncssh.SSHClientConnection:
@@ -30,7 +54,9 @@ def login_options(access: Access) -> dict[str, object]:
     """For asyncssh. What is missing is as in the user's configuration."""
     options: dict[str, object] = {
         "username": access.user,
-        "connect_timeout": CONNECT_TIMEOUT,
+        # _connect has the time limits.
+        "connect_timeout": None,
+        "login_timeout": 0,
         "keepalive_interval": 5,
         "keepalive_count_max": 3,
         "compression_algs": None,
@@ -65,7 +91,7 @@ def _has_passphrase(key: Path) -> bool:
 
 async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh.SSHClientConnection:
     try:
-        return await asyncssh.connect(server.ssh_host, tunnel=tunnel, **login_options(access))
+        return await _connect(server, access, tunnel)
     except asyncssh.HostKeyNotVerifiable as error:
         raise _host_key_refused(server, access) from error
     except asyncssh.PermissionDenied as error:
@@ -73,6 +99,26 @@ async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh
         raise unreachable(server, problem, "add your public key on the server") from error
     except (ValueError, OSError, asyncssh.Error) as error:
         raise _not_opened(server, error) from error
+
+
+async def _connect(server: Server, access: Access, tunnel: object) -> asyncssh.SSHClientConnection:
+    """Gives up soon on a server that is off, and waits for a busy one while its login makes progress."""
+    login, waiting = _Login(), patience.Patience(access.timeout, patience.on_slow_login)
+    options = {"tunnel": tunnel, "client_factory": lambda: login, **login_options(access)}
+    attempt = asyncio.ensure_future(asyncssh.connect(server.ssh_host, **options))
+    try:
+        await asyncio.wait([attempt], timeout=CONNECT_TIMEOUT)
+        while not attempt.done():
+            if not login.awaited:
+                raise unreachable(server, f"no answer on {server.ssh_host} in {CONNECT_TIMEOUT:.0f} s", "is it on?")
+            if waiting.has_stalled({server.name: f"the login is slow: waiting for {login.awaited}"}):
+                problem = f"accepts connections, but the login waited {access.timeout} s for {login.awaited}"
+                raise unreachable(server, problem, "it is overloaded or hangs; to wait longer, raise timeout in [ssh]")
+            await asyncio.wait([attempt], timeout=CONNECT_TIMEOUT / 10)
+    except BaseException:
+        end_login(attempt)
+        raise
+    return attempt.result()
 
 
 def _not_opened(server: Server, error: Exception) -> UserError:

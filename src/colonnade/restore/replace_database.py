@@ -19,10 +19,10 @@ from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.site import Site
-from colonnade.observe.patience import Patience
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.patience import Patience
 from colonnade.restore.recovery_target import RecoveryTarget
 from colonnade.restore.uploads_mounts import skip_numbers
 

@@ -38,7 +38,12 @@ def to_lab(site: Site, state: Path) -> Site:
         servers=servers,
         operators=operators,
         access=Access(
-            user="root", key=state / "id_ed25519", known_hosts=state / "known_hosts", via=via, user_config=False
+            user="root",
+            key=state / "id_ed25519",
+            known_hosts=state / "known_hosts",
+            via=via,
+            user_config=False,
+            timeout=site.access.timeout,
         ),
         options=tuple(_options_in_lab(options, network, operators, state) for options in site.options),
     )

@@ -169,4 +169,4 @@ def _servers(spec: SpecTable, document: Document, folder: Path) -> tuple[tuple[S
 def _access(ssh: SshTable, folder: Path, servers: Iterable[Server]) -> Access:
     key, known_hosts = (resolve(path, folder) if path else None for path in (ssh.key, ssh.known_hosts))
     via = tuple(server for server in servers if ssh.via and server.has(Role(ssh.via)))
-    return Access(ssh.user, key, known_hosts, via)
+    return Access(ssh.user, key, known_hosts, via, timeout=ssh.timeout)

@@ -13,10 +13,10 @@ from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Server
-from colonnade.observe.patience import Patience, ReportProgress
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SERVING, SiteStatus
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.patience import Patience, ReportProgress
 
 # After a boot a replica first replays the WAL that it has missed, and a monitor reads its series.
 HEALTHY_SECONDS = 300.0

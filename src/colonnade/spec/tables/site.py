@@ -25,6 +25,12 @@ class SshTable(Table):
     allow: Annotated[tuple[Network, ...], Field(min_length=1)] | None = Field(
         default=None, description="networks that may open SSH; everybody when not set"
     )
+    timeout: int = Field(
+        default=60,
+        ge=5,
+        le=3600,
+        description="seconds a busy server may make no progress with a login or a unit's start",
+    )
 
 
 class LabTable(Table):

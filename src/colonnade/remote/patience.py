@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from time import monotonic
 
 from colonnade.model.probe import Readings
@@ -11,6 +11,8 @@ ReportProgress = Callable[[str, str], None]
 """(server, what it is doing)"""
 # Seconds between two reports of a server.
 EVERY = 10.0
+# The command line sets it: any command logs in.
+on_slow_login: ReportProgress = lambda server, text: None  # noqa: E731
 
 
 class Patience:
@@ -23,9 +25,13 @@ class Patience:
 
     def is_over(self, readings: Readings) -> bool:
         progress = {name: r.facts["progress"] for name, own in readings.items() for r in own if "progress" in r.facts}
+        return self.has_stalled(progress)
+
+    def has_stalled(self, progress: Mapping[str, str]) -> bool:
+        """`progress` is what each server is doing."""
         if progress.items() - self._progress.items():
             self._deadline = monotonic() + self._seconds
-        self._progress |= progress
+        self._progress.update(progress)
         if monotonic() > self._next_report:
             self._next_report = monotonic() + EVERY
             for name, text in progress.items():
