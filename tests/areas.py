@@ -97,7 +97,7 @@ AREAS = {
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
-    "trio": Area(_in("lab/trio", "site addresses etcd_restart"), "components/etcd"),
+    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit"), "components/etcd"),
     "upgrade": Area(
         "lab/upgrade", "apply/shared_cache onhost/document_versions onhost/manifest model/document_versions"
     ),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from hypothesis import example as also
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from colonnade.cli.output.status import as_text
 from colonnade.components.app.environment import FILE
 from colonnade.components.app.probes import probes, read_worker
 from colonnade.components.app.workers import instances, port
@@ -20,6 +22,8 @@ from colonnade.model.app import App
 from colonnade.model.design import ServerDesign
 from colonnade.model.probe import Output
 from colonnade.model.resources import File, Unit
+from colonnade.observe.run_probes import as_reading
+from colonnade.observe.status import judge
 from tests.sites import VAULT, design_of, designed, example
 
 # systemd takes UTF-8 without the code points that Unicode will never assign (U+FFFE and its like).
@@ -107,6 +111,27 @@ def test_a_health_path_is_one_word_of_the_probes_shell() -> None:
 )
 def test_the_probe_asks_the_worker_itself(text: str, status: str, words: str) -> None:
     assert read_worker("web", Output(0, text))[:2] == (status, words)
+
+
+@pytest.mark.parametrize(("memory", "limit"), [(None, "80%"), ("512M", "512M")])
+def test_a_worker_has_a_memory_limit_and_is_killed_before_daemons(memory: str | None, limit: str) -> None:
+    server = design_of(replace(example("trio"), apps=(replace(APP, secrets=(), memory=memory),))).servers["a"]
+    assert {f"MemoryMax={limit}", "OOMScoreAdjust=1000"} <= set(text_of(server, "colonnade-shop@.service").split())
+
+
+@pytest.mark.parametrize(("restarts", "expected"), [(0, False), (1, True)])
+def test_status_reports_a_worker_that_ran_out_of_memory(restarts: int, expected: bool) -> None:
+    layout = designed("trio").layout
+    probe = next(iter(probes(layout, layout.site.servers[0])))
+    # Where there is no link to a release the second instance counts.
+    programs = f"""
+        curl() {{ echo HTTP=200; }}; readlink() {{ echo releases/r7; }}; systemctl() {{ echo {restarts}; }}
+        timeout() {{ case "$*" in *UNIT=colonnade-web@1b.service*) echo '1800000000.25 a systemd[1]: Failed';; esac; }}
+    """
+    reading = as_reading(probe, Output(0, subprocess.check_output(["sh", "-c", programs + probe.command], text=True)))
+    assert (reading.status, reading.text) == ("ok", "release r7")
+    text = as_text(layout.site, judge(layout.site, dict.fromkeys("abc", (reading,)), ()))
+    assert ("colonnade-web@1.service on a ran out of memory and was restarted on 2027-01-1" in text) is expected
 
 
 def text_of(server: ServerDesign, name: str) -> str:

@@ -139,6 +139,8 @@ class App:
     """Largest request body; as in [web] when None."""
     workers: int = 2
     """Instances on each app server."""
+    memory: str | None = None
+    """Limit of each worker, process, job and command, like `512M`; most of the server when None."""
     drain: int = 30
     """Seconds a stopping worker has to finish what it has begun."""
     start: int = 30

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from datetime import UTC, datetime
 
 from colonnade.components import discover
 from colonnade.model.probe import Status
@@ -63,6 +64,7 @@ def _footer(status: SiteStatus) -> Iterable[str]:
             yield f"  {component.primary.title} primary {leader}" + (f"; replication lag {behind}" if behind else "")
     for release, names in releases_by_app(status.servers).items():
         yield f"  release {release} on {', '.join(names)}"
+    yield from _memory_kills(status)
     for name, text in uploaded_files(status.servers).items():
         yield f"  uploaded files of {name}: {text}"
     for name, text in public_certificates(status.servers).items():
@@ -73,6 +75,14 @@ def _footer(status: SiteStatus) -> Iterable[str]:
         yield "  recovery sheet: not confirmed: colonnade backup sheet"
     days = certificate_days(status.servers)
     yield "  internal certificates: unknown" if days is None else f"  internal certificates expire in {days} days"
+
+
+def _memory_kills(status: SiteStatus) -> Iterable[str]:
+    for server, readings in status.servers.items():
+        for reading in readings:
+            if seconds := reading.facts.get("out_of_memory_at"):
+                at = datetime.fromtimestamp(int(seconds), UTC).astimezone()
+                yield f"  {reading.name} on {server} ran out of memory and was restarted on {at:%Y-%m-%d at %H:%M}"
 
 
 def _verified(status: SiteStatus) -> str:

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import re
 import shlex
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from colonnade.components.app.background import process_units
 from colonnade.components.app.jobs import job_unit
 from colonnade.components.app.sandbox import RELEASES, WORKERS, root
 from colonnade.components.app.workers import port, serves, unit
+from colonnade.components.shared.generations import SUFFIXES
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, Status
@@ -17,9 +19,12 @@ from colonnade.model.site import Server, host_port
 
 # A process that was started anew and has not lived this long yet may be about to end again.
 SETTLED = 10
+OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
+
+Result = tuple[Status, str, dict[str, str]]
 
 
-def read_worker(app: str, output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_worker(app: str, output: Output) -> Result:
     """`HTTP=CODE` of the worker's health path, then `RELEASE=ID` of what is current on the server."""
     properties = dict(word.split("=", 1) for word in output.text.split())
     release, code = properties.get("RELEASE", ""), properties["HTTP"]
@@ -31,7 +36,7 @@ def read_worker(app: str, output: Output) -> tuple[Status, str, dict[str, str]]:
     return Status.DOWN, "does not answer" if code == "000" else f"health check answers {code}", facts
 
 
-def read_process(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_process(output: Output) -> Result:
     """`ActiveState`, restarts, seconds since it was started. Pages are served without it: never worse than degraded."""
     state, restarts, started, now = output.text.split()
     if state == "inactive":
@@ -42,14 +47,30 @@ def read_process(output: Output) -> tuple[Status, str, dict[str, str]]:
     return Status.OK, "runs", {}
 
 
-def read_job(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_job(output: Output) -> Result:
     """The timer's state and how the last run on this server ended."""
     timer, result = output.text.split()
     if timer != "active":
         return Status.DEGRADED, "its timer does not run", {}
+    if result == "oom-kill":
+        return Status.DEGRADED, "its last run here ran out of memory", {}
     if result != "success":
         return Status.DEGRADED, f"its last run here failed: {result}", {}
     return Status.OK, "waits for its next run", {}
+
+
+def last_memory_kill(name: str) -> str:
+    """Shell: `OOM=TIME` if the unit ran out of memory in the last day. A restart clears the unit's own `Result`."""
+    journal = f"timeout 1 journalctl -q -n 1 --since=-1d -o short-unix _PID=1 UNIT={name} UNIT_RESULT=oom-kill"
+    return f"""[ "$(systemctl show -P NRestarts {name})" = 0 ] || {journal} 2>/dev/null | sed -n '1s/^/OOM=/p'"""
+
+
+def read_with_memory_kill(read: Callable[[Output], Result], output: Output) -> Result:
+    """A unit that runs again is healthy: apply, patch and run must not wait for a day."""
+    status, text, facts = read(Output(output.code, OUT_OF_MEMORY.sub("", output.text)))
+    if kill := OUT_OF_MEMORY.search(output.text):
+        facts["out_of_memory_at"] = kill[1]
+    return status, text, facts
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
@@ -69,7 +90,10 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
             # Of two answers the last counts.
             answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
             current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
-            yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}", partial(read_worker, app.name))
+            suffix = f"$([ $port = {first} ] || echo {SUFFIXES[1]})"
+            kill = last_memory_kill(f"colonnade-{app.name}@{worker}{suffix}.service")
+            read = partial(read_with_memory_kill, partial(read_worker, app.name))
+            yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
         yield from _background_probes(app)
 
 
@@ -78,7 +102,8 @@ def _background_probes(app: App) -> Iterable[Probe]:
         # One by one: several come in an order of systemd's own.
         names = ("ActiveState", "NRestarts", "ExecMainStartTimestampMonotonic")
         show = "; ".join(f"systemctl show -P {name} {process}" for name in names)
-        yield Probe("app", process, f"{show}; cut -d ' ' -f 1 /proc/uptime", read_process)
+        command = f"{show}; cut -d ' ' -f 1 /proc/uptime; {last_memory_kill(process)}"
+        yield Probe("app", process, command, partial(read_with_memory_kill, read_process))
     for job in app.jobs:
         name = job_unit(app, job)
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"

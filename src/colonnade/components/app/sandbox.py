@@ -19,11 +19,16 @@ ISOLATED = (
     "TemporaryFileSystem=/dev/shm:mode=1777",
     "InaccessiblePaths=-/run/dbus -/run/systemd/transient",
 )
+# Of the server, for each unit: one worker may be large while the others are small.
+DEFAULT_MEMORY = "80%"
+# The highest there is: the kernel kills the largest process of an app before any daemon, however large that is.
+KILLED_FIRST = "OOMScoreAdjust=1000"
 
 
 def apart(app: App, release: str) -> tuple[str, ...]:
     """How the sandbox of an app's process in a release differs from a daemon's. Its later lines count."""
-    return (*ISOLATED, *(image_properties(app, release) if app.image else writable(app)))
+    memory = (f"MemoryMax={app.memory or DEFAULT_MEMORY}", KILLED_FIRST)
+    return (*memory, *ISOLATED, *(image_properties(app, release) if app.image else writable(app)))
 
 
 def writable(app: App) -> tuple[str, ...]:

@@ -19,6 +19,7 @@ from colonnade.spec.tables.values import (
     FOLDER,
     IMAGE_PATH,
     PREFIX,
+    SIZE,
     URL_FOLDER,
     URL_PATH,
     Host,
@@ -231,6 +232,12 @@ class AppTable(Table):
         description="largest request body, which it then gets as it comes; as in [web] when not set",
     )
     workers: int = Field(default=2, ge=1, le=64, description="instances on each app server")
+    memory: str | None = Field(
+        default=None,
+        pattern=SIZE,
+        examples=["512M"],
+        description="memory limit of each worker, process, job and command; 80 % of the server when not set",
+    )
     drain: int = Field(
         default=30, ge=1, le=600, description="seconds a stopping instance has to finish in-flight requests"
     )
