@@ -29,7 +29,7 @@ def _in(folder: str, names: str) -> str:
     return " ".join(f"{folder}/test_{name}.py" for name in names.split()) + " "
 
 
-GATE = Area(_in("lab/gate", "apply deploy failures rotation restore django"))
+GATE = Area(_in("lab/gate", "apply http deploy failures rotation restore django"))
 
 # Each takes at most 25 minutes on two cores: split one that grows beyond that.
 AREAS = {
@@ -84,6 +84,7 @@ AREAS = {
         "components/alertmanager components/dashboard dashboard",
     ),
     "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "apply/patch"),
+    "patience": Area("lab/patience", "components/shared/timeouts"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"), "components/patroni/programs/replay apply/unfinished_restore"
     ),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import pytest
@@ -29,8 +29,11 @@ def standing(site: LabSite, made_by: LabSite | None = None) -> Iterator[LabSite]
 
 
 @contextmanager
-def example(name: str, folders: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with standing(copied(name, folders.mktemp(name))) as site:
+def example(name: str, folders: pytest.TempPathFactory, *changes: Callable[[LabSite], None]) -> Iterator[LabSite]:
+    copy = copied(name, folders.mktemp(name))
+    for change in changes:
+        change(copy)
+    with standing(copy) as site:
         yield site
 
 

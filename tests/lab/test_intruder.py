@@ -14,12 +14,12 @@ import pytest
 
 from colonnade.model.layout import Certificate
 from tests.lab.conftest import standing
-from tests.lab.echo import add_echo
 from tests.lab.intruder import certificates
 from tests.lab.intruder.attempt import Attempt
 from tests.lab.intruder.catalogue import ATTEMPTS
 from tests.lab.machines import on
 from tests.lab.moved_addresses import holders
+from tests.lab.probing import add_probe
 from tests.lab.sites import LabSite, copied
 from tests.lab.stranger import stranger
 from tests.sites import designed
@@ -38,7 +38,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 @pytest.fixture(scope="module")
 def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     copy = copied("pair", tmp_path_factory.mktemp("intruder"))
-    add_echo(copy)
+    add_probe(copy)
     with standing(copy) as site:
         yield site
 
@@ -73,7 +73,7 @@ def test_what_a_visitor_claims_to_be_does_not_reach_the_application(pair: LabSit
     forged = dict.fromkeys(FORGED, "203.0.113.66")
     options = [word for name, value in forged.items() for word in ("-H", f"{name}: {value}")]
     with stranger(pair) as visitor:
-        seen = json.loads(visitor.curl(pair, "https://pair.example.com/echo", *options).stdout)
+        seen = dict(json.loads(visitor.curl(pair, "https://pair.example.com/probe", *options).stdout)["headers"])
     assert seen["x-forwarded-for"] == visitor.address
     assert [name for name, value in seen.items() if "203.0.113.66" in value] == ["x-requested-with"]
 

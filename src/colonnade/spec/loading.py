@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.nginx.options import NginxOptions
 from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.web_options import NginxOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site

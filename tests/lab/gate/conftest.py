@@ -7,12 +7,13 @@ from collections.abc import Iterator
 import pytest
 
 from tests.lab.conftest import example
+from tests.lab.probing import add_probe
 from tests.lab.sites import LabSite
 
 
 @pytest.fixture(scope="package")
 def ten_servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with example("guestbook", tmp_path_factory) as site:
+    with example("guestbook", tmp_path_factory, add_probe) as site:
         yield site
 
 

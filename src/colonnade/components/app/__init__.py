@@ -6,7 +6,14 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from colonnade.components.app import background
-from colonnade.components.app.app_servers import RUN_GUNICORN, RUN_UVICORN, command_line, is_list
+from colonnade.components.app.app_servers import (
+    FORWARDED,
+    RUN_GRANIAN,
+    RUN_GUNICORN,
+    RUN_UVICORN,
+    command_line,
+    is_list,
+)
 from colonnade.components.app.ending import PROGRAM
 from colonnade.components.app.environment import FILE, environment
 from colonnade.components.app.probes import probes
@@ -74,6 +81,8 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield File(PROGRAM, program("app", "end_workers.py"), mode=0o755)
     yield File(RUN_UVICORN, program("app", "run_uvicorn.py"), mode=0o755)
     yield File(RUN_GUNICORN, program("app", "run_gunicorn.py"), mode=0o755)
+    yield File(RUN_GRANIAN, program("app", "run_granian.py"), mode=0o755)
+    yield File(FORWARDED, program("app", "colonnade_forwarded.py"))
     if any(app.port for app in layout.site.apps):
         yield File(TRANSLATE_PORT, program("app", "translate_port.py"), mode=0o755)
 

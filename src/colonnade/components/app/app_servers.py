@@ -13,6 +13,9 @@ from colonnade.model.site import Server, is_ipv6
 PYTHON = "/usr/bin/python3"
 RUN_UVICORN = "/etc/colonnade/apps/run-uvicorn"
 RUN_GUNICORN = "/etc/colonnade/apps/run-gunicorn"
+RUN_GRANIAN = "/etc/colonnade/apps/run-granian"
+# Beside the programs that import it.
+FORWARDED = "/etc/colonnade/apps/colonnade_forwarded.py"
 # Seconds for which an idle connection stays open, longer than HAProxy keeps one: the side that sends requests ends
 # it, so that none is sent into one that is just being ended. gunicorn's own is 2 s, uvicorn's 5.
 IDLE = 75
@@ -64,7 +67,7 @@ def command_line(app: App, server: Server, tls: Certificate) -> str:
     start = {"granian": _granian, "gunicorn": _gunicorn, "uvicorn": _uvicorn}[app.server]
     # A part of the time in which connections are closed: event streams have the rest.
     programs = {"uvicorn": f"{RUN_UVICORN} {WEBSOCKETS * closing(app):.1f}", "gunicorn": RUN_GUNICORN}
-    program = programs.get(app.server, f"-m {app.server}")
+    program = programs.get(app.server, RUN_GRANIAN)
     return f"{PYTHON} {program} {start(interface, server.address, tls)} {_target(app.server, str(target))}"
 
 
@@ -87,6 +90,8 @@ def _gunicorn(interface: str, address: str, tls: Certificate) -> str:
     worker = "-k uvicorn_worker.UvicornWorker" if interface == "asgi" else "-k gthread --threads 8"
     return (
         f"{worker} --workers 1 --bind {host}:${{PORT}} --keep-alive {IDLE} "
+        # The load balancers limit the size of headers and remove the names that are dangerous.
+        "--limit-request-line 0 --limit-request-field_size 0 "
         f"--certfile {tls.certificate_path} --keyfile {tls.key_path} --forwarded-allow-ips '*'"
     )
 

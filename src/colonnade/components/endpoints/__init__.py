@@ -10,16 +10,17 @@ from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
+from colonnade.components.shared import timeouts
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
-from colonnade.components.shared.open_connections import LONGEST_SILENCE
 from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
+from colonnade.components.shared.web_options import NginxOptions
 from colonnade.model.app import App
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.cache import HEALTH, purpose
@@ -135,7 +136,8 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         one_primary_lua=ONE_PRIMARY_LUA,
         replicas_lua=REPLICAS_LUA,
         sessions_lua=SESSIONS_LUA,
-        longest=LONGEST_SILENCE,
+        timeouts=timeouts,
+        web=site.option(NginxOptions),
         socket=SOCKET,
         drained=DRAINED,
         gate={"header": GATE_HEADER, "password": gate_password(layout)},
@@ -163,7 +165,7 @@ def common_resources(configuration: str, certificate_paths: tuple[str, ...], has
     yield Directory(FOLDER)
     settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
     for script in SCRIPTS:
-        yield File(script, render("endpoints", script, **settings))
+        yield File(script, render("endpoints", script, timeouts=timeouts, **settings))
     yield File(
         CONFIG,
         configuration,

@@ -12,8 +12,10 @@ from colonnade.components.haproxy.host_conditions import acl, is_host, known_hos
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.probes import probes
+from colonnade.components.haproxy.proxy_headers import LOOKALIKES
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
 from colonnade.components.shared import latency_buckets as latency
+from colonnade.components.shared import timeouts
 from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.bought_certificates import chain_and_key
@@ -33,6 +35,7 @@ from colonnade.components.shared.public_certificates import (
 )
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.components.shared.web_options import NginxOptions
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.drain import Drain
@@ -140,6 +143,9 @@ def config(layout: Layout) -> str:
         connections=VISITORS,
         redirects=REDIRECTS,
         proxy_headers=PROXY_HEADERS,
+        lookalikes=LOOKALIKES,
+        web=site.option(NginxOptions),
+        timeouts=timeouts,
         crt_list=CRT_LIST if has_public(site) else None,
         thumbprint=thumbprint(layout.vault, site.option(CertificateOptions)) if ordered_names(site) else None,
     )

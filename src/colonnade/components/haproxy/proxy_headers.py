@@ -20,3 +20,7 @@ NAMES = (
 )  # fmt: skip
 # HAProxy has names in lower case by the time that it applies rules.
 PATTERN = f"^(({'|'.join(FAMILIES)})|({'|'.join(NAMES)})$)"
+
+# WSGI, CGI and PHP read `_` and `.` as `-`. No proxy spells a name so, and these must not pass for the real ones.
+OWN = ("x-request-id", "x-colonnade-worker", "content-length", "content-type", "transfer-encoding")
+LOOKALIKES = f"^(?=.*[_.])(({'|'.join(FAMILIES)})|({'|'.join((*NAMES, *OWN))})$)".replace("-", "[-_.]")

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.nginx import access_log
-from colonnade.components.nginx.options import MAX_BODY, NginxOptions
 from colonnade.components.nginx.probes import probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
-from colonnade.components.shared.open_connections import LONGEST_SILENCE
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.components.shared.timeouts import LONGEST_SILENCE
 from colonnade.components.shared.uploaded_files import apps_with_uploads
+from colonnade.components.shared.web_options import MAX_BODY, NginxOptions
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
@@ -43,6 +43,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         site=site,
         server=server,
         options=options,
+        header_buffer=options.header_buffer_kb,
         has_large_bodies=options.max_body != MAX_BODY,
         tls=certificate,
         health=HEALTH,

@@ -27,6 +27,8 @@ KNOWN = """echo "$said" | sed -E '/^(No such (server|backend)[.])?$/d'"""
 BACKENDS = "-1 2 -1"
 # For awk, on the balancer's `show stat`. Its health checks go on while it is drained.
 NOT_CHECKS = '$1 != "checks"'
+# Before the name of a backend: its twin for requests with large bodies, whose servers follow the state of its own.
+BODIES = "bodies-"
 NOTHING = "test -e {file} || echo 1 >{file}"
 
 
@@ -68,8 +70,9 @@ class Backend:
     def is_idle(self) -> str:
         """`scur` counts requests, not idle connections."""
         is_member = " || ".join(f'$2 == "{m.name}"' for m in self.members)
+        is_backend = f'$1 == "{self.name}" || $1 == "{BODIES}{self.name}"'
         # Of all proxies: asked by name, HAProxy takes a frontend of that name, which has no servers.
-        return nothing_in_flight(self.socket, "-1 4 -1", f'$1 == "{self.name}" && ({is_member})')
+        return nothing_in_flight(self.socket, "-1 4 -1", f"({is_backend}) && ({is_member})")
 
     @property
     def is_drained(self) -> str:

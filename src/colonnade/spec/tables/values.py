@@ -7,7 +7,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from colonnade.components.nginx.options import BODY_SIZE
+from colonnade.components.shared.web_options import BODY_SIZE
 from colonnade.components.valkey.options import MEMORY
 from colonnade.model.option_values import VARIABLE, wrong_value
 

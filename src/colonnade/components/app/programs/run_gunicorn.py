@@ -2,17 +2,27 @@
 # managed by colonnade: change colonnade.toml and apply, not this file
 """run-gunicorn OPTION…: gunicorn without its control socket, for which its sandbox has no place.
 
-Versions before 25.1 have none, and refuse the option.
+Versions before 25.1 have none, and refuse the option. The application sees the client's address.
 """
 
 from __future__ import annotations
 
 import sys
+from typing import Any
 
-from gunicorn.app.wsgiapp import run
+import colonnade_forwarded
+from gunicorn.app.wsgiapp import WSGIApplication
 from gunicorn.config import make_settings
+
+
+class Forwarded(WSGIApplication):  # type: ignore[misc]
+    def load(self) -> Any:
+        # uvicorn's worker reads the header itself.
+        is_asgi = "uvicorn" in self.cfg.worker_class_str
+        return super().load() if is_asgi else colonnade_forwarded.wsgi(super().load())
+
 
 if __name__ == "__main__":
     if "control_socket_disable" in make_settings():
         sys.argv.insert(1, "--no-control-socket")
-    run()
+    Forwarded().run()

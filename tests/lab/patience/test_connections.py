@@ -1,0 +1,113 @@
+"""A connection is not closed because it is quiet, slow to be read, lost packets or met a pause."""
+
+from __future__ import annotations
+
+import hashlib
+import shlex
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
+from time import sleep
+
+import pytest
+
+from colonnade import lab
+from colonnade.cli.lab import spec_of
+from tests.lab.database import roles, sql
+from tests.lab.machines import on
+from tests.lab.probing import Request, ask
+from tests.lab.sites import LabSite
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+LOSS = "{ type filter hook input priority -310; iifname host0 numgen random mod 200 0 drop; }"
+
+
+def as_app(site: LabSite, server: str, script: str) -> str:
+    return site.run("exec", "-e", "lab", "--on", server, "--", "sh", "-c", script).stdout.strip()
+
+
+def psql(statement: str) -> str:
+    return f'psql "$DATABASE_URL" -AtqX -v ON_ERROR_STOP=1 -c {shlex.quote(statement)}'
+
+
+def await_sleeper(site: LabSite, primary: str) -> None:
+    sleeping = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+    until(lambda: sql(site, primary, sleeping) != "0", "the statement has not begun")
+
+
+@contextmanager
+def held(site: LabSite, seconds: int, count: int = 6, address: str = "") -> Iterator[None]:
+    """A transaction, slow POSTs and downloads last for so long. They must end well, under the same primary."""
+    primary, replica, _ = roles(site)
+    slow = (
+        Request("POST", body=b"x", orders={"wait": min(seconds, 50)}),
+        Request(orders={"parts": [1] * seconds, "pause": 1}),
+    )
+    with ThreadPoolExecutor(2 * count + 1) as pool:
+        statement = pool.submit(as_app, site, replica, psql(f"SELECT 'woke' FROM pg_sleep({seconds})"))
+        await_sleeper(site, primary)
+        requests: list[Future] = [pool.submit(ask, site, request, address) for request in slow * count]
+        sleep(1)
+        yield
+    assert statement.result() == "woke"
+    assert [request.result().status for request in requests] == [200] * len(requests)
+    assert site.primary("patroni") == primary
+
+
+def test_an_upload_waits_for_a_worker_that_reads_it_late(site: LabSite) -> None:
+    body = bytes(15_000_000)
+    for is_chunked in (False, True):
+        response = ask(site, Request("POST", body=body, is_chunked=is_chunked, orders={"wait": 12}))
+        assert response.seen["body"] == hashlib.sha256(body).hexdigest()
+
+
+def test_a_copy_waits_for_a_lock(site: LabSite) -> None:
+    primary, replica, _ = roles(site)
+    as_app(site, replica, psql("DROP TABLE IF EXISTS numbers; CREATE TABLE numbers (n int UNIQUE, pad text)"))
+    with ThreadPoolExecutor() as pool:
+        blocker = pool.submit(
+            as_app, site, replica, psql("BEGIN; INSERT INTO numbers VALUES (1); SELECT pg_sleep(20); ROLLBACK")
+        )
+        await_sleeper(site, primary)
+        as_app(site, replica, f"seq -f '%.0f,{'x' * 1000}' 40000 | {psql('COPY numbers FROM stdin CSV')}")
+    blocker.result()
+    assert as_app(site, replica, psql("SELECT count(*) FROM numbers; DROP TABLE numbers")) == "40000"
+
+
+def test_a_pause_of_patroni_or_of_a_proxy_cuts_nothing(site: LabSite) -> None:
+    primary = site.primary("patroni")
+    with held(site, 25):
+        for unit in ("patroni", "nginx", "colonnade-endpoints", "colonnade-web@*"):
+            # PostgreSQL is in Patroni's unit.
+            whom = "main" if unit == "patroni" else "all"
+            signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
+            on(site, primary, f"{signal} STOP; sleep 3; {signal} CONT; sleep 2")
+
+
+def test_a_pause_of_a_server_cuts_nothing(site: LabSite) -> None:
+    """Of one that has neither the primary nor the visitors' address: those may move."""
+    _, client, paused = roles(site)
+    with held(site, 15, address=site.address_of(client)):
+        machines = spec_of(site.session)
+        lab.pause(machines, paused)
+        sleep(3)
+        lab.start(machines, paused)
+
+
+def test_lost_packets_cut_nothing(site: LabSite) -> None:
+    servers = [server.name for server in site.session.site.servers]
+    try:
+        for server in servers:
+            on(site, server, f"nft 'add table inet test; add chain inet test input {LOSS}'")
+        with held(site, 45, count=20):
+            pass
+    finally:
+        for server in servers:
+            on(site, server, "nft 'add table inet test; delete table inet test'")
+
+
+def test_a_reload_cuts_nothing_a_minute_later(site: LabSite) -> None:
+    with held(site, 75):
+        for server in site.session.site.servers:
+            on(site, server.name, "systemctl reload haproxy nginx colonnade-endpoints")
