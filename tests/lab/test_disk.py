@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -107,3 +108,26 @@ def test_where_none_can_be_mounted_it_writes_into_plain_folders(
     disk.create(machine, tmp_path)
     disk.mount(machine)
     assert (machine.upper / "proof").read_text() == "kept"
+
+
+def test_a_crashed_disk_that_another_namespace_holds_writes_nothing_later(tmp_path: Path) -> None:
+    machine = Machine("held-test", "one", "192.0.2.1")
+    machine.folder.mkdir(parents=True)
+    try:
+        disk.create(machine, tmp_path)
+        with subprocess.Popen(["unshare", "--mount", "cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            holder.stdin.write(b"\n")
+            holder.stdin.flush()
+            holder.stdout.readline()
+            subprocess.run(["sh", "-c", "mkdir before && sync before"], cwd=machine.upper, check=True)
+            disk.cut_power(machine)
+            disk.unmount(machine)
+            disk.mount_anew(machine)
+            (machine.upper / "after").mkdir()
+            disk.unmount(machine)
+        subprocess.run(["sync"], check=True)
+        disk.mount(machine)
+        assert {path.name for path in machine.upper.iterdir()} == {"before", "after"}
+    finally:
+        disk.unmount(machine)
+        shutil.rmtree(machine.folder.parent)

@@ -110,3 +110,8 @@ def test_a_unit_on_a_busy_server_is_waited_for_and_reported(
     assert answer["ok"] is is_awaited
     expected = [f"the server is busy: web.service has waited {seconds} s for the disk" for seconds in (1, 2, 3)]
     assert [line["activity"] for line in activities] == (expected if is_awaited else [])
+
+
+def test_an_error_of_the_progress_command_is_no_progress():
+    assert units.progress({"progress": "echo 'Connection refused' >&2 | cat"}) == ""
+    assert units.progress({"progress": "echo '3 of 9 GB'"}) == "3 of 9 GB"

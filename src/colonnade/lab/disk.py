@@ -80,6 +80,9 @@ def cut_power(machine: Machine) -> bool:
 
 def mount_anew(machine: Machine) -> None:
     """After `cut_power` and `unmount`. On a new loop device: another machine's namespace may hold the old one."""
+    for old in host.run("losetup", "--associated", str(_file(machine)), "--noheadings", "--output", "NAME").split():
+        # It caches blocks that the journal has committed. Written later, they would overwrite newer ones.
+        host.attempt("sync", old)
     device = host.run("losetup", "--find", "--show", str(_file(machine))).strip()
     try:
         host.run("mount", "-o", OPTIONS.removeprefix("loop,"), device, str(_point(machine)))

@@ -141,7 +141,8 @@ def await_ready(step: dict) -> None:
 
 
 def progress(step: dict) -> str:
-    code, output = shell(step["progress"], 10) if step.get("progress") else (0, "")
+    """An error message is none: a unit that does not run yet must not be waited for."""
+    code, output = shell(f"exec 2>/dev/null; {step['progress']}", 10) if step.get("progress") else (0, "")
     return "" if code else output.strip()
 
 

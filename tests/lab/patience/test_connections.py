@@ -45,12 +45,12 @@ def held(site: LabSite, seconds: int, count: int = 6, address: str = "") -> Iter
         Request(orders={"parts": [1] * seconds, "pause": 1}),
     )
     with ThreadPoolExecutor(2 * count + 1) as pool:
-        statement = pool.submit(as_app, site, replica, psql(f"SELECT 'woke' FROM pg_sleep({seconds})"))
+        statement = pool.submit(as_app, site, replica, psql(f"SELECT 'woke', pg_sleep({seconds})"))
         await_sleeper(site, primary)
         requests: list[Future] = [pool.submit(ask, site, request, address) for request in slow * count]
         sleep(1)
         yield
-    assert statement.result() == "woke"
+    assert statement.result() == "woke|"
     assert [request.result().status for request in requests] == [200] * len(requests)
     assert site.primary("patroni") == primary
 
