@@ -123,6 +123,7 @@ class App:
     server: str = "granian"
     """granian, gunicorn or uvicorn; unused with `command`."""
     static: str | None = None
+    static_url: str = "/static/"
     build: str | None = None
     """Command on the operator's computer that makes files of the release: what needs Node or the internet."""
     collect: str | None = None

@@ -1,7 +1,7 @@
 """An application's releases on one server: the steps of a deploy, each of them atomic.
 
 Under /srv/colonnade/APP: `layers/` (see there), `releases/ID/` (links to layers, release.env, release.json), `current`
-and, for web servers, `next` and `last`; `deploy.json` during a deploy; `history.jsonl`.
+and, for web servers, `next`, `last` and `kept-N`; `deploy.json` during a deploy; `history.jsonl`.
 """
 
 from __future__ import annotations
@@ -223,6 +223,9 @@ def prune(root: str, request: dict) -> list:
     workers = [f"workers/{name}" for name in os.listdir(f"{root}/workers")] if os.path.isdir(f"{root}/workers") else []
     spared = {*request["spared"], *(pointed(root, name) for name in ("current", "next", "last", *workers))}
     folder = f"{root}/releases"
+    # nginx cannot list a folder: by these names it finds the assets that old pages ask for.
+    links = dict.fromkeys((name for name in os.listdir(root) if name.startswith("kept-")), "")
+    point(root, {"links": links | {f"kept-{number}": name for number, name in enumerate(request["spared"])}})
     obsolete = [name for name in os.listdir(folder) if name not in spared]
     for name in obsolete:
         shutil.rmtree(f"{folder}/{name}", ignore_errors=True)

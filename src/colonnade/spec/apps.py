@@ -75,6 +75,11 @@ def _folders(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
     yield from _page(app, (*keys, "maintenance"), folder)
     if app.static and ".." in app.static.split("/"):
         yield Problem((*keys, "static"), "leads out of the application", 'name a folder inside it, like "static"')
+    if app.static_url and not app.static:
+        yield Problem((*keys, "static_url"), "the folder to serve is not set", 'add static = "…", that folder')
+    prefix = f"{app.prefix.rstrip('/')}/"
+    if not app.static_at.startswith(prefix) or app.static_at == prefix:
+        yield Problem((*keys, "static_url"), f"is not below {prefix}", f'write it like "{prefix}assets/"')
     if app.collect and not app.static and not images.in_image(app):
         yield Problem((*keys, "collect"), "its output folder is not set", 'add static = "…", that folder')
 
@@ -142,7 +147,7 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int) -> tuple[App
 
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
-    converted = {"path", "host", "health", "warm", "timeout", "env", "maintenance"}
+    converted = {"path", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
     tables = {"processes", "jobs", "cache", "uploads", "drill"}
     plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     return App(
@@ -150,6 +155,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         path=resolve(app.path, folder),
         image=_image(app) if images.in_image(app) else None,
         hosts=app.host,
+        static_url=app.static_at,
         health=app.health or app.prefix,
         warm=app.warm or (app.prefix,),
         timeout=app.timeout or timeout,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from time import sleep
 
 import pytest
 
@@ -39,9 +40,14 @@ def test_an_admin_logs_in_and_uploads_a_file(guestbook: LabSite, tmp_path: Path)
     assert submit(site, "/admin/papers/paper/add/", cookies, f"file=@{paper}") == "/admin/papers/paper/"
     assert "/media/paper.txt" in asked(site, HOST, "/admin/papers/paper/1/change/", *cookies)[2]
     assert asked(site, HOST, "/media/paper.txt")[::2] == (200, "peer reviewed")
+    # Both web servers have a copy then.
+    assert [asked(site, HOST, "/media/paper.txt")[0] for _ in range(3)] == [200] * 3
     for server in ("app1", "app2"):
         read = site.run("exec", "-e", "lab", *APP, "--on", server, "--", "cat", "media/paper.txt")
         assert read.stdout == "peer reviewed"
+    site.run("exec", "-e", "lab", *APP, "--", "rm", "media/paper.txt")
+    sleep(5)
+    assert [asked(site, HOST, "/media/paper.txt")[0] for _ in range(4)] == [404] * 4
 
     site.await_verdict()
     assert "Served by" in Browser(site).get(site.addresses[0])[1]

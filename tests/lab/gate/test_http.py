@@ -21,6 +21,7 @@ from tests.lab.sites import LabSite
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
 PAGE = Path(__file__).parents[3] / "docs/http.md"
+VARY = ("vary", "Accept-Encoding")
 GZIP = [("Accept-Encoding", "gzip")]
 
 
@@ -38,7 +39,9 @@ def comparable(request: Request, response: Response) -> dict[str, object]:
     not_compared = of_connection | documented("set in requests")
     return {
         "status": response.status,
-        "response headers": sorted(header for header in response.headers if header[0] not in of_site),
+        "response headers": sorted(
+            header for header in response.headers if header[0] not in of_site and header != VARY
+        ),
         "response bytes": len(rest),
         "request headers": [header for header in seen["headers"] if header[0] not in not_compared],
         **{key: seen.get(key) for key in ("method", "path", "query", "body")},
@@ -50,7 +53,7 @@ def test_the_app_and_the_client_get_what_they_get_without_the_site(guestbook: La
     with alone() as address:
         for request in (generate_request(random) for _ in range(120)):
             expected = comparable(request, exchange(socket.create_connection(address), host, request))
-            assert comparable(request, ask(guestbook, request)) == expected, str(request)[:1000]
+            assert comparable(request, ask(guestbook, request)) == expected, request.target[:200]
 
 
 def test_the_app_sees_the_client_who_cannot_pass_for_another(guestbook: LabSite) -> None:

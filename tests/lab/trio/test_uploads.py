@@ -78,8 +78,8 @@ def test_pages_and_cached_pictures_come_while_the_storage_does_not_answer(with_u
     run(site, "a", "sh", "-c", "echo seen >media/seen.jpg; echo unseen >media/unseen.jpg")
     # Each of three web servers keeps a copy of its own.
     assert {ask(site, "/media/seen.jpg")[2] for _ in range(6)} == {"seen\n"}
-    # Copies are asked for again after 10 s.
-    sleep(10)
+    # Copies are asked for again after 3 s.
+    sleep(4)
     on(site, site.primary("patroni"), f"systemd-run --quiet --unit=freeze {PSQL} -c '{FREEZE}'")
     try:
         for path in ("/", "/healthz", "/static/style.css", "/media/seen.jpg") * 3:

@@ -55,7 +55,7 @@ def _clash(name: str, app: AppTable, path: str, before: str) -> Problem:
 def _hidden_by(apps: Mapping[str, AppTable], host: str, prefix: str, domain: str) -> str | None:
     """The app whose static files nginx would serve in its place."""
     for name, other in apps.items():
-        inside = f"{prefix}/".startswith(f"{other.prefix.rstrip('/')}/static/")
+        inside = f"{prefix}/".startswith(other.static_at)
         if other.static and inside and host in (other.host or (domain,)):
             return name
     return None

@@ -43,7 +43,7 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
         url = app.uploads.url
         if url and url in urls:
             yield Problem(keys, f"{urls[url]} has its uploads under {url} too", "choose another url")
-        elif url and app.static and url == f"{app.prefix.rstrip('/')}/static/":
+        elif url and app.static and url == app.static_at:
             yield Problem(keys, f"the static files have the url {url}", 'choose another, like "/media/"')
         elif url:
             urls[url] = name

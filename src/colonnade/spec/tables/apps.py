@@ -195,6 +195,12 @@ class AppTable(Table):
     static: str | None = Field(
         default=None, pattern=IMAGE_PATH, examples=["static"], description="folder that nginx serves"
     )
+    static_url: str | None = Field(
+        default=None,
+        pattern=URL_FOLDER,
+        examples=["/assets/"],
+        description="where nginx serves that folder; /static/ below the prefix when not set",
+    )
     build: Line | None = Field(
         default=None,
         examples=["npm run build"],
@@ -264,3 +270,7 @@ class AppTable(Table):
         description="folder for files that visitors upload: every app server sees them, and releases leave it alone",
     )
     drill: DrillTable = Field(default_factory=DrillTable, description="pages that drills request")
+
+    @property
+    def static_at(self) -> str:
+        return self.static_url or f"{self.prefix.rstrip('/')}/static/"

@@ -874,10 +874,11 @@ groups:
       description: '{{ $value | humanizePercentage }} of its memory is free or could be freed; the kernel kills a daemon when
         nothing is.'
       runbook_url: docs/runbooks/MemoryShort.md
-      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Has the kernel killed a process? `journalctl
-        -k | grep -i oom`\nDo:\n- If it is the app, set fewer `workers` or fix its memory leak. A restart frees the memory
-        for a while.\n- If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server
-        in the spec.\n- Otherwise use a larger server."
+      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Has a worker run out of memory in the
+        last day? `colonnade status`\n- Has the kernel killed a process? `journalctl -k | grep -i oom`\nDo:\n- If it is the
+        app, set fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that
+        size.\n- If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server in the
+        spec.\n- Otherwise use a larger server."
   - alert: ProcessorBusy
     expr: avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[5m])) < 0.05
     for: 14m

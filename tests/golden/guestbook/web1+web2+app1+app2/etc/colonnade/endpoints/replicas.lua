@@ -64,7 +64,7 @@ local function update_rotation(replicas)
     return rotation
 end
 
--- Pools: "replicas" or "all". wait.lua calls it too.
+-- Pools: "replicas" or "all". wait.lua and sessions.lua call it too.
 function reconnect_pgbouncer(pools)
     local socket = core.tcp()
     socket:settimeout(2)
@@ -86,7 +86,7 @@ core.register_task(function()
         -- With neither a replica nor a primary, the open connections are the only ones that may work.
         local has_server = rotation ~= "" or core.backends["primary"]:get_srv_act() > 0
         if rotation ~= announced and has_server and tokens >= 1 then
-            -- After a reload all connections pass the old process, which cuts them after `hard-stop-after`.
+            -- After a reload all connections pass the old process, which checks no server any more.
             reconnect_pgbouncer(announced and "replicas" or "all")
             announced, tokens = rotation, tokens - 1
         end

@@ -1,7 +1,8 @@
 -- managed by colonnade: change colonnade.toml and apply, not this file
--- Closes the connections to a primary that is down, as `on-marked-down shutdown-sessions` would. But HAProxy 3.0 then
--- leaves the client of a connection that is still being made without an answer, and PgBouncer makes no other for 60 s.
--- So this waits until none is being made.
+-- Closes the connections to a primary that is down, once another server is the primary: it may only have paused.
+-- HAProxy 3.0 then leaves the client of a connection that is still being made without an answer, and PgBouncer makes
+-- no other for 60 s. So this waits until none is being made.
+local NO_PRIMARY_SECONDS = 25
 
 -- An attempt ends after `timeout connect`, and no new one goes to a server that is down.
 local WAIT_MILLISECONDS, POLL_MILLISECONDS = 1100, 20
@@ -39,6 +40,17 @@ local function watch(backend, server)
         end
         local change = changes
         core.register_task(function()
+            if server:get_cur_sess() == 0 then
+                return
+            end
+            local since = core.now().sec
+            if backend == "primary" then
+                -- Running transactions go on. New ones wait for a primary, instead of for this server.
+                core.register_task(reconnect_pgbouncer, "all")
+            end
+            while core.backends[backend]:get_srv_act() == 0 and core.now().sec - since < NO_PRIMARY_SECONDS do
+                core.msleep(POLL_MILLISECONDS)
+            end
             for _ = 1, WAIT_MILLISECONDS / POLL_MILLISECONDS do
                 if not is_connecting(backend) then
                     break
