@@ -83,7 +83,7 @@ def test_application_servers_speak_tls_by_the_certificate_of_the_app(server: str
     program = {
         "uvicorn": "/etc/colonnade/apps/run-uvicorn 9.0",
         "gunicorn": "/etc/colonnade/apps/run-gunicorn",
-    }.get(server, f"-m {server}")
+    }.get(server, "/etc/colonnade/apps/run-granian")
     assert line.startswith(f"/usr/bin/python3 {program} ")
     assert line.endswith(" shop.main:app")
 

@@ -91,7 +91,7 @@ def _gunicorn(interface: str, address: str, tls: Certificate) -> str:
     return (
         f"{worker} --workers 1 --bind {host}:${{PORT}} --keep-alive {IDLE} "
         # The load balancers limit the size of headers and remove the names that are dangerous.
-        "--limit-request-line 0 --limit-request-field_size 0 "
+        "--limit-request-line 0 --limit-request-field_size 300000 --limit-request-fields 300 "
         f"--certfile {tls.certificate_path} --keyfile {tls.key_path} --forwarded-allow-ips '*'"
     )
 
