@@ -127,11 +127,11 @@ def free_bytes(folder: str) -> int:
 
 
 def size_of_copies(folder: str) -> int:
-    """Of those on the same disk."""
+    """Of those on a disk of the same size. Subvolumes and overlays have device numbers of their own on one disk."""
     size = 0
     for copy in COPIES:
         with contextlib.suppress(FileNotFoundError):
-            size += size_of(copy) if os.stat(copy).st_dev == os.stat(folder).st_dev else 0
+            size += size_of(copy) if os.statvfs(copy).f_blocks == os.statvfs(folder).f_blocks else 0
     return size
 
 
