@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import shlex
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -80,7 +79,7 @@ async def _seconds(session: Session, command: str) -> float:
     server = backup_servers(session.site)[0]
     async with open_fleet([server], session.site.access) as fleet:
         began = perf_counter()
-        status, _, errors = await fleet.remotes[server.name].run(f"/bin/sh -c {shlex.quote(command)}")
+        status, _, errors = await fleet.remotes[server.name].run(command)
         if status:
             raise UserError(server.name, errors.decode(errors="replace").strip(), "see colonnade status")
         return perf_counter() - began

@@ -95,7 +95,7 @@ def test_a_leave_in_order() -> None:
     access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
     web = [*access_log, "nginx.service", "colonnade-endpoints.service"]
     assert stopped == [*exporters, *web, "nftables.service"]
-    assert [change.step["op"] for change in removal.last] == ["retire"]
+    assert [change.step["op"] for change in removal.deletions] == ["retire"]
     # What a plain server needs goes on: the operator's way in, its clock.
     assert not {"ssh.service", "chrony.service"} & set(stopped)
 
@@ -108,7 +108,7 @@ def test_all_of_it_and_then_nothing_is_left_to_do() -> None:
         world["db3"].perform(change)
     renewed, memory = split_members_change(make_plan(final, read(world)))
     carry_out(renewed, world)
-    for change in removal.last:
+    for change in removal.deletions:
         world["db3"].perform(change)
     assert world["db3"].files == {}
     # Interrupted here, the next apply still knows of it.
@@ -127,7 +127,7 @@ def test_one_that_has_stopped_is_not_taken_back() -> None:
     wide, _, (again,) = part(site, world)
     assert "web2" not in wide.servers
     assert (again.stops, again.drains) == ((), ())
-    assert [change.step["op"] for change in again.last] == ["retire"]
+    assert [change.step["op"] for change in again.deletions] == ["retire"]
 
 
 def test_one_that_does_not_answer_is_forgotten_all_the_same() -> None:
@@ -135,7 +135,7 @@ def test_one_that_does_not_answer_is_forgotten_all_the_same() -> None:
     del world["db3"]
     wide, _, (removal,) = part(without(example("guestbook"), "db3"), world)
     assert "db3" not in wide.servers
-    assert (removal.stops, removal.last) == ((), ())
+    assert (removal.stops, removal.deletions) == ((), ())
     assert {f.component for f in removal.cleanups} == {"etcd", "patroni", "valkey"}
     assert any("it cannot be reached" in change.effect for change in removal_changes(removal))
 
@@ -157,7 +157,7 @@ def test_a_vote_that_moves_is_a_leave_of_that_role_alone() -> None:
     _, _, (removal,) = part(replace(example("guestbook"), servers=servers), world)
     assert (removal.whole_server, removal.components) == (False, ("etcd",))
     assert [change.target for change in removal.stops] == ["etcd.service"]
-    assert [change.step["op"] for change in removal.last] == ["put-aside"]
+    assert [change.step["op"] for change in removal.deletions] == ["put-aside"]
 
 
 def test_a_server_under_another_name_is_not_taken_for_one_that_left() -> None:

@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from colonnade.apply.execute import Outcome
 from colonnade.apply.last_apply import last_apply
 from colonnade.cli import apply as cli_apply
 from colonnade.cli.common.site_state import SiteState
@@ -84,8 +83,8 @@ def test_without_a_record_nothing_is_said() -> None:
 def test_only_a_whole_apply_is_recorded(fails: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     recorded = list[tuple[list[str], str]]()
 
-    async def run(self: Any) -> Outcome:
-        return Outcome(0, {"b": UserError("b", "lost")} if fails else {})
+    async def run(self: Any) -> dict[str, UserError]:
+        return {"b": UserError("b", "lost")} if fails else {}
 
     async def record_apply(fleet: Any, names: Any, spec: str) -> None:
         recorded.append((sorted(names), spec))

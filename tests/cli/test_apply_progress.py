@@ -13,11 +13,11 @@ def test_a_pipe_gets_a_line_of_each_server_now_and_then(capsys, monkeypatch):
     now = 0.0
     monkeypatch.setattr(apply_progress, "monotonic", lambda: now)
     with ApplyProgress(PLAN) as progress:
-        progress.report_activity("a", "apt: first")
-        progress.report_activity("a", "apt: too soon")
-        progress.report_activity("b", "apt: first")
+        progress.activity("a", "apt: first")
+        progress.activity("a", "apt: too soon")
+        progress.activity("b", "apt: first")
         now += EVERY
-        progress.report_activity("a", "apt: later")
+        progress.activity("a", "apt: later")
     lines = [line.partition(" s  ")[2] for line in capsys.readouterr().err.splitlines()]
     assert lines == ["a: apt: first", "b: apt: first", "a: apt: later"]
 
@@ -27,6 +27,6 @@ def test_a_terminal_shows_the_latest_activity_and_counts_no_step_for_it(capsys, 
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.delenv("CI", raising=False)
     with ApplyProgress(PLAN) as progress:
-        progress.report_activity("a", "apt: first")
-        progress.report_activity("a", "apt: second")
+        progress.activity("a", "apt: first")
+        progress.activity("a", "apt: second")
     assert "… a  0/1  apt: second" in capsys.readouterr().err

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shlex
 from collections.abc import AsyncIterator, Coroutine
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -47,7 +48,7 @@ class Bench:
 
     async def run(self, server: str, command: str) -> str:
         """Its output; whatever its status."""
-        _, output, _ = await self.breaker.fleet.remotes[server].run(command)
+        _, output, _ = await self.breaker.fleet.remotes[server].run(f"exec bash -c {shlex.quote(command)}")
         return output.decode().strip()
 
     async def until(self, server: str, command: str, wanted: str, within: float = 20) -> None:

@@ -53,7 +53,7 @@ def on_all(site: LabSite, command: str, stdin: bytes = b"") -> dict[str, str]:
     """The output of a command on every server; it must succeed everywhere."""
 
     async def run(remote: Remote) -> str:
-        status, output, error = await remote.run(command, stdin)
+        status, output, error = await remote.run(f"exec bash -c {shlex.quote(command)}", stdin)
         assert status == 0, f"{remote.server.name}: {(output + error).decode()}"
         return output.decode()
 

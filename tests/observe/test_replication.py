@@ -11,7 +11,7 @@ from colonnade.components.patroni import stop_objection
 from colonnade.components.patroni.probes import UNIT, read_commit, read_member, read_promotion
 from colonnade.model.probe import Output, Reading, Status
 from colonnade.observe.status import judge
-from colonnade.remote import patience
+from colonnade.remote import waiting
 from tests.readings import all_well, spoiled
 from tests.sites import example
 
@@ -65,12 +65,12 @@ def test_without_durability_lag_blocks_a_promotion(lag, status):
 
 def test_only_progress_renews_the_time_limit(monkeypatch):
     clock, reports = [0.0], []
-    monkeypatch.setattr(patience, "monotonic", lambda: clock[0])
-    waiting = patience.Patience(60, lambda *report: reports.append(report))
+    monkeypatch.setattr(waiting, "monotonic", lambda: clock[0])
+    wait = waiting.Wait(60, 0, lambda *report: reports.append(report))
 
     def is_over(at, text):
         clock[0] = at
-        return waiting.is_over({"b": (Reading("patroni", "", Status.DOWN, "", {"progress": text}),)})
+        return wait.is_over(waiting.progress_of({"b": (Reading("patroni", "", Status.DOWN, "", {"progress": text}),)}))
 
     assert not any(is_over(at, f"{at} MB") for at in range(50, 5000, 50))
     assert reports[-1] == ("b", "4950 MB")

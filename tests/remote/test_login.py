@@ -120,8 +120,8 @@ def reports(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
     """Of slow logins, with short time limits."""
     reported: list[tuple[str, str]] = []
     monkeypatch.setattr("colonnade.remote.login.CONNECT_TIMEOUT", 0.5)
-    monkeypatch.setattr("colonnade.remote.patience.EVERY", 0)
-    monkeypatch.setattr("colonnade.remote.patience.on_slow_login", lambda *report: reported.append(report))
+    monkeypatch.setattr("colonnade.remote.waiting.REPORT_EVERY", 0)
+    monkeypatch.setattr("colonnade.remote.waiting.on_slow_login", lambda *report: reported.append(report))
     return reported
 
 

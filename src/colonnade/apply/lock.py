@@ -41,9 +41,8 @@ async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: flo
     """
     voters = site.with_role(Role.ETCD)
     async with AsyncExitStack() as stack:
-        reached = [server.name for server in voters if server.name in fleet.remotes]
         # One whose connection was lost meanwhile has no voice; the majority decides.
-        agents, _ = await fleet.run_on(partial(_start, stack), reached)
+        agents, _ = await fleet.run_on(partial(_start, stack), fleet.reached(voters))
 
         async def take(remote: Remote) -> dict[str, str]:
             return await _take(remote, agents[remote.server.name], holder(verb), wait)

@@ -10,11 +10,13 @@ from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.site import Server
 
+MEMBERS_STEP = "remember"
+
 
 def members_change(servers: tuple[Server, ...], name: str, actual: Actual) -> Iterator[Change]:
     if actual.servers != servers:
         step = {"op": "remember", "component": "base", "servers": [as_dict(server) for server in servers]}
-        yield Change(name, PREPARE, "remember", f"{len(servers)} servers", step=step)
+        yield Change(name, PREPARE, MEMBERS_STEP, f"{len(servers)} servers", step=step)
 
 
 def as_dict(server: Server) -> dict[str, Any]:
@@ -22,7 +24,7 @@ def as_dict(server: Server) -> dict[str, Any]:
 
 
 def known_members(actual: Mapping[str, Actual]) -> dict[str, Server]:
-    """By name, in the order of the last apply. Where memories differ, all the roles that any of them has."""
+    """By name, in the order of the last apply. Where the servers' lists differ, all the roles that any of them has."""
     servers: dict[str, Server] = {}
     for state in actual.values():
         for server in state.servers:
@@ -34,11 +36,11 @@ def merge_roles(server: Server, other: Server) -> Server:
     return replace(server, roles=server.roles | other.roles)
 
 
-def member_order(site: Iterable[Server], memory: Mapping[str, Server]) -> list[str]:
-    """Names of the site's servers, with each that has left after the one that it followed."""
+def member_order(site: Iterable[Server], members: Mapping[str, Server]) -> list[str]:
+    """Names of the site's servers, with each removed one after the one that it followed."""
     names = [server.name for server in site]
     before = ""
-    for name in memory:
+    for name in members:
         if name not in names:
             names.insert(names.index(before) + 1 if before in names else 0, name)
         before = name

@@ -17,6 +17,6 @@ async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[s
     async def find_units(remote: Remote) -> Any:
         return await ask(remote, "processes_with_passwords", passwords=list(passwords))
 
-    names = [server.name for server in site.with_role(Role.APP) if server.name in fleet.remotes]
+    names = fleet.reached(site.with_role(Role.APP))
     units_on = await fleet.run_or_raise(find_units, names if passwords else [])
     return {name: units for name, units in units_on.items() if units}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager
 from time import perf_counter, time
@@ -50,9 +49,6 @@ async def write_metrics(
     text = as_text(samples, help_of)
 
     async def write(remote: Remote) -> None:
-        status, _, error = await remote.run(f"/bin/sh -c {shlex.quote(write_command(name))}", text.encode())
-        if status:
-            raise UserError(remote.server.name, "this run could not be recorded", detail=error.decode())
+        await remote.require(write_command(name), "this run could not be recorded", text.encode(), hint="")
 
-    there = [server.name for server in site.with_role(Role.MONITOR) if server.name in fleet.remotes]
-    return (await fleet.run_on(write, there))[1]
+    return (await fleet.run_on(write, fleet.reached(site.with_role(Role.MONITOR))))[1]

@@ -13,8 +13,11 @@ from colonnade.model.site import Server, Site
 
 def objection(site: Site, readings: Readings, server: Server, changes: Iterable[Change]) -> Objection | None:
     """The first objection to what these changes stop on the server."""
-    stopped = sorted({change.component for change in changes if change.stops})
-    objections = (_component_objection(site, readings, server, name) for name in stopped)
+    return stop_objection(site, readings, server, {change.component for change in changes if change.stops})
+
+
+def stop_objection(site: Site, readings: Readings, server: Server, components: Iterable[str]) -> Objection | None:
+    objections = (_component_objection(site, readings, server, name) for name in sorted(components))
     return next((objection for objection in objections if objection is not None), None)
 
 

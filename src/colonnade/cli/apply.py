@@ -119,16 +119,14 @@ async def execute(state: SiteState, plan: Plan) -> None:
     fetch_programs(plan, state.actual)
     with ApplyProgress(plan) as progress:
         if state.removals:
-            decommission = Decommission(
-                state.transition, state.design, state.removals, state.fleet, progress.report, progress.report_activity
-            )
-            outcome = await decommission.run(state.actual)
+            decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress)
+            failures = await decommission.run(state.actual)
         else:
-            outcome = await Execution(state.design, plan, state.fleet, progress.report, progress.report_activity).run()
-    if not outcome.failures:
+            failures = await Execution(state.design, plan, state.fleet, progress).run()
+    if not failures:
         await record_apply(state.fleet, state.design.servers, state.spec)
         return
-    first, *others = outcome.failures.values()
+    first, *others = failures.values()
     for error in others:
         log(f"error: {error}")
     raise first

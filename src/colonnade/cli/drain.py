@@ -7,11 +7,11 @@ from typing import Annotated
 
 import typer
 
-from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle
+from colonnade.apply.drain.execute import undrain_servers, wait_until_idle
+from colonnade.apply.drain.out_of_service import OutOfService, wait_until_closed
 from colonnade.apply.drain.plan import drains_of
 from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import read_drained
-from colonnade.apply.handover import app_connections_closed, close_app_connections, wait_until_stoppable
 from colonnade.apply.lock import site_lock
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
@@ -19,7 +19,8 @@ from colonnade.cli.common.site_state import SiteState, read_site_state
 from colonnade.components import discover
 from colonnade.errors import Exit, UserError
 from colonnade.model.drain import Drain
-from colonnade.model.site import Server
+from colonnade.model.progress import Progress, server_lines
+from colonnade.model.site import Role, Server
 from colonnade.observe.dns_records import records_of
 from colonnade.observe.run_probes import run_probes
 from colonnade.spec.checks.problems import nearest
@@ -58,11 +59,13 @@ async def _drain(session: Session, server: Server, within: int) -> None:
         readings = await run_probes(layout, state.fleet)
         out = await read_drained(layout, state.fleet)
         require_tier_survives(session.site, readings, out, server, {drain.component for drain in drains})
-        await _switch_over(state, server)
-        await drain_servers(state.fleet, drains)
-        # Until here it might have been promoted once more.
-        await _switch_over(state, server)
-        await close_app_connections(state.design, state.fleet, server)
+        # A primary moves; nothing else needs to be free to stop.
+        primaries = [name for name, component in discover().items() if component.primary and component.on(server)]
+        apps = layout.site.apps if server.has(Role.APP) else ()
+        report = server_lines(log)
+        await OutOfService(layout, server, primaries, drains, apps, Progress(report, report)).stop_new_work(
+            state.fleet, None
+        )
         if not await wait_until_idle(state.fleet, drains, within):
             log(f"{server.name}: something is still in flight after {within} s")
         _log_unreachable(state, drains)
@@ -77,12 +80,6 @@ def _log_unreachable(state: SiteState, drains: tuple[Drain, ...]) -> None:
         log(f"{' and '.join(away)} cannot be reached and was not updated: drain again when it is reachable")
 
 
-async def _switch_over(state: SiteState, server: Server) -> None:
-    """A primary moves while the server still takes part, so that nothing waits longer than for any switchover."""
-    names = [name for name, component in discover().items() if component.primary and component.on(server)]
-    await wait_until_stoppable(state.design, state.fleet, server, names, lambda where, _, text: log(f"{where}: {text}"))
-
-
 async def _undrain(session: Session, server: Server) -> None:
     async with read_site_state(session) as state, site_lock(session.site, session.vault, state.fleet, "undrain"):
         await _wait_for_end_of_drain(state, server)
@@ -92,10 +89,10 @@ async def _undrain(session: Session, server: Server) -> None:
 
 async def _wait_for_end_of_drain(state: SiteState, server: Server) -> None:
     """Until then it would also close the connections of new requests."""
-    if server.name in state.fleet.remotes and not await app_connections_closed(state.fleet, server, 0):
+    if server.name in state.fleet.remotes and not await wait_until_closed(state.fleet, server, 0):
         within = max((app.drain for app in state.design.layout.site.apps), default=0)
         log(f"{server.name}: waiting up to {within} s until the drain has closed its last connections")
-        await app_connections_closed(state.fleet, server, within)
+        await wait_until_closed(state.fleet, server, within)
 
 
 def _drains(state: SiteState, server: Server) -> tuple[Drain, ...]:

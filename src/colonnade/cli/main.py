@@ -17,7 +17,7 @@ from colonnade.cli.common.given_options import remember, verb_first, with_given_
 from colonnade.cli.common.verbs import VERBS
 from colonnade.errors import Exit, UserError
 from colonnade.model import document_versions
-from colonnade.remote import patience
+from colonnade.remote import waiting
 from colonnade.version import VERSION
 
 # They change nothing, and show what they understand of documents that a newer colonnade wrote.
@@ -82,7 +82,7 @@ def main() -> None:
     chosen = {name: VERBS[name]} if name in VERBS else VERBS
     if name in READ_ONLY:
         document_versions.on_newer = warn_about_newer
-    patience.on_slow_login = lambda server, text: print(f"{server}: {text}", file=sys.stderr)
+    waiting.on_slow_login = lambda server, text: print(f"{server}: {text}", file=sys.stderr)
     _exit(run(chosen))
 
 

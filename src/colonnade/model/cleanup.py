@@ -1,4 +1,4 @@
-"""What must be forgotten of a server that leaves, offered by the component that remembers it."""
+"""What the others must drop of a removed server, offered by the component that keeps it."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ class Cleanup:
 
     component: str
     server: str
-    """The one that leaves."""
+    """The removed one."""
     run_on: tuple[str, ...]
     """Where: the first of these that can be reached."""
     text: str
     """What it does, in words: `etcd member db4 is removed`."""
     command: str
     while_running: bool = False
-    """While the component still runs on the server that leaves; else once it is stopped there."""
+    """While the component still runs on the removed server; else once it is stopped there."""

@@ -44,7 +44,7 @@ class Primary:
 
 @dataclass(frozen=True, slots=True)
 class Objection:
-    """Why a component on a server must not be stopped now; `remedy` is a shell command there that lifts it."""
+    """Why a component on a server must not be stopped now; `remedy` is a shell command there for a switchover."""
 
     reason: str
     remedy: str | None = None
@@ -113,7 +113,7 @@ class Component:
     alerts: Callable[[Layout], Iterable[Rule]] = no_rules
     """What monitors watch for, once for the whole site; asked only where the site has it."""
     cleanups: Callable[[Layout, Server], Iterable[Cleanup]] = no_cleanups
-    """What the others (the layout has only them) forget of a server that has left the component."""
+    """What the others (the layout has only them) drop of a server that is removed from the component."""
     data_paths: tuple[str, ...] = ()
     """Its data on a server: archived when the server is removed: if it returns, it begins empty."""
     survives: Callable[[Site, frozenset[str]], Tier | None] | None = None

@@ -10,8 +10,8 @@ LEASES = "/var/lib/colonnade-leases"
 
 @dataclass(frozen=True, slots=True)
 class Drain:
-    """Four shell commands that run on `on` as root. A server that is out stays out when the daemon there reloads,
-    restarts or boots; `out` and `back` may be run at any time and more than once.
+    """Four shell commands that run on `run_on` as root. A server stays drained when the daemon there reloads,
+    restarts or boots; `drain` and `undrain` may be run at any time and more than once.
     """
 
     component: str

@@ -83,5 +83,4 @@ class Repair:
             await self._run((name,), command, step)
 
     async def _run(self, names: Collection[str], command: str, step: Step) -> None:
-        words, problem = f"/bin/sh -c {shlex.quote(command)}", f"could not {step.plan}"
-        await self.fleet.run_or_raise(lambda remote: remote.require(words, problem), names)
+        await self.fleet.require(command, f"could not {step.plan}", names)

@@ -12,12 +12,14 @@ from colonnade.components.patroni.probes import role_of
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Status
+from colonnade.model.progress import Log
 from colonnade.model.site import Role
 from colonnade.observe.run_probes import run_probes
 from colonnade.recover.act import Repair
 from colonnade.recover.decide import Action, Step, next_step
 from colonnade.recover.read import read_state, still_running
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
 
 POLL_SECONDS = 1.0
 # Seconds for a step to take effect. A primary's lease of 20 s may have to end first.
@@ -31,7 +33,7 @@ class Recovery:
     fleet: Fleet
     lost: frozenset[str]
     """As the operator has declared them."""
-    log: Callable[[str], None]
+    log: Log
     confirm: Callable[[], None]
     """Raises UserError unless the operator agrees."""
 
@@ -102,14 +104,13 @@ class Recovery:
             raise UserError(" and ".join(undeclared), problem, hint, exit_code=Exit.UNREACHABLE)
 
     async def _committing_primary(self) -> str:
-        names = [server.name for server in self.layout.with_role(Role.DB) if server.name in self.fleet.remotes]
-        deadline = monotonic() + EFFECT_SECONDS
+        names = self.fleet.reached(self.layout.with_role(Role.DB))
+        wait = Wait(EFFECT_SECONDS, POLL_SECONDS)
         while True:
             readings = await run_probes(self.layout, self.fleet, names)
             primary = next((name for name in names if role_of(readings[name]) == "primary"), "")
             commits = next((reading for reading in readings.get(primary, ()) if reading.name == "commits"), None)
             if commits and (commits.status is Status.OK or "serves" in commits.facts):
                 return primary
-            if monotonic() > deadline:
-                raise UserError(primary, commits.text if commits else "there is no primary", "colonnade status")
-            await asyncio.sleep(POLL_SECONDS)
+            problem = commits.text if commits else "there is no primary"
+            await wait.pause_or_raise(UserError(primary, problem, "colonnade status"))

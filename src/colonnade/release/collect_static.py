@@ -16,6 +16,7 @@ from colonnade.components.app.environment import placeholders
 from colonnade.components.app.sandbox import account, root, unit_properties
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.progress import Log
 from colonnade.model.site import Server
 from colonnade.release.build import source_tree as tree
 from colonnade.release.build import static_files as static
@@ -50,7 +51,7 @@ Ship = Callable[[Bundle, Server], Awaitable[None]]
 @dataclass(frozen=True)
 class Collection:
     servers: AppServers
-    log: Callable[[str], None]
+    log: Log
     cache: Path
     ship: Ship
     """Brings what is built so far to one server."""

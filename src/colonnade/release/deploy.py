@@ -6,7 +6,7 @@ import getpass
 import secrets
 import socket
 import ssl
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import AbstractContextManager, asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -16,6 +16,7 @@ from typing import Any
 from colonnade.apply.new_servers.execute import copy_files
 from colonnade.errors import Exit, UserError
 from colonnade.model.plan import RELEASE, Change
+from colonnade.model.progress import Log
 from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
 from colonnade.release.build.bundle import Bundle
@@ -44,7 +45,7 @@ class Releases:
 
     servers: AppServers
     ca_cert: str
-    log: Callable[[str], None]
+    log: Log
     cache: Path | None = None
     """What `collect` made, for as long as nothing changes that it could read."""
     again: bool = False

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable
 from dataclasses import dataclass, replace
 
 from colonnade.errors import UserError
+from colonnade.model.progress import Log
 from colonnade.model.site import Role
 from colonnade.release.fleet_state import AppState
 from colonnade.release.server_steps import AppServers
@@ -30,7 +30,7 @@ class RollingUpdate:
     """Seconds that the first server must stay healthy before the next is updated."""
     judge_pages: bool
     """False for a rollback: nothing may stop it that is not worse than what it leaves."""
-    log: Callable[[str], None]
+    log: Log
 
     @property
     def base(self) -> str:

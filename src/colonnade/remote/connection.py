@@ -7,21 +7,39 @@ from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import NamedTuple
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
 from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
 
-# asyncssh's own limit of a line is 64 kB; an answer of the agent is one line and may hold many hashes.
-READ_LIMIT = 64 << 20
 PIECE = 256 << 10
+AGAIN = "run the command again"
 
 
 # A command that runs, and its pipes.
 Process = asyncssh.SSHClientProcess[bytes]
 # What a connection raises when it ends under its user.
 LOST = (OSError, asyncssh.Error)
+
+
+class Result(NamedTuple):
+    """Of a command that has ended."""
+
+    status: int
+    """-1 if the connection was lost."""
+    output: bytes
+    errors: bytes
+
+    @property
+    def text(self) -> str:
+        return self.output.decode(errors="replace")
+
+    @property
+    def detail(self) -> str:
+        """All that it printed, for an error."""
+        return (self.output + self.errors).decode(errors="replace")
 
 
 @dataclass(frozen=True)
@@ -64,19 +82,21 @@ class Remote:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""
         return f"sudo -n /bin/sh -c {shlex.quote(words)}" if self.sudo else words
 
-    async def run(self, words: str, stdin: bytes = b"") -> tuple[int, bytes, bytes]:
-        """Exit status, standard output, standard error."""
+    async def require(self, words: str, problem: str, stdin: bytes = b"", hint: str = AGAIN) -> bytes:
+        """Runs a script with /bin/sh as root: its standard output. UserError with the problem if it fails."""
+        result = await self.run(words, stdin)
+        if result.status:
+            raise UserError(self.server.name, problem, hint, detail=result.detail)
+        return result.output
+
+    async def run(self, words: str, stdin: bytes = b"") -> Result:
+        """As `require`, for a caller to whom a failure is an answer."""
+        # Root's login shell may be any.
+        command = self.command(words if self.sudo else f"/bin/sh -c {shlex.quote(words)}")
         # asyncssh leaves standard input open where there is nothing to put in: who reads it would wait for ever.
         options = {"input": stdin} if stdin else {"stdin": asyncssh.DEVNULL}
-        done = await self.connection.run(self.command(words), encoding=None, **options)
-        return _status(done), _bytes(done.stdout), _bytes(done.stderr)
-
-    async def require(self, words: str, problem: str, stdin: bytes = b"", hint: str = "run the command again") -> bytes:
-        """Standard output. UserError with the problem if the command fails."""
-        status, output, errors = await self.run(words, stdin)
-        if status:
-            raise UserError(self.server.name, problem, hint, detail=(output + errors).decode(errors="replace"))
-        return output
+        done = await self.connection.run(command, encoding=None, **options)
+        return Result(_status(done), _bytes(done.stdout), _bytes(done.stderr))
 
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
         """Calls `line` for each line of standard output as it comes; exit status and standard error."""

@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.remote.connection import Remote, connect
+from colonnade.remote.connection import AGAIN, Remote, connect
 
 Answer = TypeVar("Answer")
 
@@ -22,6 +22,16 @@ LOGINS_AT_ONCE = 64
 class Fleet:
     remotes: Mapping[str, Remote]
     failures: Mapping[str, UserError] = field(default_factory=dict)
+
+    def reached(self, servers: Iterable[Server]) -> list[str]:
+        """Names of those that are connected."""
+        return [server.name for server in servers if server.name in self.remotes]
+
+    async def require(
+        self, words: str, problem: str, names: Iterable[str] | None = None, stdin: bytes = b"", hint: str = AGAIN
+    ) -> dict[str, bytes]:
+        """Runs a script on all (or the named) servers at once: their outputs. UserError if it fails on one."""
+        return await self.run_or_raise(lambda remote: remote.require(words, problem, stdin, hint), names)
 
     async def run_on(
         self, work: Callable[[Remote], Awaitable[Answer]], names: Iterable[str] | None = None

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Access, Server
-from colonnade.remote import patience
+from colonnade.remote import waiting
 from colonnade.remote.jump import end_login, jump
 from colonnade.remote.ssh_library import asyncssh
 
@@ -103,7 +103,7 @@ async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh
 
 async def _connect(server: Server, access: Access, tunnel: object) -> asyncssh.SSHClientConnection:
     """Gives up soon on a server that is off, and waits for a busy one while its login makes progress."""
-    login, waiting = _Login(), patience.Patience(access.timeout, patience.on_slow_login)
+    login, wait = _Login(), waiting.Wait(access.timeout, 0, waiting.on_slow_login)
     options = {"tunnel": tunnel, "client_factory": lambda: login, **login_options(access)}
     attempt = asyncio.ensure_future(asyncssh.connect(server.ssh_host, **options))
     try:
@@ -111,7 +111,7 @@ async def _connect(server: Server, access: Access, tunnel: object) -> asyncssh.S
         while not attempt.done():
             if not login.awaited:
                 raise unreachable(server, f"no answer on {server.ssh_host} in {CONNECT_TIMEOUT:.0f} s", "is it on?")
-            if waiting.has_stalled({server.name: f"the login is slow: waiting for {login.awaited}"}):
+            if wait.is_over({server.name: f"the login is slow: waiting for {login.awaited}"}):
                 problem = f"accepts connections, but the login waited {access.timeout} s for {login.awaited}"
                 raise unreachable(server, problem, "it is overloaded or hangs; to wait longer, raise timeout in [ssh]")
             await asyncio.wait([attempt], timeout=CONNECT_TIMEOUT / 10)

@@ -40,13 +40,8 @@ async def record_restore(fleet: Fleet, restore: PastRestore) -> None:
         "undo": restore.is_undo,
         "finished": restore.is_finished,
     }
-    document = stamp(NAME, fields)
-
-    async def write(remote: Remote) -> None:
-        line = f"{json.dumps(document)}\n".encode()
-        await remote.require(f"cat >>{RESTORES} && sync {RESTORES} {STATE}", f"{RESTORES} cannot be written", line)
-
-    await fleet.run_or_raise(write)
+    line = f"{json.dumps(stamp(NAME, fields))}\n".encode()
+    await fleet.require(f"cat >>{RESTORES} && sync {RESTORES} {STATE}", f"{RESTORES} cannot be written", stdin=line)
 
 
 def _from_line(server: str, line: bytes) -> PastRestore:

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import shlex
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from time import monotonic
 
 from colonnade.components.databases import APPLY as APPLY_ROLES
 from colonnade.components.patroni import RESET
@@ -18,11 +16,12 @@ from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA
 from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Site
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.patience import Patience
+from colonnade.remote.waiting import Wait, progress_of
 from colonnade.restore.recovery_target import RecoveryTarget
 from colonnade.restore.uploads_mounts import skip_numbers
 
@@ -70,7 +69,7 @@ class DatabaseReplacement:
     """Database servers alone."""
     primary: str
     """The server that is to be it."""
-    log: Callable[[str], None]
+    log: Log
 
     @property
     def replicas(self) -> tuple[str, ...]:
@@ -88,7 +87,7 @@ class DatabaseReplacement:
         except UserError as error:
             hint = "colonnade status; --without-undo discards what is not archived yet"
             raise UserError(error.where, "the last commits cannot be archived", hint, detail=error.detail) from error
-        timeline, position = answers[self.primary].split()
+        timeline, position = answers[self.primary].decode().split()
         return Archived(int(timeline, 16), position)
 
     async def run(self, commands: Mapping[str, str]) -> None:
@@ -124,13 +123,12 @@ class DatabaseReplacement:
     async def _start(self, names: tuple[str, ...], within: float) -> tuple[str, ...]:
         """Those that neither lead nor stream after so many seconds without progress. UserError if one does not say."""
         await self._run(start_command(self.layout), names)
-        patience = Patience(within, lambda server, text: self.log(f"{server}: {text}"))
+        wait = Wait(within, 0.5, server_lines(self.log))
         while True:
             readings = await run_probes(self.layout, self.fleet, names)
             waiting = tuple(name for name in names if role_of(readings[name]) not in ("primary", "streaming"))
-            if not waiting or patience.is_over(readings):
+            if not waiting or not await wait.pause(progress_of(readings)):
                 break
-            await asyncio.sleep(0.5)
         if silent := [name for name in waiting if is_unknown(readings[name])]:
             raise UserError(
                 " and ".join(silent), "does not say whether it follows the primary", "run the command again"
@@ -142,20 +140,15 @@ class DatabaseReplacement:
 
         async def replace(remote: Remote) -> None:
             run = f"systemd-run --quiet --wait --collect --unit={UNIT} {commands[remote.server.name]}"
-            status, _, _ = await remote.run(run)
-            if status:
-                _, lines, _ = await remote.run(f"journalctl -I -u {UNIT} -o cat -n 12 --no-pager")
-                detail = lines.decode(errors="replace")
+            if (await remote.run(run)).status:
+                detail = (await remote.run(f"journalctl -I -u {UNIT} -o cat -n 12 --no-pager")).text
                 raise UserError(remote.server.name, "the restore failed", "colonnade restore --undo", detail=detail)
             self.log(f"{remote.server.name} is restored")
 
         await self.fleet.run_or_raise(replace, commands)
 
-    async def _run(self, command: str, names: tuple[str, ...]) -> dict[str, str]:
-        async def run(remote: Remote) -> str:
-            return (await remote.require(f"/bin/sh -c {shlex.quote(command)}", f"failed: {command}")).decode()
-
-        return await self.fleet.run_or_raise(run, names)
+    async def _run(self, command: str, names: tuple[str, ...]) -> dict[str, bytes]:
+        return await self.fleet.require(command, f"failed: {command}", names)
 
 
 async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> None:
@@ -163,31 +156,30 @@ async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> N
 
     async def has_all(remote: Remote) -> bool:
         gap_command = f"{AS_POSTGRES} {ROOT}/watch gap {target.backup.last_wal} {target.next_wal}"
-        return (await remote.run(gap_command))[0] == 0
+        return (await remote.run(gap_command)).status == 0
 
     # A restore takes each segment from whichever server has it.
-    keepers = [server.name for server in backup_servers(site) if server.name in fleet.remotes]
-    answers, _ = await fleet.run_on(has_all, keepers)
+    answers, _ = await fleet.run_on(has_all, fleet.reached(backup_servers(site)))
     if not any(answers.values()):
         problem = "WAL is missing between the last backup and this moment"
         hint = "colonnade backup list; for a moment from now on: colonnade backup now"
         raise UserError("--to", problem, hint)
 
 
-async def find_primary(fleet: Fleet, wait: float = 0) -> str | None:
+async def find_primary(fleet: Fleet, within: float = 0) -> str | None:
     """Of database servers alone; None if none is the primary for so many seconds. UserError if one does not say.
 
     By PostgreSQL's files: on a busy server Patroni may not answer in time.
     """
 
-    async def is_primary(remote: Remote) -> bool:
-        return bool(await remote.require(IS_PRIMARY, "does not say whether it is the primary"))
+    async def primaries() -> list[str]:
+        answers = await fleet.require(IS_PRIMARY, "does not say whether it is the primary")
+        return [name for name, answer in answers.items() if answer]
 
-    deadline = monotonic() + wait
-    while not (names := [name for name, answer in (await fleet.run_or_raise(is_primary)).items() if answer]):
-        if monotonic() >= deadline:
+    wait = Wait(within, 1)
+    while not (names := await primaries()):
+        if not await wait.pause():
             return None
-        await asyncio.sleep(1)
     if len(names) > 1:
         raise UserError(" and ".join(names), "run as primaries; nothing was changed", "run the command again")
     return names[0]

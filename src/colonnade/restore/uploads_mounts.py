@@ -34,10 +34,10 @@ async def unmounted_uploads(site: Site, fleet: Fleet) -> AsyncIterator[None]:
         yield
         return
     units = " ".join(uploads_unit(app) for app in apps)
-    names = [server.name for server in site.with_role(Role.APP) if server.name in fleet.remotes]
+    names = fleet.reached(site.with_role(Role.APP))
     problem = "the uploaded files cannot be unmounted"
     try:
-        await fleet.run_or_raise(lambda remote: remote.require(f"systemctl stop {units}", problem), names)
+        await fleet.require(f"systemctl stop {units}", problem, names)
         yield
     finally:
         await fleet.run_on(lambda remote: remote.run(f"systemctl start --no-block {units}"), names)

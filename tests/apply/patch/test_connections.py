@@ -14,7 +14,7 @@ from colonnade.apply.patch import connections
 from colonnade.apply.patch.connections import REBOOT, Connections
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Role, Server, Site
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import VAULT, example, without
 
@@ -54,10 +54,12 @@ class FakeRemote:
     servers: Servers
     boot: str = ""
 
-    async def run(self, words: str) -> tuple[int, bytes, bytes]:
+    async def run(self, words: str, stdin: bytes = b"") -> Result:
         if words == REBOOT:
             self.servers.events.append("reboot")
-        return 0, self.boot.encode(), b""
+        return Result(0, self.boot.encode(), b"")
+
+    require = Remote.require
 
 
 def rebooted(monkeypatch: pytest.MonkeyPatch, site: Site, name: str, *boots: str) -> Servers:

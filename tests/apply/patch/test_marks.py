@@ -15,7 +15,7 @@ from colonnade.model.patch import BEGUN, METRIC, PATCHED
 from colonnade.model.resources import Task
 from colonnade.model.site import Server
 from colonnade.model.textfile import FOLDER
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example
 
@@ -29,14 +29,16 @@ class Folder:
     server: Server
     root: Path
 
-    async def run(self, words: str, stdin: bytes = b"") -> tuple[int, bytes, bytes]:
+    async def run(self, words: str, stdin: bytes = b"") -> Result:
         return self.shell(words, stdin)
 
-    def shell(self, words: str, stdin: bytes = b"") -> tuple[int, bytes, bytes]:
+    def shell(self, words: str, stdin: bytes = b"") -> Result:
         for path in (FOLDER, BEGUN):
             words = words.replace(path, str(self.root / Path(path).name))
         done = subprocess.run(["/bin/sh", "-c", words], capture_output=True, input=stdin)
-        return done.returncode, done.stdout, done.stderr
+        return Result(done.returncode, done.stdout, done.stderr)
+
+    require = Remote.require
 
     @property
     def patched(self) -> Path:

@@ -9,8 +9,9 @@ from typing import Any, cast
 
 import pytest
 
-from colonnade.apply import execute
-from colonnade.apply.handover import IS_CLOSING
+from colonnade.apply import steps
+from colonnade.apply.drain import out_of_service
+from colonnade.apply.drain.out_of_service import IS_CLOSING
 from colonnade.apply.patch import drain, health, read, run
 from colonnade.apply.patch.connections import Connections
 from colonnade.apply.patch.health import Health
@@ -22,7 +23,7 @@ from colonnade.model.patch import BEGUN
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Server
 from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.readings import Readings, all_well, lost, spoiled
 from tests.sites import designed, example
@@ -96,12 +97,14 @@ class FakeRemote:
     server: Server
     world: World
 
-    async def run(self, words: str, stdin: bytes = b"") -> tuple[int, bytes, bytes]:
+    async def run(self, words: str, stdin: bytes = b"") -> Result:
         if f"touch {BEGUN}" in words:
             self.world.begun.add(self.server.name)
         if f"rm -f {BEGUN}" in words:
             self.world.begun.discard(self.server.name)
-        return (3 if words == IS_CLOSING else 0), b"", b""
+        return Result(3 if words == IS_CLOSING else 0, b"", b"")
+
+    require = Remote.require
 
 
 @pytest.fixture
@@ -111,14 +114,15 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     async def idle(*_: object) -> bool:
         return True
 
-    for module in (execute, health, drain, run):
+    for module in (out_of_service, health, drain, run):
         monkeypatch.setattr(module, "run_probes", world.run_probes)
-    monkeypatch.setattr(drain, "drain_servers", world.drain)
+    for module in (out_of_service, drain):
+        monkeypatch.setattr(module, "drain_servers", world.drain)
     monkeypatch.setattr(drain, "undrain_servers", world.undrain)
-    monkeypatch.setattr(drain, "wait_until_idle", idle)
+    monkeypatch.setattr(out_of_service, "wait_until_idle", idle)
     monkeypatch.setattr(read, "ask", world.ask)
-    monkeypatch.setattr(execute, "follow", world.follow)
-    monkeypatch.setattr(execute, "RECOVERY_SECONDS", 0)
+    monkeypatch.setattr(steps, "follow", world.follow)
+    monkeypatch.setattr(out_of_service, "RECOVERY_SECONDS", 0)
     monkeypatch.setattr(health, "HEALTHY_SECONDS", 0)
     return world
 

@@ -5,18 +5,14 @@ Servers that cannot be reached are passed over.
 
 from __future__ import annotations
 
-import asyncio
-import shlex
-from collections.abc import AsyncIterator, Callable, Iterable
-from contextlib import asynccontextmanager
-from time import monotonic
+from collections.abc import Callable, Iterable
 
 from colonnade.apply.drain.lease import drain_script, drained_by_operator, undrain_script
 from colonnade.apply.drain.plan import by_run_on
-from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
 
 POLL_SECONDS = 0.1
 
@@ -32,11 +28,10 @@ async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
 
 async def wait_until_idle(fleet: Fleet, drains: Iterable[Drain], within: float) -> bool:
     """Whether all that was in flight ended in time; not asked of drains that linger."""
-    chosen, deadline = tuple(drain for drain in drains if not drain.keeps_idle_connections), monotonic() + within
+    chosen, wait = tuple(drain for drain in drains if not drain.keeps_idle_connections), Wait(within, POLL_SECONDS)
     while not await _all_succeed(fleet, chosen, lambda drain: drain.is_idle):
-        if monotonic() > deadline:
+        if not await wait.pause():
             return False
-        await asyncio.sleep(POLL_SECONDS)
     return True
 
 
@@ -51,8 +46,7 @@ async def without_operator_drains(fleet: Fleet, drains: Iterable[Drain]) -> tupl
         script = "\n".join(
             f"if {{ {drained_by_operator(d)}; }}; then echo {i}; fi" for i, d in enumerate(server_drains)
         )
-        _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(script)}")
-        return [server_drains[int(number)] for number in output.split()]
+        return [server_drains[int(number)] for number in (await remote.run(script)).output.split()]
 
     answers, failures = await fleet.run_on(read_operator_drains, [name for name in drains_on if name in fleet.remotes])
     # A server that is down by now sends no traffic.
@@ -64,27 +58,12 @@ async def without_operator_drains(fleet: Fleet, drains: Iterable[Drain]) -> tupl
     return tuple(drain for drain in chosen if drain not in out)
 
 
-@asynccontextmanager
-async def drained_during(fleet: Fleet, drains: Iterable[Drain], lease: float, within: float) -> AsyncIterator[None]:
-    """Out and empty (or `within` is over) inside, and back afterwards, whatever happened."""
-    undrained = await without_operator_drains(fleet, drains)
-    try:
-        await drain_servers(fleet, undrained, lease)
-        await wait_until_idle(fleet, undrained, within)
-        yield
-    finally:
-        await undrain_servers(fleet, undrained)
-
-
 async def _run_on_all(fleet: Fleet, drains: Iterable[Drain], script: Callable[[Drain], str], problem: str) -> None:
     drains_on = by_run_on(drains)
 
     async def run_scripts(remote: Remote) -> None:
         for drain in drains_on[remote.server.name]:
-            status, output, error = await remote.run(f"/bin/sh -c {shlex.quote(script(drain))}")
-            if status:
-                text = (output + error).decode(errors="replace")
-                raise UserError(remote.server.name, f"{drain.server} {problem}", "see colonnade status", detail=text)
+            await remote.require(script(drain), f"{drain.server} {problem}", hint="see colonnade status")
 
     await fleet.run_or_raise(run_scripts, [name for name in drains_on if name in fleet.remotes])
 
@@ -95,7 +74,7 @@ async def _all_succeed(fleet: Fleet, drains: tuple[Drain, ...], script: Callable
 
     async def scripts_succeed(remote: Remote) -> bool:
         words = " && ".join(f"{{ {script(drain)}\n}}" for drain in drains_on[remote.server.name])
-        return (await remote.run(f"/bin/sh -c {shlex.quote(words)}"))[0] == 0
+        return (await remote.run(words)).status == 0
 
     answers, _ = await fleet.run_on(scripts_succeed, [name for name in drains_on if name in fleet.remotes])
     return all(answers.values())

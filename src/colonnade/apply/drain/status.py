@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 from collections.abc import Iterable
 
 from colonnade.apply.drain.lease import drained_by_operator
@@ -16,7 +15,7 @@ from colonnade.model.site import Role
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-READ_MAINTENANCE = f"/bin/sh -c 'cat {FILE} 2>/dev/null'"
+READ_MAINTENANCE = f"cat {FILE}"
 Out = frozenset[tuple[str, str]]
 """(component, server): kept away from at least one place that would send it work."""
 
@@ -30,11 +29,9 @@ async def apps_in_maintenance(layout: Layout, fleet: Fleet) -> tuple[str, ...]:
     """Apps for which at least one balancer answers itself."""
 
     async def read_maintenance(remote: Remote) -> list[str]:
-        return (await remote.run(READ_MAINTENANCE))[1].decode().split()
+        return (await remote.run(READ_MAINTENANCE)).text.split()
 
-    answers, _ = await fleet.run_on(
-        read_maintenance, [s.name for s in layout.with_role(Role.LB) if s.name in fleet.remotes]
-    )
+    answers, _ = await fleet.run_on(read_maintenance, fleet.reached(layout.with_role(Role.LB)))
     names = {name for answer in answers.values() for name in answer}
     return tuple(app.name for app in layout.site.apps if app.name in names)
 
@@ -48,8 +45,7 @@ async def read_drained(layout: Layout, fleet: Fleet) -> Out:
 
     async def read_server(remote: Remote) -> list[tuple[str, str]]:
         drains = drains_on[remote.server.name]
-        _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(status_script(drains.items()))}")
-        words = (line.split() for line in output.decode().splitlines())
+        words = (line.split() for line in (await remote.run(status_script(drains.items()))).text.splitlines())
         return [(component, server) for component, server in words]
 
     answers, _ = await fleet.run_on(read_server, [name for name in drains_on if name in fleet.remotes])

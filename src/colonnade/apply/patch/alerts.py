@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import shlex
 from collections.abc import Iterable
 
 from colonnade.dashboard.snapshot import Alert
@@ -24,12 +23,11 @@ async def critical_alerts(layout: Layout, fleet: Fleet, within: float = math.inf
 
     async def read(remote: Remote) -> list[str] | None:
         command = f"date +%s; {curl(layout, remote.server, (ALERTS,))}"
-        _, output, _ = await remote.run(f"/bin/sh -c {shlex.quote(command)}")
-        now, _, answer = output.decode(errors="replace").partition("\n")
+        now, _, answer = (await remote.run(command)).text.partition("\n")
         firing = alerts(answer)
         return None if firing is None else recent_critical(firing, float(now or 0) - within)
 
-    monitors = [server.name for server in layout.with_role(Role.MONITOR) if server.name in fleet.remotes]
+    monitors = fleet.reached(layout.with_role(Role.MONITOR))
     answers, _ = await fleet.run_on(read, monitors)
     known = [answer for answer in answers.values() if answer is not None]
     if layout.with_role(Role.MONITOR) and not known:

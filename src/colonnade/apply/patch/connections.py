@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from time import monotonic
 from types import TracebackType
 
 from colonnade.apply.lock import site_lock
@@ -16,6 +14,7 @@ from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
 from colonnade.remote.connection import LOST, Remote, connect
 from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.remote.waiting import Wait
 
 # Servers with much memory and many disks take up to ten minutes to test them.
 BOOT_SECONDS = 900.0
@@ -69,25 +68,19 @@ class Connections:
     async def reboot(self, server: Server) -> None:
         """The others stay locked meanwhile. UserError when the server does not answer again."""
         before = await self._boot_id(server)
-        answers, _ = await self.fleet.run_on(lambda remote: remote.run(REBOOT), (server.name,))
-        if [status for status, _, _ in answers.values()] != [0]:
-            raise UserError(server.name, "does not reboot")
+        await self.fleet.require(REBOOT, "does not reboot", (server.name,))
         await self.open(absent=server)
-        deadline = monotonic() + BOOT_SECONDS
+        wait = Wait(BOOT_SECONDS, POLL_SECONDS)
+        late = UserError(server.name, f"has not booted within {BOOT_SECONDS / 60:.0f} min", "look at its console")
         while await self._boot_id(server, BOOTED) in ("", before):
-            if monotonic() > deadline:
-                raise UserError(
-                    server.name, f"has not booted within {BOOT_SECONDS / 60:.0f} min", "look at its console"
-                )
-            await asyncio.sleep(POLL_SECONDS)
+            await wait.pause_or_raise(late)
         await self.open()
 
     async def _boot_id(self, server: Server, command: str = BOOT_ID) -> str:
         """By a connection of its own. Empty while there is no answer."""
         with suppress(UserError, *LOST):
             async with connect(server, self.site.access) as remote:
-                status, output, _ = await remote.run(command)
-                return output.decode().strip() if status == 0 else ""
+                return (await remote.require(command, "has not booted")).decode().strip()
         return ""
 
     async def __aenter__(self) -> Connections:

@@ -5,17 +5,19 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass
 
-from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle
+from colonnade.apply.drain.execute import drain_servers, undrain_servers
+from colonnade.apply.drain.out_of_service import (
+    OutOfService,
+)
 from colonnade.apply.drain.plan import drains_before_stop
 from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import read_drained
-from colonnade.apply.execute import DRAIN_SECONDS, Report
-from colonnade.apply.handover import app_connections_closed, close_app_connections, wait_until_stoppable
 from colonnade.apply.patch.connections import BOOT_SECONDS
 from colonnade.components import discover
 from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.drain import Drain
+from colonnade.model.progress import Progress
 from colonnade.model.site import Role, Server
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.fleet import Fleet
@@ -28,7 +30,7 @@ LEASE_SECONDS = 900 + BOOT_SECONDS
 class ServerDrain:
     design: Design
     server: Server
-    report: Report
+    progress: Progress
 
     @property
     def components(self) -> tuple[str, ...]:
@@ -40,18 +42,10 @@ class ServerDrain:
 
     async def begin(self, fleet: Fleet) -> bool:
         """Whether nothing is in flight any more. UserError when it must not stop."""
-        # Primaries move while it still takes part, and once more should it have been promoted meanwhile.
-        await self._wait_until_stoppable(fleet)
-        await drain_servers(fleet, self.drains, LEASE_SECONDS)
-        await self._wait_until_stoppable(fleet)
-        await close_app_connections(self.design, fleet, self.server)
-        apps = self.design.layout.site.apps if self.server.has(Role.APP) else ()
-        within = max([DRAIN_SECONDS, *(app.drain for app in apps)])
-        is_idle = await wait_until_idle(fleet, self.drains, within)
-        return await app_connections_closed(fleet, self.server, within) and is_idle
-
-    async def _wait_until_stoppable(self, fleet: Fleet) -> None:
-        await wait_until_stoppable(self.design, fleet, self.server, self.components, self.report)
+        layout = self.design.layout
+        apps = layout.site.apps if self.server.has(Role.APP) else ()
+        outage = OutOfService(layout, self.server, self.components, self.drains, apps, self.progress)
+        return await outage.take_out(fleet, LEASE_SECONDS)
 
     async def end(self, fleet: Fleet) -> None:
         await undrain_servers(fleet, self.drains)

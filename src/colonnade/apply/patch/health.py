@@ -12,11 +12,12 @@ from colonnade.apply.patch.connections import Connections
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Reading, Status
+from colonnade.model.progress import Report, silent
 from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SERVING, SiteStatus
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.patience import Patience, ReportProgress
+from colonnade.remote.waiting import Wait, progress_of
 
 # After a boot a replica first replays the WAL that it has missed, and a monitor reads its series.
 HEALTHY_SECONDS = 300.0
@@ -33,27 +34,26 @@ class Health:
     layout: Layout
     connections: Connections
     check_status: CheckStatus
-    report: ReportProgress = lambda server, text: None
+    report: Report = silent
 
     async def readings(self, server: Server) -> tuple[Reading, ...]:
         return (await run_probes(self.layout, self.connections.fleet, (server.name,)))[server.name]
 
     async def wait_for_server(self, server: Server, before: Iterable[Reading]) -> None:
         """While it is drained, as `before` was read."""
-        before, patience = tuple(before), Patience(HEALTHY_SECONDS, self.report)
+        before, wait = tuple(before), Wait(HEALTHY_SECONDS, POLL_SECONDS, self.report)
         while worse := worse_readings(before, await self.readings(server)):
-            if patience.is_over({server.name: tuple(worse)}):
-                lines = "\n".join(f"{reading.name} is {reading.status}: {reading.text}" for reading in worse)
-                raise UserError(server.name, f"still not healthy after {HEALTHY_SECONDS:.0f} s", detail=lines)
-            await asyncio.sleep(POLL_SECONDS)
+            lines = "\n".join(f"{reading.name} is {reading.status}: {reading.text}" for reading in worse)
+            problem = UserError(server.name, f"still not healthy after {HEALTHY_SECONDS:.0f} s", detail=lines)
+            await wait.pause_or_raise(problem, progress_of({server.name: tuple(worse)}), lines.partition("\n")[0])
 
     async def wait_for_site(self) -> None:
         """Replicas stream, all voters are there, each virtual address is held once."""
-        patience = Patience(HEALTHY_SECONDS, self.report)
+        wait = Wait(HEALTHY_SECONDS, POLL_SECONDS, self.report)
         while (status := await self.check_status(self.connections.fleet)).verdict != SERVING:
-            if patience.is_over(status.servers):
-                raise site_is_worse(status.reasons)
-            await asyncio.sleep(POLL_SECONDS)
+            await wait.pause_or_raise(
+                site_is_worse(status.reasons), progress_of(status.servers), "; ".join(status.reasons[:1])
+            )
 
     async def watch_site(self, seconds: float) -> None:
         """Monitors also count the errors that only visitors get."""

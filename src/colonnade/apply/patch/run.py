@@ -10,8 +10,9 @@ from colonnade.apply.patch.health import Health
 from colonnade.apply.patch.marks import mark_patched
 from colonnade.apply.patch.order import next_server, tier_of
 from colonnade.apply.patch.server_updates import ServerUpdates
-from colonnade.apply.patch.turn import Log, StoppedAt, Turn
+from colonnade.apply.patch.turn import StoppedAt, Turn
 from colonnade.model.design import Design
+from colonnade.model.progress import Report
 from colonnade.model.site import Role
 from colonnade.observe.run_probes import run_probes
 
@@ -29,7 +30,7 @@ class PatchRun:
     design: Design
     connections: Connections
     health: Health
-    log: Log
+    log: Report
     watch: float
     """Seconds for which the site has to stay healthy after the first server of each tier."""
 

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from time import monotonic
 
-from colonnade.apply.execute import Execution
 from colonnade.apply.patch.connections import Connections
 from colonnade.apply.patch.drain import ServerDrain
 from colonnade.apply.patch.health import Health
@@ -14,13 +12,12 @@ from colonnade.apply.patch.marks import mark_begun, mark_patched, unmark_begun
 from colonnade.apply.patch.read import read_restarts
 from colonnade.apply.patch.restarts import restart_changes, upgrade_changes
 from colonnade.apply.patch.server_updates import ServerUpdates
+from colonnade.apply.steps import apply_changes
 from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design
-from colonnade.model.plan import Change, Plan
+from colonnade.model.plan import Change
+from colonnade.model.progress import Progress, Report
 from colonnade.model.site import Server
-
-Log = Callable[[str, str], None]
-"""(server, text)"""
 
 
 class StoppedAt(UserError):
@@ -36,7 +33,7 @@ class Turn:
     design: Design
     connections: Connections
     health: Health
-    log: Log
+    log: Report
     server: Server
     updates: ServerUpdates
     watch: float
@@ -44,7 +41,7 @@ class Turn:
 
     async def run(self) -> None:
         """StoppedAt if the server or the site is unhealthy afterwards. The server stays drained unless it is needed."""
-        drain = ServerDrain(self.design, self.server, lambda server, _, text: self.log(server, text))
+        drain = ServerDrain(self.design, self.server, Progress(self.log, self.log))
         await self._drain(drain)
         before = await self.health.readings(self.server)
         try:
@@ -94,10 +91,9 @@ class Turn:
             self.log(self.server.name, f"restarted {', '.join(change.target for change in changes)}")
 
     async def _apply(self, changes: tuple[Change, ...]) -> None:
-        execution = Execution(self.design, Plan((), ()), self.connections.fleet, lambda *_: None, self.health.report)
-        await execution.apply_changes({self.server.name: changes})
-        for failure in execution.outcome.failures.values():
-            raise failure
+        await apply_changes(
+            self.design.layout.site, self.connections.fleet, changes, Progress(activity=self.health.report)
+        )
 
     async def _stop(self, drain: ServerDrain, error: UserError) -> UserError:
         # Another operator has the lock by now: the drains of this turn end by themselves.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from functools import partial
 from time import monotonic
 from types import TracebackType
 
@@ -13,6 +14,7 @@ from rich.table import Table
 
 from colonnade.cli.output.upload_progress import EVERY
 from colonnade.model.plan import Plan
+from colonnade.model.progress import Progress
 
 
 class ApplyProgress:
@@ -30,13 +32,12 @@ class ApplyProgress:
         live = self._console.is_terminal and "CI" not in os.environ
         self._live = Live(self._table(), console=self._console, refresh_per_second=8) if live else None
 
-    def report(self, server: str, component: str, text: str) -> None:
-        """A step is done (`text` says which), or a component's steps begin (no text)."""
+    def _step(self, server: str, text: str) -> None:
         # A removal has more steps than the plan.
-        self._done[server] = self._done.get(server, 0) + bool(text)
-        self._show(server, f"{component} {text}".strip(), prints=bool(text))
+        self._done[server] = self._done.get(server, 0) + 1
+        self._show(server, text, prints=True)
 
-    def report_activity(self, server: str, text: str) -> None:
+    def _activity(self, server: str, text: str) -> None:
         """What a long step is doing. Where lines stay, each server gets one now and then."""
         is_due = monotonic() >= self._next_activity.get(server, 0.0)
         if is_due:
@@ -58,10 +59,10 @@ class ApplyProgress:
             table.add_row(f" {mark} {server}", f"{done}/{total}", "" if done >= total else self._last[server])
         return table
 
-    def __enter__(self) -> ApplyProgress:
+    def __enter__(self) -> Progress:
         if self._live:
             self._live.__enter__()
-        return self
+        return Progress(self._step, self._activity, partial(self._show, prints=False))
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None

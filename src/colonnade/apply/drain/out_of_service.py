@@ -1,0 +1,101 @@
+"""Takes a server out of service. `drain`, `patch`, `apply` and the removal of a server all do it in this order."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from colonnade.apply.drain.execute import drain_servers, wait_until_idle
+from colonnade.apply.safety import stop_objection
+from colonnade.components.app.ending import CLOSING_UNITS, close_connections
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.drain import Drain
+from colonnade.model.layout import Layout
+from colonnade.model.progress import Progress
+from colonnade.model.replication import as_primary_sees
+from colonnade.model.site import Server
+from colonnade.observe.run_probes import run_probes
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait, progress_of
+
+# A switchover and a returning replica take seconds; a minute without progress means that something is wrong.
+RECOVERY_SECONDS = 60.0
+POLL_SECONDS = 0.5
+
+# A request in flight gets this long to end before its server stops; the stopping daemon grants more, if it does.
+DRAIN_SECONDS = 10.0
+
+# Seconds after which a drained server comes back by itself: longer than one server's restarts and the wait after them.
+LEASE_SECONDS = 300.0
+
+IS_CLOSING = f"systemctl --quiet is-active '{CLOSING_UNITS}'"
+
+
+@dataclass(frozen=True)
+class OutOfService:
+    layout: Layout
+    server: Server
+    stopping: Collection[str]
+    """Components that must be free to stop there: their primaries move."""
+    drains: tuple[Drain, ...]
+    closing: tuple[App, ...]
+    """Apps whose WebSockets and event streams are closed, within their `drain` seconds as in a deploy."""
+    progress: Progress
+
+    @property
+    def seconds(self) -> float:
+        """For what is in flight."""
+        return max([DRAIN_SECONDS, *(app.drain for app in self.closing)])
+
+    async def take_out(self, fleet: Fleet, lease: float | None) -> bool:
+        """Whether all that was in flight has ended in time. UserError when the server must not stop."""
+        await self.stop_new_work(fleet, lease)
+        is_idle = await wait_until_idle(fleet, self.drains, self.seconds)
+        is_closed = not self.closing or await wait_until_closed(fleet, self.server, self.seconds)
+        return is_idle and is_closed
+
+    async def stop_new_work(self, fleet: Fleet, lease: float | None) -> None:
+        """For good, or until the lease (seconds) ends."""
+        # A primary moves while the server still takes part, so that nothing waits longer than for any switchover.
+        await self._wait_until_stoppable(fleet)
+        if self.drains:
+            await drain_servers(fleet, self.drains, lease)
+            # Until here it might have been promoted once more.
+            await self._wait_until_stoppable(fleet)
+        for app in self.closing:
+            problem = f"the connections of {app.name} cannot be closed"
+            await fleet.require(close_connections(app), problem, fleet.reached([self.server]))
+
+    async def _wait_until_stoppable(self, fleet: Fleet) -> None:
+        """Does what lifts an objection. Asks all servers: whether one may stop depends on how the others are."""
+        site, name = self.layout.site, self.server.name
+        wait = Wait(RECOVERY_SECONDS, POLL_SECONDS, self.progress.activity)
+        outputs: dict[str, str] = {}
+        while objection := stop_objection(
+            site, readings := await run_probes(self.layout, fleet), self.server, self.stopping
+        ):
+            if objection.remedy and objection.reason not in outputs:
+                self.progress.step(name, f"{objection.reason}: switchover first")
+                result = await fleet.remotes[name].run(objection.remedy)
+                outputs[objection.reason] = result.detail
+                # It may have begun all the same: the probes decide.
+                if result.status:
+                    self.progress.step(name, f"the switchover failed: {' '.join(result.detail.split())}")
+            hint, detail = "nothing was stopped there; see colonnade status", outputs.get(objection.reason, "")
+            problem = UserError(name, objection.reason, hint, detail=detail)
+            await wait.pause_or_raise(problem, progress_of(as_primary_sees(readings)))
+
+
+async def wait_until_closed(fleet: Fleet, server: Server, within: float) -> bool:
+    """Whether the closing of the apps' connections has ended in time. Until then it also closes new ones."""
+
+    async def is_closing() -> bool:
+        answers, _ = await fleet.run_on(lambda remote: remote.run(IS_CLOSING), (server.name,))
+        return any(result.status == 0 for result in answers.values())
+
+    wait = Wait(within, POLL_SECONDS)
+    while await is_closing():
+        if not await wait.pause():
+            return False
+    return True

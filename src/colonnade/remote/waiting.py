@@ -1,0 +1,58 @@
+"""Waits for servers, with a time limit that begins anew whenever one makes progress: a copy may take hours."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from time import monotonic
+
+from colonnade.errors import UserError
+from colonnade.model.probe import Readings
+from colonnade.model.progress import Report, silent
+
+# Seconds between two reports of a server.
+REPORT_EVERY = 10.0
+
+# The command line sets it: any command logs in.
+on_slow_login: Report = silent
+
+
+class Wait:
+    """Paces a loop: `while problem := await look(): await wait.pause_or_raise(problem)`.
+
+    `progress` is what each server is doing, by its name.
+    """
+
+    def __init__(self, seconds: float, every: float, report: Report = silent) -> None:
+        self._seconds, self._every, self._report = seconds, every, report
+        self._deadline, self._next_report = monotonic() + seconds, monotonic() + REPORT_EVERY
+        self._progress: dict[str, str] = {}
+
+    async def pause_or_raise(
+        self, problem: UserError, progress: Mapping[str, str] | None = None, reason: str = ""
+    ) -> None:
+        """Raises the problem once the time is over. Until then it reports the reason, or else the problem."""
+        if self.is_over(progress or {}, {problem.where or "site": f"waiting: {reason or problem.problem}"}):
+            raise problem
+        await asyncio.sleep(self._every)
+
+    async def pause(self, progress: Mapping[str, str] | None = None) -> bool:
+        """False once the time is over."""
+        if self.is_over(progress or {}):
+            return False
+        await asyncio.sleep(self._every)
+        return True
+
+    def is_over(self, progress: Mapping[str, str], reason: Mapping[str, str] | None = None) -> bool:
+        if progress.items() - self._progress.items():
+            self._deadline = monotonic() + self._seconds
+        self._progress.update(progress)
+        if monotonic() > self._next_report:
+            self._next_report = monotonic() + REPORT_EVERY
+            for name, text in (progress or reason or {}).items():
+                self._report(name, text)
+        return monotonic() >= self._deadline
+
+
+def progress_of(readings: Readings) -> dict[str, str]:
+    return {name: r.facts["progress"] for name, own in readings.items() for r in own if "progress" in r.facts}
