@@ -66,7 +66,7 @@ types:
 
 lint:
 	@$(BIN)/ruff check --quiet . $(SCRIPTS)
-	@$(BIN)/shellcheck --severity=warning src/colonnade/components/*/programs/*.sh scripts/setup scripts/lock
+	@$(BIN)/shellcheck --severity=warning $(shell find src -name '*.sh') scripts/setup scripts/lock
 	@$(BIN)/python scripts/reference --check
 
 format:

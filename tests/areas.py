@@ -42,24 +42,29 @@ AREAS = {
         _in("lab", "day_to_day open_connections"),
         "components/app components/pgbouncer observe",
     ),
-    "backups": Area(_in("lab/backups", "beside damage dumps restore"), "components/pgbackrest restore"),
+    "backups": Area(
+        _in("lab/backups", "beside damage dumps restore"),
+        "components/pgbackrest restore operations/backup operations/restore operations/import_export operations/database_servers",
+    ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
-        "components/haproxy components/nginx components/endpoints release/ apply/drain",
+        "components/haproxy components/nginx components/endpoints release/ apply/drain operations/deploy operations/rollback operations/drain",
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket"),
-        "cli/common/restore_from_bucket cli/common/recovery_sheet cli/common/save_release",
+        "operations/restore_from_bucket operations/recovery_sheet restore/kept_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
-    "disasters": Area(_in("lab/disasters", "recover"), "recover components/etcd/programs/join apply/markers"),
+    "disasters": Area(
+        _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
+    ),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
-        "components/patroni components/valkey apply/execute",
+        "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
@@ -83,17 +88,21 @@ AREAS = {
         _in("lab/guestbook", "watching") + _in("lab", "dashboard"),
         "components/alertmanager components/dashboard dashboard",
     ),
-    "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "apply/patch"),
+    "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "patch operations/patch"),
     "patience": Area("lab/patience", "components/shared/timeouts"),
     "power": Area(
-        _in("lab/disasters", "power_cuts restore"), "components/patroni/programs/replay apply/unfinished_restore"
+        _in("lab/disasters", "power_cuts restore"),
+        "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
     ),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes"),
         "release/build release/recognition",
     ),
-    "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),
-    "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls"),
+    "scaling": Area(
+        "lab/scaling " + _in("lab", "two_debians"),
+        "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance",
+    ),
+    "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
@@ -104,7 +113,7 @@ AREAS = {
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads release/transfer_uploads onhost/uploads",
+        "components/uploads release/transfer_uploads onhost/uploads operations/uploads",
     ),
 }
 

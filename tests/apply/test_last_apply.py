@@ -4,21 +4,22 @@ from __future__ import annotations
 
 import asyncio
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
 from colonnade.apply.last_apply import last_apply
-from colonnade.cli import apply as cli_apply
-from colonnade.cli.common.site_state import SiteState
 from colonnade.cli.output.plan import as_document, as_text
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.plan import Change, LastApply, Plan
+from colonnade.operations import apply as operation
+from colonnade.operations.session import Session
+from colonnade.operations.site_state import SiteState
 from colonnade.version import VERSION
 from tests.apply.fleet import fleet_of
 from tests.apply.world import applied, read
-from tests.sites import designed, example
+from tests.sites import VAULT, designed, example
 
 CHANGES = (Change("a", "nginx", "change", "/etc/nginx/nginx.conf"),)
 
@@ -89,12 +90,12 @@ def test_only_a_whole_apply_is_recorded(fails: bool, monkeypatch: pytest.MonkeyP
     async def record_apply(fleet: Any, names: Any, spec: str) -> None:
         recorded.append((sorted(names), spec))
 
-    monkeypatch.setattr(cli_apply, "Execution", lambda *_: SimpleNamespace(run=lambda: run(None)))
-    monkeypatch.setattr(cli_apply, "record_apply", record_apply)
+    monkeypatch.setattr(operation, "Execution", lambda *_: SimpleNamespace(run=lambda: run(None)))
+    monkeypatch.setattr(operation, "record_apply", record_apply)
     design = designed("trio")
     state = SiteState(fleet_of(design), design, {}, {}, design, (), "s1")
     try:
-        asyncio.run(cli_apply.execute(state, Plan((), ())))
+        asyncio.run(operation.execute(Session(cast(Any, None), VAULT), state, Plan((), ())))
     except UserError as error:
         assert (fails, error.where) == (True, "b")
     assert recorded == ([] if fails else [(["a", "b", "c"], "s1")])

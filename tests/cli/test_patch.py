@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-import asyncio
-from contextlib import nullcontext
 from dataclasses import replace
-from typing import cast
 
-import pytest
-
-from colonnade.apply.patch.plan import plan_turns
-from colonnade.apply.patch.run import PatchOutcome
-from colonnade.apply.patch.server_updates import ServerUpdates, Update
-from colonnade.apply.patch.turn import StoppedAt
-from colonnade.cli import patch as command
-from colonnade.cli.common.session import Session
-from colonnade.cli.output.patch import as_document, as_text, stop_message, summary
+from colonnade.cli.output.patch import as_document, as_text
 from colonnade.errors import UserError
+from colonnade.operations.patch import PatchOutcome, stop_message, summary
+from colonnade.patch.plan import plan_turns
+from colonnade.patch.server_updates import ServerUpdates, Update
+from colonnade.patch.turn import StoppedAt
 from tests.readings import all_well
-from tests.sites import designed, example, without
+from tests.sites import example, without
 
 SITE = example("guestbook")
 SSL, HAPROXY = Update("libssl3t64", "3.5.1-1", "3.5.4-1"), Update("haproxy", "3.0.11-1", "3.0.11-1+deb13u1")
@@ -87,27 +80,3 @@ def test_scripts_get_each_server_with_its_result() -> None:
         "drained": True,
     }
     assert as_document(SITE, TURNS, PatchOutcome())["stopped"] is None
-
-
-@pytest.mark.parametrize(("error", "subject"), [(None, "patch succeeded"), (STOPPED, "patch stopped")])
-def test_each_run_is_reported_also_when_it_stops(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], error: UserError | None, subject: str
-) -> None:
-    reports = []
-
-    async def patch(*_: object) -> str:
-        if error:
-            raise error
-        return "guestbook: patched web1"
-
-    async def send_report(_: object, *report: str) -> None:
-        reports.append(report)
-        raise UserError("", "the report was not sent")
-
-    monkeypatch.setattr(command, "_patch", patch)
-    monkeypatch.setattr(command, "send_report", send_report)
-    run = command._patch_and_report(cast(Session, None), designed("guestbook"), (), 0, "text")
-    with pytest.raises(StoppedAt) if error else nullcontext():
-        asyncio.run(run)
-    assert reports == [(subject, str(error) if error else "guestbook: patched web1")]
-    assert "warning: the report was not sent" in capsys.readouterr().err

@@ -16,8 +16,8 @@ from typing import Any
 
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.lab import spec_of
-from colonnade.cli.status import read_site_status
 from colonnade.observe.status_json import as_document, dashboard_url
+from colonnade.operations.status import read_site_status
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import LabNetwork, lab_network
 from tests.lab.connections import Connections, complete

@@ -6,7 +6,6 @@ from typing import Annotated
 
 import typer
 
-from colonnade.cli.common.build_targets import build_targets
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
@@ -15,6 +14,7 @@ from colonnade.cli.output.findings import exit_code
 from colonnade.design.plan_notes import plan_notes
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
+from colonnade.operations.build_targets import build_targets
 from colonnade.release.build.check import check as check_app
 from colonnade.release.build.uv import UnreachableError
 from colonnade.release.recognition.uploads import sqlite_url_in_uploads, unshared_uploads

@@ -5,25 +5,16 @@ from __future__ import annotations
 import asyncio
 import shlex
 from pathlib import Path
-from time import perf_counter
 from typing import Annotated
 
 import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
-from colonnade.cli.common.confirmation import confirm
-from colonnade.cli.common.database_servers import find_primary, find_replica
-from colonnade.cli.common.locked_fleet import locked_fleet
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
-from colonnade.cli.common.session import Session, log, open_session
+from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
-from colonnade.model.app import App
-from colonnade.model.site import Role
-from colonnade.release.deploy import Releases
-from colonnade.release.server_steps import AppServers
-from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.restore.dumps import Source, export_command, import_dump, source_of
-from colonnade.restore.follow import copied, finish, follow
+from colonnade.operations import import_export as operation
+from colonnade.restore.dumps import source_of
 
 SourceArgument = Annotated[
     str, typer.Argument(metavar="DUMP_OR_URL", help="a file of pg_dump, or postgresql://USER:PASSWORD@HOST/DATABASE")
@@ -46,28 +37,8 @@ def import_database(
     origin = source_of(source)
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)
-    if not yes:
-        log(f"Everything in the database of {chosen.name} is replaced by {origin.name}, in one transaction.")
-        if origin.variables:
-            log("Stop the writes to it first: what is written there from now on stays there.")
-        confirm("Go on?")
-    asyncio.run(_import(session, chosen, origin))
-
-
-async def _import(session: Session, app: App, source: Source) -> None:
-    started = perf_counter()
-    async with locked_fleet(session, "db import") as fleet:
-        await import_dump(await find_primary(session, fleet), app.name, source)
-        log(f"loaded, {perf_counter() - started:.0f} s")
-        await _migrate(session, fleet, app)
-    print(f"{app.name} has the data of {source.name}, after {perf_counter() - started:.0f} s")
-
-
-async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
-    """The data may be older than the live release."""
-    servers = AppServers(session.layout(), fleet, app)
-    if servers.apps and (await servers.survey()).live:
-        await Releases(servers, session.visitor_cas, log).migrate()
+    seconds = asyncio.run(operation.import_database(session, chosen, origin, yes=yes))
+    print(f"{chosen.name} has the data of {origin.name}, after {seconds:.0f} s")
 
 
 @app.command("follow")
@@ -87,28 +58,15 @@ def follow_database(
         raise UserError(source, "a file does not change", "colonnade db import", exit_code=Exit.USAGE)
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)
-    if not finish and not yes:
-        log(f"Everything in the database of {chosen.name} is replaced by {origin.name}.")
-        confirm("Go on?")
-    asyncio.run((_finish if finish else _follow)(session, chosen, origin))
-
-
-async def _follow(session: Session, app: App, source: Source) -> None:
-    async with locked_fleet(session, "db follow") as fleet:
-        primary = await find_primary(session, fleet)
-        await follow(primary, app.name, source)
-        print(f"{app.name} follows {source.name}: {await copied(primary, app.name)} tables are copied")
-    chosen = f" --app {app.name}" if len(session.site.apps) > 1 else ""
-    command = f"colonnade db follow --finish {shlex.quote(source.url)}{chosen}"
+    if finish:
+        seconds = asyncio.run(operation.finish_following(session, chosen, origin))
+        print(f"{chosen.name} has the data of {origin.name}, after {seconds:.0f} s")
+        return
+    tables = asyncio.run(operation.follow_database(session, chosen, origin, yes=yes))
+    print(f"{chosen.name} follows {origin.name}: {tables} tables are copied")
+    option = f" --app {chosen.name}" if len(session.site.apps) > 1 else ""
+    command = f"colonnade db follow --finish {shlex.quote(origin.url)}{option}"
     log(f"Then stop the writes there, and with PGPASSWORD set: {command}")
-
-
-async def _finish(session: Session, app: App, source: Source) -> None:
-    started = perf_counter()
-    async with locked_fleet(session, "db follow") as fleet:
-        await finish(await find_primary(session, fleet), app.name, source)
-        await _migrate(session, fleet, app)
-    print(f"{app.name} has the data of {source.name}, after {perf_counter() - started:.0f} s")
 
 
 @app.command("export")
@@ -124,20 +82,5 @@ def export_database(
     if not (folder := target.parent).is_dir():
         raise UserError(str(folder), "there is no such folder", f"mkdir -p {folder}", exit_code=Exit.USAGE)
     session = open_session(file, environment)
-    asyncio.run(_export(session, selected_app(session.site, app), target))
+    asyncio.run(operation.export_database(session, selected_app(session.site, app), target))
     print(f"{target}: {target.stat().st_size / 1e6:,.1f} MB")
-
-
-async def _export(session: Session, app: App, target: Path) -> None:
-    half = target.with_name(f".{target.name}.part")
-    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        replica = await find_replica(session, fleet)
-        try:
-            half.touch(mode=0o600)
-            status, errors = await replica.save(export_command(app.name), half, lambda size: None)
-            if status:
-                detail = errors.decode(errors="replace")
-                raise UserError(replica.server.name, "the database could not be read", detail=detail)
-            half.replace(target)
-        finally:
-            half.unlink(missing_ok=True)

@@ -3,28 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import tempfile
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
-from dataclasses import asdict, dataclass
-from pathlib import Path
-from time import perf_counter
+from dataclasses import asdict
 from typing import Annotated
 
 import typer
 
-from colonnade.apply.run_metrics import recorded_run
 from colonnade.cli.common.app_option import AppsOption, selected_apps
-from colonnade.cli.common.build_targets import build_targets
-from colonnade.cli.common.locked_fleet import locked_fleet
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
-from colonnade.cli.common.save_release import save_release
-from colonnade.cli.common.session import Session, log, lower_priority, open_session, print_json
+from colonnade.cli.common.session import Session, lower_priority, open_session, print_json
 from colonnade.model.app import App
-from colonnade.release.build.bundle import Bundle, build
-from colonnade.release.deploy import Releases
-from colonnade.release.server_steps import AppServers
-from colonnade.release.upload import UploadProgress
+from colonnade.operations import deploy as operation
+from colonnade.operations.deploy import Deployed, bundles
+from colonnade.release.build.bundle import Bundle
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[
@@ -36,20 +26,7 @@ AgainOption = Annotated[
 VERSION = 1
 
 
-@dataclass(frozen=True, slots=True)
-class Deployed:
-    """An app's release that is live on every server."""
-
-    app: str
-    release: str
-    shipped: bool
-    """False when it was live already."""
-    seconds: float
-    private: tuple[str, ...]
-    """Files that stayed on this computer because they look private."""
-
-
-def print_text(done: Deployed) -> None:
+def show_deployed(done: Deployed) -> None:
     if done.shipped:
         print(f"{done.app}: release {done.release} is live, {done.seconds:.1f} s")
     else:
@@ -69,51 +46,15 @@ def deploy(
     refuse_unanswered(session.loaded.path)
     lower_priority(session)
     deployed = list[Deployed]()
-    report = deployed.append if output == "json" else print_text
+    report = deployed.append if output == "json" else show_deployed
     try:
-        asyncio.run(deploy_apps(session, bundles(session, selected_apps(session.site, app)), reachable, report, again))
+        built = bundles(session, selected_apps(session.site, app))
+        asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
     finally:
         # Also of the apps that are live when the next one fails.
         if output == "json":
             print_json({"version": VERSION, "apps": [asdict(done) for done in deployed]})
 
 
-def bundles(session: Session, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
-    """Packages stay in the user's cache."""
-    targets = build_targets(session)
-    return [(app, build(app, log, targets, secret=session.vault.value)) for app in apps]
-
-
-async def deploy_apps(
-    session: Session,
-    built: list[tuple[App, Bundle]],
-    reachable: bool = False,
-    report: Callable[[Deployed], None] = print_text,
-    again: bool = False,
-) -> None:
-    started = perf_counter()
-    layout = session.layout()
-    async with locked_fleet(session, "deploy") as fleet:
-        for app, bundle in built:
-            steps = AppServers(layout, fleet, app)
-            steps.require(reachable)
-            async with recorded_run(session.site, fleet, "deploy", app=app.name):
-                live = await _deploy_app(Releases(steps, session.visitor_cas, log, again=again), bundle)
-            seconds = round(perf_counter() - started, 1)
-            if live:
-                await save_release(session, fleet, app, bundle)
-            report(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
-
-
-async def _deploy_app(release: Releases, bundle: Bundle) -> str | None:
-    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-        return await release.deploy(bundle, Path(folder), _upload_progress())
-
-
-@contextmanager
-def _upload_progress() -> Iterator[UploadProgress]:
-    # Here, not above: rich takes 0.15 s to load, and a deploy of what is live already sends nothing.
-    from colonnade.cli.output.upload_progress import UploadTable
-
-    with UploadTable() as sent:
-        yield sent
+async def deploy_apps(session: Session, built: list[tuple[App, Bundle]]) -> None:
+    await operation.deploy(session, built, on_live=show_deployed)

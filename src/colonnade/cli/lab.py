@@ -15,15 +15,16 @@ import typer
 from colonnade import lab
 from colonnade.cli.apply import converge
 from colonnade.cli.check import check_apps
-from colonnade.cli.common.build_targets import build_targets
 from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
-from colonnade.cli.deploy import bundles, deploy_apps
+from colonnade.cli.deploy import deploy_apps
 from colonnade.components.shared.public_certificates import ordered_names
 from colonnade.lab import front, internet, provider
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
+from colonnade.operations.build_targets import build_targets
+from colonnade.operations.deploy import bundles
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers, lab_network
 from colonnade.spec.lab_site import INTERNET_CAS

@@ -11,14 +11,13 @@ import typer
 from colonnade.apply.file_diffs import with_diffs
 from colonnade.apply.preconditions import require_supported_debian
 from colonnade.apply.secrets_revision import revision_error
-from colonnade.apply.uploads_room import require_room_for_uploads
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
-from colonnade.cli.common.site_state import SiteState, log_warnings, read_site_state
 from colonnade.cli.output.plan import as_document, as_text
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
+from colonnade.operations.site_state import SiteState, log_warnings, read_site_state, require_room
 from colonnade.spec.environments import LAB
 
 
@@ -38,9 +37,7 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
     async with read_site_state(session) as state:
         require_supported_debian(state.design, state.actual)
         plan = state.plan()
-        if session.loaded.environment != LAB:
-            # Machines of a lab have no disks of their own.
-            await require_room_for_uploads(session.site, state.fleet, state.actual, plan)
+        await require_room(session, state, plan)
         plan = await with_diffs(plan, state.fleet)
         if error := await revision_error(session.site, session.vault, state.fleet):
             log(f"warning: {error}")

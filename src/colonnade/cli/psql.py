@@ -9,13 +9,13 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
-from colonnade.cli.common.database_servers import find_primary, find_replica
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components.pgbackrest import COPY_SOCKETS
 from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import UserError
 from colonnade.model.site import Role
+from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal

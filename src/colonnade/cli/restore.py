@@ -5,27 +5,23 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
-from datetime import UTC, datetime
+from datetime import datetime
+from time import perf_counter
 from typing import Annotated
 
 import typer
 
-from colonnade.cli.common.database_servers import find_primary, find_replica, require_servers
+from colonnade.cli.apply import show_applied
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
-from colonnade.cli.common.restore_from_bucket import restore_from_bucket
-from colonnade.cli.common.restore_in_place import RestoreRequest, restore_in_place
-from colonnade.cli.common.session import Session, log, open_session
+from colonnade.cli.common.session import log, open_session
 from colonnade.cli.common.typed_time import parse_time
-from colonnade.components.pgbackrest import ROOT
+from colonnade.cli.deploy import show_deployed
 from colonnade.errors import Exit, UserError
-from colonnade.model.site import Role
-from colonnade.observe.backups import read_backups
-from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.restore.beside import end_copies, start_copy
-from colonnade.restore.moments import describe_moment, require_within
-from colonnade.restore.past_restores import read_past_restores
-from colonnade.restore.recovery_target import target_at
-from colonnade.restore.replace_database import require_all_wal
+from colonnade.operations import restore_beside
+from colonnade.operations.restore import RestoreRequest, restore_in_place
+from colonnade.operations.restore_from_bucket import restore_from_bucket
+from colonnade.operations.selection import require_lost_servers
+from colonnade.restore.moments import describe_moment
 from colonnade.restore.restore_releases import Choice
 
 ToOption = Annotated[
@@ -71,17 +67,22 @@ def restore(
         raise UserError("--beside", "expected with --to", "colonnade restore --to TIME --beside", exit_code=Exit.USAGE)
     moment = parse_time("--to", to, datetime.now()) if to else None
     session = open_session(file, environment)
-    require_servers(session.site, lost or ())
+    require_lost_servers(session.site, lost or ())
     with _named_again(moment):
         if end_beside:
-            asyncio.run(_end_beside(session))
+            asyncio.run(restore_beside.end_beside(session))
         elif from_nothing:
-            asyncio.run(restore_from_bucket(session, yes=yes))
+            started = perf_counter()
+            asyncio.run(restore_from_bucket(session, yes=yes, on_applied=show_applied, on_live=show_deployed))
+            print(f"{session.site.name} is back, after {perf_counter() - started:.0f} s")
         elif beside and moment:
-            asyncio.run(_start_beside(session, moment))
+            newest = asyncio.run(restore_beside.restore_beside(session, moment))
+            print(f"last commit in it: {newest}\nread it: colonnade psql --beside")
         else:
             request = RestoreRequest(moment, release, without_undo, tuple(lost or ()))
-            asyncio.run(restore_in_place(session, request, yes=yes))
+            restored = asyncio.run(restore_in_place(session, request, yes=yes))
+            print(f"{session.site.name} is back at {describe_moment(restored.moment)}, after {restored.seconds:.0f} s")
+            log("to return to the state before: colonnade restore --undo")
 
 
 @contextmanager
@@ -93,29 +94,3 @@ def _named_again(moment: datetime | None) -> Iterator[None]:
         exactly = f', with --to "{moment.isoformat(" ", "seconds")}"' if moment else ""
         log(f"interrupted: run the same command again to finish{exactly}")
         raise SystemExit(Exit.INTERRUPTED) from None
-
-
-async def _start_beside(session: Session, moment: datetime) -> None:
-    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        backups, past = await read_backups(session.site, fleet), await read_past_restores(fleet)
-        require_within(moment, backups, datetime.now(UTC))
-        await _archive(session, fleet)
-        target = target_at(session.site, backups, past, moment)
-        await require_all_wal(session.site, fleet, target)
-        replica = await find_replica(session, fleet)
-        log(f"restores {describe_moment(moment)} on {replica.server.name}, beside the running database")
-        newest = await start_copy(replica, target)
-    print(f"last commit in it: {newest}\nread it: colonnade psql --beside")
-
-
-async def _archive(session: Session, fleet: Fleet) -> None:
-    """The last minute may be missing in the archive."""
-    primary = await find_primary(session, fleet)
-    status, _, errors = await primary.run(f"{ROOT}/archive")
-    if status:
-        log(f"warning: {primary.server.name}: {errors.decode(errors='replace').strip()}")
-
-
-async def _end_beside(session: Session) -> None:
-    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        await end_copies(fleet)

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import UTC, datetime
 from typing import Annotated
 
 import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
-from colonnade.spec.secrets.contents import Rotation, Secret
+from colonnade.spec.secrets.contents import Secret
 
 KindArgument = Annotated[Secret, typer.Argument(metavar="KIND", help="What to replace, see above.", show_choices=False)]
 AppArgument = Annotated[
@@ -42,9 +41,9 @@ def rotate(
     all       everything that colonnade generated: for when a laptop is stolen
     """
     # SSH and the design take most of the time that other verbs of `secrets` would take.
-    from colonnade.cli.common import run_rotation
     from colonnade.cli.common.session import open_session
+    from colonnade.operations import rotate as operation
+    from colonnade.operations.rotation_texts import DONE, name
 
-    session = open_session(file, environment)
-    rotation = run_rotation.require_rotation(session, Rotation(secret=kind, app=app, began=datetime.now(UTC)))
-    asyncio.run(run_rotation.rotate(session, rotation, now=now, yes=yes))
+    rotation = asyncio.run(operation.rotate(open_session(file, environment), kind, app, now=now, yes=yes))
+    print(DONE.format(name(rotation)))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from pathlib import Path
 from typing import Annotated
@@ -100,9 +101,10 @@ app.command()(rotate)
 def accept_older(file: FileOption = SPEC, environment: EnvironmentOption = None, yes: YesOption = False) -> None:
     """Make this file valid although the servers have seen a newer one: for when the newer one is lost."""
     # SSH takes most of the time that other verbs of `secrets` would take.
-    from colonnade.cli.accept_older import accept_older
+    from colonnade.cli.common.session import open_session
+    from colonnade.operations.accept_older import accept_older
 
-    accept_older(file, environment, yes)
+    asyncio.run(accept_older(open_session(file, environment), yes=yes))
 
 
 def _value(name: str) -> str:

@@ -7,7 +7,6 @@ from typing import Annotated, NoReturn
 
 import typer
 
-from colonnade.apply.drain.status import read_planned_outage
 from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
@@ -15,17 +14,14 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.status import as_text
 from colonnade.errors import Exit
 from colonnade.observe.dns_lookup import dns_problems
-from colonnade.observe.external_check import check_from_outside
-from colonnade.observe.run_probes import run_probes, run_probes_in_batches
-from colonnade.observe.status import DEGRADED, SERVING, SiteStatus, judge
+from colonnade.observe.status import DEGRADED, SERVING, SiteStatus
 from colonnade.observe.status_json import as_document
-from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.operations.status import read_site_status
+from colonnade.remote.fleet import open_fleet
 from colonnade.spec.environments import LAB
 
 # A person reads about one screen in this time.
 REFRESH_SECONDS = 2.0
-# Lab machines share one computer. With thirty at once on two cores, probes timed out and a healthy site looked down.
-LARGE_LAB, LAB_BATCH = 16, 2
 
 WatchOption = Annotated[bool, typer.Option("--watch", "-w", help="repeat every two seconds until Ctrl-C")]
 
@@ -54,18 +50,6 @@ async def _once(session: Session, output: str) -> SiteStatus:
         for problem in await dns_problems(session.site):
             log(f"warning: {problem}")
     return status
-
-
-async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
-    """One look at every server and, as a user would, at every virtual address."""
-    layout = session.layout()
-    is_large_lab = session.loaded.environment == LAB and len(session.site.servers) >= LARGE_LAB
-    readings, outside, planned = await asyncio.gather(
-        run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
-        check_from_outside(session.site, session.visitor_cas),
-        read_planned_outage(layout, fleet),
-    )
-    return judge(session.site, readings, outside, planned)
 
 
 async def _watch(session: Session, output: str) -> NoReturn:

@@ -11,6 +11,9 @@ Log = Callable[[str], None]
 Report = Callable[[str, str], None]
 """Takes a server's name and a line about it."""
 
+UploadProgress = Callable[[str, int, int], None]
+"""Takes a server's name, the bytes that it has, and the bytes that it is to get."""
+
 
 def silent(*words: object) -> None:
     """A callback that shows nothing."""

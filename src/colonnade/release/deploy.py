@@ -16,7 +16,7 @@ from typing import Any
 from colonnade.apply.new_servers.execute import copy_files
 from colonnade.errors import Exit, UserError
 from colonnade.model.plan import RELEASE, Change
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, UploadProgress
 from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
 from colonnade.release.build.bundle import Bundle
@@ -28,7 +28,7 @@ from colonnade.release.migration import Migration
 from colonnade.release.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.release.server_steps import AppServers
 from colonnade.release.server_update import ServerUpdates
-from colonnade.release.upload import Upload, UploadProgress
+from colonnade.release.upload import Upload
 
 
 def now() -> str:

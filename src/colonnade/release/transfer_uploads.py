@@ -16,7 +16,7 @@ from colonnade.components.app.sandbox import account
 from colonnade.components.shared.uploaded_files import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.release.upload import UploadProgress
+from colonnade.model.progress import UploadProgress
 from colonnade.remote.agent import COMMAND, agent_error, ask, payload, send
 from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite

@@ -11,6 +11,7 @@ from typing import Any
 
 from colonnade.components.app.sandbox import account
 from colonnade.errors import UserError
+from colonnade.model.progress import UploadProgress
 from colonnade.model.site import Role, Server
 from colonnade.release.build.bundle import Bundle
 from colonnade.release.build.layer import Layer
@@ -20,9 +21,6 @@ from colonnade.remote.agent import send
 
 # Seconds in which nothing more arrives: a server unpacks while it receives, and flushes its disk at the end.
 STALLED = 300.0
-
-UploadProgress = Callable[[str, int, int], None]
-"""Called after every piece: (server, bytes that it has, of so many)."""
 
 
 @dataclass(frozen=True)

@@ -32,13 +32,6 @@ READY = 300.0
 FOLLOW = 60.0
 GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
 STOP = f"systemctl stop {GUARDS} '{UNIT}.*' patroni"
-# A restore runs PostgreSQL without Patroni.
-IS_PRIMARY = (
-    f"state=$(systemctl show --value -p ActiveState '{UNIT}') || exit\n"
-    f'[ "$state" != active ] && [ ! -e {DATA}/standby.signal ] && '
-    f"pid=$(head -n 1 {DATA}/postmaster.pid 2>/dev/null) && "
-    'grep -qsx postgres "/proc/$pid/comm" && echo primary; exit 0'
-)
 EMPTY = f"find {DATA} -mindepth 1 -delete"
 
 
@@ -164,22 +157,3 @@ async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> N
         problem = "WAL is missing between the last backup and this moment"
         hint = "colonnade backup list; for a moment from now on: colonnade backup now"
         raise UserError("--to", problem, hint)
-
-
-async def find_primary(fleet: Fleet, within: float = 0) -> str | None:
-    """Of database servers alone; None if none is the primary for so many seconds. UserError if one does not say.
-
-    By PostgreSQL's files: on a busy server Patroni may not answer in time.
-    """
-
-    async def primaries() -> list[str]:
-        answers = await fleet.require(IS_PRIMARY, "does not say whether it is the primary")
-        return [name for name, answer in answers.items() if answer]
-
-    wait = Wait(within, 1)
-    while not (names := await primaries()):
-        if not await wait.pause():
-            return None
-    if len(names) > 1:
-        raise UserError(" and ".join(names), "run as primaries; nothing was changed", "run the command again")
-    return names[0]

@@ -7,13 +7,14 @@ import sys
 
 import typer
 
-from colonnade.errors import Exit, UserError
+from colonnade.errors import UserError
+from colonnade.operations.operator import refuse
 
 
 def confirm(question: str) -> None:
     """UserError if the operator declines or cannot be asked."""
     if not sys.stdin.isatty():
-        raise UserError("", "confirmation required", "run it again with --yes", exit_code=Exit.NEEDS_CONFIRMATION)
+        refuse(question)
     # asyncio would only end the task, which waits for the answer.
     before = signal.signal(signal.SIGINT, signal.default_int_handler)
     try:

@@ -6,8 +6,8 @@ import asyncio
 
 from colonnade.apply.preflight.inspect import inspect_servers
 from colonnade.cli.common.session import Session
-from colonnade.cli.common.site_state import read_site_state
 from colonnade.model.finding import Finding
+from colonnade.operations.site_state import read_site_state
 
 
 def run_preflight(session: Session) -> list[Finding]:

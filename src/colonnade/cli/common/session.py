@@ -1,83 +1,59 @@
-"""What most verbs begin with: the spec and its secrets. Asks no server."""
+"""A session whose operator is at a terminal."""
 
 from __future__ import annotations
 
 import json
 import os
 import sys
-from dataclasses import dataclass, replace
-from datetime import UTC, datetime
-from functools import cached_property
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
 
-from colonnade.apply.facts import known_facts
+from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.given_options import with_given_options
-from colonnade.design import design, lay_out
-from colonnade.model.design import Design
-from colonnade.model.layout import Layout
-from colonnade.model.site import Site
-from colonnade.model.vault import Vault
-from colonnade.observe.visitor_cas import visitor_cas
-from colonnade.spec import Loaded, load
-from colonnade.spec.atomic_files import rewrite
+from colonnade.cli.output.plan import as_text, summary
+from colonnade.model.plan import Plan
+from colonnade.model.progress import Progress, UploadProgress
+from colonnade.operations.operator import Operator
+from colonnade.operations.session import Session, load_session
 from colonnade.spec.environments import LAB
-from colonnade.spec.lab_network import save_lab_host_numbers
-from colonnade.spec.secrets.store import open_vault, read_vault
+
+__all__ = ["Session", "log", "lower_priority", "open_session", "print_json", "terminal"]
 
 # Of 19; the servers' processes have 0.
 NICENESS = 10
 
 
-@dataclass(frozen=True)
-class Session:
-    """A spec with its secrets opened."""
-
-    loaded: Loaded
-    vault: Vault
-
-    @property
-    def site(self) -> Site:
-        return self.loaded.site
-
-    @property
-    def ca_path(self) -> Path:
-        return self.loaded.state / "ca.crt"
-
-    @cached_property
-    def visitor_cas(self) -> str:
-        """The CAs that visitors trust, PEM."""
-        return visitor_cas(self.site, self.vault)
-
-    def layout(self) -> Layout:
-        """Who offers what to whom, with what was measured last; asks no server."""
-        return lay_out(self.site, self.vault, known_facts(self.loaded.state, {}))
-
-    def with_vault(self, vault: Vault) -> Session:
-        """The same spec with other secrets."""
-        return replace(self, vault=vault).with_ca()
-
-    def with_ca(self) -> Session:
-        """Writes the CA's certificate to a file, for curl and browsers."""
-        if not self.ca_path.exists() or self.ca_path.read_text() != self.vault.ca_certs:
-            self.ca_path.parent.mkdir(parents=True, exist_ok=True)
-            self.ca_path.touch()
-            rewrite(self.ca_path, self.vault.ca_certs.encode())
-        return self
-
-    def known_design(self) -> Design:
-        """The design with what was measured last; asks no server."""
-        return design(self.site, self.vault, known_facts(self.loaded.state, {}))
-
-
 def open_session(file: Path, environment: str | None) -> Session:
-    """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
-    loaded = load(file, environment)
-    if environment == LAB:
-        save_lab_host_numbers(loaded.state, loaded.site)
-    # A lab's secrets are not shared, and its machines need them before the first apply.
-    is_new_lab = environment == LAB and not loaded.secrets_path.exists()
-    return Session(loaded, (open_vault if is_new_lab else read_vault)(loaded, datetime.now(UTC))).with_ca()
+    return load_session(file, environment, terminal())
+
+
+def terminal() -> Operator:
+    return Operator(
+        log=log,
+        confirm=confirm,
+        show_plan=lambda preview: log(as_text(preview.site, preview.plan, preview.seconds, preview.servers)),
+        show_summary=lambda plan: log(summary(plan)),
+        apply_progress=_apply_progress,
+        upload_progress=_upload_progress,
+    )
+
+
+def _apply_progress(plan: Plan) -> AbstractContextManager[Progress]:
+    # Here, not above: rich takes 0.15 s to load, and most commands show no progress.
+    from colonnade.cli.output.apply_progress import ApplyProgress
+
+    return ApplyProgress(plan)
+
+
+@contextmanager
+def _upload_progress() -> Iterator[UploadProgress]:
+    # Not before it is entered: a deploy of what is live already sends nothing.
+    from colonnade.cli.output.upload_progress import UploadTable
+
+    with UploadTable() as progress:
+        yield progress
 
 
 def lower_priority(session: Session) -> None:

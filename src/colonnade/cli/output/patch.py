@@ -6,12 +6,11 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from colonnade.apply.patch.plan import PlannedTurn
-from colonnade.apply.patch.run import PatchOutcome
 from colonnade.components import discover
-from colonnade.errors import UserError
 from colonnade.model.site import Site
 from colonnade.observe.dns_records import records_of
+from colonnade.operations.patch import PatchOutcome
+from colonnade.patch.plan import PlannedTurn
 
 VERSION = 1
 SHOWN = 4
@@ -55,29 +54,6 @@ def _parts(turn: PlannedTurn) -> Iterable[str]:
         yield f"interrupts the site: no other server for {', '.join(turn.interrupted)}"
     elif "database" in turn.switchovers:
         yield "switchover first: writes wait once, 1 to 2 s"
-
-
-def summary(site: Site, outcome: PatchOutcome) -> str:
-    if not outcome.patched:
-        return f"{site.name}: every server is up to date"
-    return f"{site.name}: patched {', '.join(outcome.patched)}"
-
-
-def stop_message(outcome: PatchOutcome) -> UserError:
-    """Where it stopped, why, and how to go on."""
-    stopped = outcome.stopped
-    assert stopped is not None  # noqa: S101
-    state = "stays drained" if stopped.drained else "is in rotation"
-    alone = f"; {', '.join(outcome.not_patched)} not patched" if outcome.not_patched else ""
-    begins = f": it begins with {stopped.where}" if stopped.drained else ""
-    hint = f"fix the cause, then run `colonnade patch` again{begins}"
-    return UserError(
-        stopped.where,
-        f"{stopped.problem}; {stopped.where} {state}{alone}",
-        hint,
-        detail=stopped.detail,
-        exit_code=stopped.exit_code,
-    )
 
 
 def as_document(site: Site, turns: Sequence[PlannedTurn], outcome: PatchOutcome) -> dict[str, Any]:

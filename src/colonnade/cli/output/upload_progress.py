@@ -12,7 +12,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 
-from colonnade.release.upload import UploadProgress
+from colonnade.model.progress import UploadProgress
 
 # Seconds between two lines where they all stay.
 EVERY = 10.0

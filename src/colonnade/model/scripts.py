@@ -1,0 +1,23 @@
+"""Shell and SQL of more than a line: files in the `scripts/` folder of the package that sends them to a server."""
+
+from __future__ import annotations
+
+import shlex
+from functools import cache
+from pathlib import Path
+
+
+def shell_script(package: str, name: str, /, **variables: str | int) -> str:
+    """`PACKAGE/scripts/NAME.sh`, after a line for each variable."""
+    assignments = "".join(f"{variable}={shlex.quote(str(value))}\n" for variable, value in variables.items())
+    return assignments + _read(package, f"{name}.sh")
+
+
+def sql_script(package: str, name: str) -> str:
+    """`PACKAGE/scripts/NAME.sql`."""
+    return _read(package, f"{name}.sql")
+
+
+@cache
+def _read(package: str, file: str) -> str:
+    return (Path(__file__).parent.parent / package / "scripts" / file).read_text()

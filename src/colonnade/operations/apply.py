@@ -1,0 +1,92 @@
+"""Brings the servers to the design."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from time import perf_counter
+
+from colonnade.apply.decommission.execute import Decommission
+from colonnade.apply.execute import Execution
+from colonnade.apply.last_apply import record_apply
+from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
+from colonnade.apply.secrets_revision import require_newest
+from colonnade.apply.shared_cache import require_same_members
+from colonnade.apply.unfinished_restore import require_no_restore
+from colonnade.errors import UserError
+from colonnade.model.plan import Plan
+from colonnade.operations.opening import lock_site
+from colonnade.operations.operator import Preview
+from colonnade.operations.session import Session
+from colonnade.operations.site_state import SiteState, log_warnings, read_site_state, require_all, require_room
+from colonnade.release.fetch_programs import fetch_programs
+from colonnade.spec.secrets.store import store_vault
+
+
+@dataclass(frozen=True)
+class Applied(Preview):
+    """`seconds` are those of the whole apply. An empty plan has changed nothing."""
+
+
+async def apply(session: Session, *, yes: bool = False, reachable: bool = False) -> Applied:
+    """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
+    site, started = session.site, perf_counter()
+    async with read_site_state(session) as state:
+        require_all(session, state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
+        require_supported_debian(state.design, state.actual)
+        await require_newest(site, session.vault, state.fleet)
+        await require_no_restore(site, state.fleet)
+        require_database_known(state.design, state.actual)
+        plan = state.plan()
+        if plan.changes:
+            require_same_members(site, state.actual)
+            require_free_ports(state.design, state.actual)
+            await require_room(session, state, plan)
+            _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
+            async with lock_site(session, state.fleet, "apply", record="apply"):
+                if not yes:
+                    await _require_same(session, plan)
+                store_vault(session.loaded, session.vault)
+                await execute(session, state, plan)
+    return Applied(site, plan, perf_counter() - started, len(state.actual))
+
+
+def _confirm(session: Session, state: SiteState, preview: Preview, yes: bool) -> None:
+    log_warnings(session, state)
+    if yes:
+        session.operator.show_summary(preview.plan)
+    else:
+        session.operator.show_plan(preview)
+        session.operator.confirm("Apply?")
+
+
+async def apply_under_lock(session: Session) -> None:
+    """An apply within an operation that has the site's lock and was agreed to."""
+    async with read_site_state(session) as state:
+        require_all(session, state, "bring them back")
+        if (plan := state.plan()).changes:
+            await execute(session, state, plan)
+
+
+async def _require_same(session: Session, plan: Plan) -> None:
+    """UserError if the plan has changed: a colleague may apply or deploy while the operator reads it."""
+    async with read_site_state(session) as state:
+        if state.plan().changes != plan.changes:
+            text = "the servers have changed since this plan was made; nothing was changed"
+            raise UserError(session.site.name, text, "colonnade apply, and read the new plan")
+
+
+async def execute(session: Session, state: SiteState, plan: Plan) -> None:
+    fetch_programs(plan, state.actual)
+    with session.operator.apply_progress(plan) as progress:
+        if state.removals:
+            decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress)
+            failures = await decommission.run(state.actual)
+        else:
+            failures = await Execution(state.design, plan, state.fleet, progress).run()
+    if not failures:
+        await record_apply(state.fleet, state.design.servers, state.spec)
+        return
+    first, *others = failures.values()
+    for error in others:
+        session.log(f"error: {error}")
+    raise first

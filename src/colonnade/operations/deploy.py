@@ -1,0 +1,79 @@
+"""Builds a release of each app and deploys it. `release/deploy.py` has the steps on the servers."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from pathlib import Path
+from time import perf_counter
+
+from colonnade.apply.run_metrics import recorded_run
+from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.progress import silent
+from colonnade.operations.build_targets import build_targets
+from colonnade.operations.database_servers import find_replica
+from colonnade.operations.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.release.build.bundle import Bundle, build
+from colonnade.release.deploy import Releases
+from colonnade.release.server_steps import AppServers
+from colonnade.remote.fleet import Fleet
+from colonnade.restore.kept_release import ReleaseStore
+
+
+@dataclass(frozen=True, slots=True)
+class Deployed:
+    """An app's release that is live on every server."""
+
+    app: str
+    release: str
+    shipped: bool
+    """False when it was live already."""
+    seconds: float
+    private: tuple[str, ...]
+    """Files that stayed on this computer because they look private."""
+
+
+def bundles(session: Session, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
+    """Packages stay in the user's cache."""
+    targets = build_targets(session)
+    return [(app, build(app, session.log, targets, secret=session.vault.value)) for app in apps]
+
+
+async def deploy(
+    session: Session,
+    built: Iterable[tuple[App, Bundle]],
+    *,
+    reachable: bool = False,
+    again: bool = False,
+    on_live: Callable[[Deployed], None] = silent,
+) -> None:
+    """One app after the other. UserError ends it; the apps before stay live."""
+    started, layout = perf_counter(), session.layout()
+    async with open_operation(session, "deploy") as fleet:
+        for app, bundle in built:
+            servers = AppServers(layout, fleet, app)
+            servers.require(reachable)
+            releases = Releases(servers, session.visitor_cas, session.log, again=again)
+            async with recorded_run(session.site, fleet, "deploy", app=app.name):
+                with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+                    live = await releases.deploy(bundle, Path(folder), session.operator.upload_progress())
+            seconds = round(perf_counter() - started, 1)
+            if live:
+                await _save_release(session, fleet, app, bundle)
+            on_live(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
+
+
+async def _save_release(session: Session, fleet: Fleet, app: App, bundle: Bundle) -> None:
+    """Only where there is a bucket: what the site's own servers keep is lost with them. A failure ends no deploy."""
+    if not session.site.option(BackupOptions).bucket:
+        return
+    try:
+        replica = await find_replica(session, fleet)
+        with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+            await ReleaseStore(replica, Path(folder)).save(app.name, bundle)
+    except UserError as error:
+        session.log(f"warning: the release is live, but not in the backups: {error}")

@@ -1,0 +1,76 @@
+"""Moves an app's database in, from a dump or from a running database, and out to a file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from time import perf_counter
+
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.progress import silent
+from colonnade.model.site import Role
+from colonnade.operations.database_servers import find_primary, find_replica
+from colonnade.operations.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.release.deploy import Releases
+from colonnade.release.server_steps import AppServers
+from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.restore.dumps import Source, export_command, import_dump
+from colonnade.restore.follow import copied, finish, follow
+
+
+async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
+    """Replaces the app's database in one transaction, and migrates it. Returns the seconds that it took."""
+    if not yes:
+        session.log(f"Everything in the database of {app.name} is replaced by {source.name}, in one transaction.")
+        if source.variables:
+            session.log("Stop the writes to it first: what is written there from now on stays there.")
+        session.operator.confirm("Go on?")
+    started = perf_counter()
+    async with open_operation(session, "db import") as fleet:
+        await import_dump(await find_primary(session, fleet), app.name, source)
+        session.log(f"loaded, {perf_counter() - started:.0f} s")
+        await _migrate(session, fleet, app)
+    return perf_counter() - started
+
+
+async def follow_database(session: Session, app: App, source: Source, *, yes: bool = False) -> str:
+    """Begins to copy a running database. Returns how many tables are complete, like `3 of 12`."""
+    if not yes:
+        session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
+        session.operator.confirm("Go on?")
+    async with open_operation(session, "db follow") as fleet:
+        primary = await find_primary(session, fleet)
+        await follow(primary, app.name, source)
+        return await copied(primary, app.name)
+
+
+async def finish_following(session: Session, app: App, source: Source) -> float:
+    """Once the writes to the old database have stopped. Returns the seconds that it took."""
+    started = perf_counter()
+    async with open_operation(session, "db follow") as fleet:
+        await finish(await find_primary(session, fleet), app.name, source)
+        await _migrate(session, fleet, app)
+    return perf_counter() - started
+
+
+async def export_database(session: Session, app: App, target: Path) -> None:
+    half = target.with_name(f".{target.name}.part")
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        replica = await find_replica(session, fleet)
+        try:
+            half.touch(mode=0o600)
+            status, errors = await replica.save(export_command(app.name), half, silent)
+            if status:
+                detail = errors.decode(errors="replace")
+                raise UserError(replica.server.name, "the database could not be read", detail=detail)
+            half.replace(target)
+        finally:
+            half.unlink(missing_ok=True)
+
+
+async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
+    """The data may be older than the live release."""
+    servers = AppServers(session.layout(), fleet, app)
+    if servers.apps and (await servers.survey()).live:
+        await Releases(servers, session.visitor_cas, session.log).migrate()

@@ -1,0 +1,33 @@
+"""How an operation begins: it connects, takes the site's lock, and has its run recorded on the monitors."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, nullcontext
+
+from colonnade.apply.lock import site_lock
+from colonnade.apply.run_metrics import recorded_run
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+
+
+@asynccontextmanager
+async def open_operation(session: Session, verb: str, *, record: str = "") -> AsyncIterator[Fleet]:
+    """Connections to all servers that answer, under `lock_site`."""
+    site = session.site
+    async with open_fleet(site.servers, site.access) as fleet, lock_site(session, fleet, verb, record=record):
+        yield fleet
+
+
+@asynccontextmanager
+async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = "") -> AsyncIterator[None]:
+    """UserError while another operator has the lock, or a restore is unfinished.
+
+    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any.
+    """
+    site = session.site
+    async with (
+        site_lock(site, session.vault, fleet, verb),
+        recorded_run(site, fleet, record) if record else nullcontext(),
+    ):
+        yield

@@ -1,0 +1,42 @@
+"""How an operation reaches the person who runs it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.plan import Plan
+from colonnade.model.progress import Log, Progress, UploadProgress, silent
+from colonnade.model.site import Site
+
+
+def refuse(question: str) -> None:
+    raise UserError("", "confirmation required", "run it again with --yes", exit_code=Exit.NEEDS_CONFIRMATION)
+
+
+@dataclass(frozen=True)
+class Preview:
+    """A plan as it is shown to the operator."""
+
+    site: Site
+    plan: Plan
+    seconds: float
+    servers: int
+    """How many have answered."""
+
+
+@dataclass(frozen=True)
+class Operator:
+    """By default nothing is shown, and whatever needs a confirmation is refused."""
+
+    log: Log = silent
+    confirm: Callable[[str], None] = refuse
+    """Asks a question. Raises UserError unless the operator agrees."""
+    show_plan: Callable[[Preview], None] = silent
+    """Before a confirmation."""
+    show_summary: Callable[[Plan], None] = silent
+    """Of a plan that needs none."""
+    apply_progress: Callable[[Plan], AbstractContextManager[Progress]] = lambda plan: nullcontext(Progress())
+    upload_progress: Callable[[], AbstractContextManager[UploadProgress]] = lambda: nullcontext(silent)

@@ -1,0 +1,163 @@
+"""Restores the site to a point in time: maintenance page, database, releases."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from time import perf_counter
+
+from colonnade.apply.unfinished_restore import mark_restore, unfinished_restore
+from colonnade.errors import UserError
+from colonnade.observe.backups import read_backups
+from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
+from colonnade.operations.maintenance import switch_maintenance
+from colonnade.operations.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.release.deploy import Releases
+from colonnade.release.server_steps import AppServers
+from colonnade.remote.fleet import Fleet
+from colonnade.restore.moments import describe_length, describe_moment, require_within
+from colonnade.restore.past_restores import read_past_restores, record_restore
+from colonnade.restore.recovery_target import (
+    PastRestore,
+    RecoveryTarget,
+    restore_to_undo,
+    target_at,
+    target_before,
+)
+from colonnade.restore.replace_database import DatabaseReplacement, require_all_wal, restore_commands
+from colonnade.restore.restore_releases import AppRelease, Choice, changed_since, match_release
+from colonnade.restore.uploads_mounts import unmounted_uploads
+
+
+@dataclass(frozen=True)
+class RestoreRequest:
+    moment: datetime | None
+    """None: the last commit before the last restore."""
+    release: Choice = Choice.THEN
+    without_undo: bool = False
+    """The present state may be given up where it cannot be archived."""
+    lost: tuple[str, ...] = ()
+    """Database servers that are left out."""
+
+    @property
+    def command(self) -> str:
+        """The same again: `10min` is another moment by then."""
+        words = [f'--to "{self.moment.isoformat(" ")}"' if self.moment else "--undo"]
+        words += [] if self.release is Choice.THEN else [f"--release {self.release}"]
+        return " ".join(["colonnade restore", *words, *(f"--lost {name}" for name in self.lost)])
+
+
+@dataclass(frozen=True)
+class RestorePlan:
+    moment: datetime
+    target: RecoveryTarget
+    unfinished: PastRestore | None
+    """The last restore, if it failed."""
+    changes: list[tuple[Releases, AppRelease]]
+
+
+@dataclass(frozen=True)
+class Restored:
+    moment: datetime
+    seconds: float
+    """Since the confirmation."""
+
+
+async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bool = False) -> Restored:
+    """Raises UserError on any failure; the maintenance page stays up once the database has been touched."""
+    site = session.site
+    async with open_operation(session, "restore", record="restore") as fleet:
+        databases = database_fleet(site, fleet, request.lost)
+        plan = await _plan(session, fleet, databases, request)
+        earlier = await unfinished_restore(site, databases)
+        had_primary = await primary_by_files(databases, 0 if earlier or plan.unfinished else FAILOVER)
+        session.log(_describe(plan, request))
+        if not (had_primary or plan.unfinished):
+            session.log(
+                "The database has no primary, so this cannot be undone. To keep its data instead: colonnade recover"
+            )
+        if not yes:
+            session.operator.confirm("Go on?")
+        started = perf_counter()
+        leader = await primary_by_files(databases, FAILOVER if had_primary else 0)
+        if had_primary and not leader:
+            raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
+        replacement = DatabaseReplacement(
+            session.layout(), databases, leader or next(iter(databases.remotes)), session.log
+        )
+        apps = [app.name for app in site.apps]
+        await switch_maintenance(site, fleet, "on", apps)
+        # Before the last commits are archived: what an app has just written must be among them.
+        async with unmounted_uploads(site, fleet):
+            begun = plan.unfinished
+            await mark_restore(databases, request.command)
+            if leader:
+                try:
+                    begun = await _record_last_commit(replacement, plan, request) or begun
+                except UserError:
+                    await mark_restore(databases, earlier)
+                    await replacement.start(replacement.replicas)
+                    await switch_maintenance(site, fleet, "off", apps)
+                    raise
+            # After a failure from here on the page stays: a partly restored database must not serve.
+            await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target.options))
+        # The database is whole. If its release fails below, a deploy may be what helps.
+        await mark_restore(databases, None)
+        if begun and not begun.is_undo:
+            # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.
+            await record_restore(databases, replace(begun, is_finished=True))
+        for releases, change in plan.changes:
+            await match_release(releases, change, request.release)
+        await switch_maintenance(site, fleet, "off", apps)
+        if begun and begun.is_undo:
+            await record_restore(databases, replace(begun, is_finished=True))
+        # From a moment that was left behind no later one can be reached.
+        await databases.run_on(lambda remote: remote.run("systemctl start --no-block colonnade-backup"))
+    return Restored(plan.moment, perf_counter() - started)
+
+
+async def _plan(session: Session, fleet: Fleet, databases: Fleet, request: RestoreRequest) -> RestorePlan:
+    backups, past = await read_backups(session.site, databases), await read_past_restores(databases)
+    if request.moment:
+        require_within(request.moment, backups, datetime.now(UTC))
+        moment, target = request.moment, target_at(session.site, backups, past, request.moment)
+    else:
+        last = restore_to_undo(session.site, past)
+        moment, target = last.at, target_before(session.site, backups, past, last)
+    await require_all_wal(session.site, databases, target)
+    servers = (AppServers(session.layout(), fleet, app) for app in session.site.apps)
+    all_releases = [Releases(steps, session.visitor_cas, session.log) for steps in servers if steps.apps]
+    unfinished = past[-1] if past and not past[-1].is_finished else None
+    return RestorePlan(moment, target, unfinished, await changed_since(all_releases, moment))
+
+
+def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
+    lost = describe_length((datetime.now(UTC) - plan.moment).total_seconds())
+    lines = [
+        f"The database goes back to {describe_moment(plan.moment)}. What was written in the {lost} since then is lost.",
+        *(f"  {change.describe(request.release)}" for _, change in plan.changes),
+        "Visitors get the maintenance page meanwhile.",
+    ]
+    return "\n".join(lines)
+
+
+async def _record_last_commit(
+    replacement: DatabaseReplacement, plan: RestorePlan, request: RestoreRequest
+) -> PastRestore | None:
+    """So that `--undo` can return to the last commit. Raises UserError while nothing has changed yet."""
+    end = None
+    try:
+        end = await replacement.archive()
+    except UserError as error:
+        if not request.without_undo:
+            raise
+        replacement.log(f"warning: {error.where}: {error.problem}")
+    # What the storage did not take may have been dropped meanwhile.
+    await require_all_wal(replacement.layout.site, replacement.fleet, plan.target)
+    if not end:
+        return None
+    is_undo = request.moment is None
+    restore = PastRestore(datetime.now(UTC), plan.moment, end.timeline, end.position, is_undo, is_finished=False)
+    await record_restore(replacement.fleet, restore)
+    return restore

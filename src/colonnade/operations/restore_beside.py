@@ -1,0 +1,46 @@
+"""A copy of the database at an earlier moment, on a replica's server, to read from."""
+
+from __future__ import annotations
+
+import shlex
+from datetime import UTC, datetime
+
+from colonnade.components.pgbackrest import ROOT
+from colonnade.model.site import Role
+from colonnade.observe.backups import read_backups
+from colonnade.operations.database_servers import find_primary, find_replica
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.restore.moments import describe_moment, require_within
+from colonnade.restore.past_restores import read_past_restores
+from colonnade.restore.recovery_target import target_at
+from colonnade.restore.replace_database import require_all_wal
+
+
+async def restore_beside(session: Session, moment: datetime) -> str:
+    """When the copy's last commit was made, as PostgreSQL writes it."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        backups, past = await read_backups(session.site, fleet), await read_past_restores(fleet)
+        require_within(moment, backups, datetime.now(UTC))
+        await _archive(session, fleet)
+        target = target_at(session.site, backups, past, moment)
+        await require_all_wal(session.site, fleet, target)
+        replica = await find_replica(session, fleet)
+        session.log(f"restores {describe_moment(moment)} on {replica.server.name}, beside the running database")
+        start = f"{ROOT}/beside start {shlex.join(target.options)}"
+        output = await replica.require(start, "the copy could not be created", hint="colonnade backup list")
+    return output.decode().strip()
+
+
+async def end_beside(session: Session) -> None:
+    """Wherever there is a copy."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        await fleet.run_on(lambda remote: remote.run(f"{ROOT}/beside stop"))
+
+
+async def _archive(session: Session, fleet: Fleet) -> None:
+    """The last minute may be missing in the archive."""
+    primary = await find_primary(session, fleet)
+    status, _, errors = await primary.run(f"{ROOT}/archive")
+    if status:
+        session.log(f"warning: {primary.server.name}: {errors.decode(errors='replace').strip()}")

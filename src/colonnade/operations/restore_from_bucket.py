@@ -1,0 +1,68 @@
+"""New servers get the database and the releases of those that were lost, from the bucket."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+from colonnade.apply.unfinished_restore import mark_restore
+from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.errors import UserError
+from colonnade.model.progress import silent
+from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
+from colonnade.observe.backups import read_backups
+from colonnade.operations.apply import Applied, apply
+from colonnade.operations.database_servers import database_fleet, primary_by_files
+from colonnade.operations.deploy import Deployed, deploy
+from colonnade.operations.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import open_fleet
+from colonnade.restore.kept_release import ReleaseStore
+from colonnade.restore.replace_database import DatabaseReplacement, recover_commands
+from colonnade.restore.uploads_mounts import unmounted_uploads
+
+
+async def restore_from_bucket(
+    session: Session,
+    *,
+    yes: bool = False,
+    on_applied: Callable[[Applied], None] = silent,
+    on_live: Callable[[Deployed], None] = silent,
+) -> None:
+    """Raises UserError where the backups were on the site's own servers."""
+    bucket = session.site.option(BackupOptions).bucket
+    if not bucket:
+        problem = "the site's own servers had the backups"
+        raise UserError("backups.bucket", problem, "bring back one of the first two database servers")
+    session.log(
+        f"The servers of {session.site.name} get the newest state that {bucket} has. What they have now is lost."
+    )
+    if not yes:
+        session.operator.confirm("Go on?")
+    async with open_operation(session, "restore") as fleet:
+        # The servers begin with an empty database, which the backup then replaces.
+        await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+    on_applied(await apply(session, yes=True))
+    async with open_operation(session, "restore") as fleet:
+        databases = database_fleet(session.site, fleet)
+        if not await read_backups(session.site, databases):
+            raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
+        primary = await primary_by_files(databases) or next(iter(databases.remotes))
+        replacement = DatabaseReplacement(session.layout(), databases, primary, session.log)
+        async with unmounted_uploads(session.site, fleet):
+            await mark_restore(databases, "colonnade restore --from-nothing")
+            await replacement.run(recover_commands(databases.remotes, primary))
+        await mark_restore(databases, None)
+    await _deploy_saved(session, primary, on_live)
+
+
+async def _deploy_saved(session: Session, server: str, on_live: Callable[[Deployed], None]) -> None:
+    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+        async with open_fleet([session.site.by_name[server]], session.site.access) as fleet:
+            store = ReleaseStore(fleet.remotes[server], Path(folder))
+            saved = [(app, await store.load(app.name)) for app in session.site.apps]
+        for app, bundle in saved:
+            if bundle is None:
+                session.log(f"{app.name}: no release was saved: colonnade deploy --app {app.name}")
+        await deploy(session, [(app, bundle) for app, bundle in saved if bundle], on_live=on_live)

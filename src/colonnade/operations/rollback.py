@@ -1,0 +1,19 @@
+"""Returns an app to a release that the servers still have."""
+
+from __future__ import annotations
+
+from colonnade.model.app import App
+from colonnade.operations.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.release.deploy import Releases
+from colonnade.release.server_steps import AppServers
+
+
+async def rollback(
+    session: Session, app: App, release: str | None = None, *, across: bool = False, reachable: bool = False
+) -> str:
+    """The release that is live afterwards; by default the one before. `across`: even an irreversible migration."""
+    async with open_operation(session, "rollback") as fleet:
+        servers = AppServers(session.layout(), fleet, app)
+        servers.require(reachable)
+        return await Releases(servers, session.visitor_cas, session.log).rollback(release, across)

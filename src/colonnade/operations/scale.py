@@ -1,0 +1,82 @@
+"""Adds or removes servers or workers in the spec. An apply then brings the site to it."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from difflib import unified_diff
+from pathlib import Path
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.site import Role, Site
+from colonnade.operations.operator import Operator
+from colonnade.spec import Loaded, load
+from colonnade.spec import atomic_files as files
+from colonnade.spec.environments import LAB
+from colonnade.spec.lab_network import lab_host_numbers, lab_network
+from colonnade.spec.scaling import Order, edited_text, require_enough
+from colonnade.spec.toml.document import read_text
+
+
+def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, yes: bool = False) -> tuple[Path, bool]:
+    """The file that says what the order is about, and whether it has changed. UserError before anything has."""
+    order = _addressed(loaded, order)
+    path = _file_to_edit(loaded, order)
+    before = read_text(path)
+    after = edited_text(before, order, path.name, loaded.listed)
+    if after == before:
+        return path, False
+    require_enough(loaded.site, _drafted(file, loaded.environment, {path.name: after}))
+    operator.log(
+        "\n".join(unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm=""))
+    )
+    for _, name in order.removes:
+        operator.log(f"{name} is drained, stopped and removed")
+    if not yes:
+        operator.confirm(f"Write {path.name} and apply it?")
+    asyncio.run(_require_no_restore(loaded.site))
+    files.rewrite(path, after.encode())
+    operator.log(f"{path.name} is changed; colonnade apply finishes the change if it is interrupted")
+    return path, True
+
+
+def _addressed(loaded: Loaded, order: Order) -> Order:
+    """In the lab every address is the lab's. Elsewhere it must be given."""
+    if loaded.environment == LAB:
+        names = [*loaded.site.by_name, *(name for _, name, _ in order.adds)]
+        network, numbers = lab_network(loaded.site.name), lab_host_numbers(loaded.state, names)
+        return replace(order, adds=tuple((r, n, address or network.server(numbers[n])) for r, n, address in order.adds))
+    for role, name, address in order.adds:
+        if not address:
+            hint = f"colonnade scale {role} --add {name}=10.0.0.33"
+            raise UserError(name, "needs an address; nothing was changed", hint, exit_code=Exit.USAGE)
+    return order
+
+
+def _file_to_edit(loaded: Loaded, order: Order) -> Path:
+    """The one file that says what is to change: the spec, or the overlay of its environment."""
+    tables = [("servers", role) for role, *_ in (*order.adds, *order.removes)]
+    tables += [("apps", app) for app in order.workers]
+    names = {loaded.positions.value(table).file for table in tables} or {loaded.path.name}
+    if len(names) > 1:
+        raise UserError(" and ".join(sorted(names)), "would both change", "scale one role at a time")
+    return loaded.path.with_name(names.pop())
+
+
+def _drafted(file: Path, environment: str | None, drafts: dict[str, str]) -> Site:
+    """The site as it would be. Positions in what is wrong with it are those of the draft."""
+    try:
+        return load(file, environment, drafts).site
+    except UserError as error:
+        problem = f"{error.problem}; nothing was changed"
+        raise UserError(error.where, problem, error.hint, detail=error.detail, exit_code=Exit.USAGE) from None
+
+
+async def _require_no_restore(site: Site) -> None:
+    """Before the spec is edited: the restore needs it as it is."""
+    # Here, not above: a refusal needs no SSH.
+    from colonnade.apply.unfinished_restore import require_no_restore
+    from colonnade.remote.fleet import open_fleet
+
+    async with open_fleet(site.with_role(Role.DB), site.access) as fleet:
+        await require_no_restore(site, fleet)

@@ -1,0 +1,42 @@
+"""Which app or server a name means."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
+from colonnade.model.site import Server, Site
+from colonnade.spec.checks.problems import nearest
+
+
+def selected_app(site: Site, name: str | None) -> App:
+    """The named one, or the only one."""
+    apps = selected_apps(site, name)
+    if len(apps) > 1:
+        names = " or ".join(app.name for app in apps)
+        raise UserError("--app", "the site has several apps", f"--app {names}", exit_code=Exit.USAGE)
+    return apps[0]
+
+
+def selected_apps(site: Site, name: str | None) -> tuple[App, ...]:
+    """The named one, or all; at least one."""
+    if not site.apps:
+        raise UserError(site.name, "there is no app", "add [apps.NAME] with a path and asgi or wsgi")
+    apps = {app.name: app for app in site.apps}
+    if name is None:
+        return site.apps
+    if name not in apps:
+        raise UserError(name, "there is no such app", nearest(name, apps), exit_code=Exit.USAGE)
+    return (apps[name],)
+
+
+def selected_server(site: Site, name: str, where: str = "") -> Server:
+    if name not in site.by_name:
+        raise UserError(where or name, "there is no such server", nearest(name, site.by_name), exit_code=Exit.USAGE)
+    return site.by_name[name]
+
+
+def require_lost_servers(site: Site, names: Iterable[str]) -> None:
+    for name in names:
+        selected_server(site, name, f"--lost {name}")

@@ -1,0 +1,79 @@
+"""What every operation begins with: the spec, its secrets, and the operator. Asks no server."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from functools import cached_property
+from pathlib import Path
+
+from colonnade.apply.facts import known_facts
+from colonnade.design import design, lay_out
+from colonnade.model.design import Design
+from colonnade.model.layout import Layout
+from colonnade.model.site import Site
+from colonnade.model.vault import Vault
+from colonnade.observe.visitor_cas import visitor_cas
+from colonnade.operations.operator import Operator
+from colonnade.spec import Loaded, load
+from colonnade.spec.atomic_files import rewrite
+from colonnade.spec.environments import LAB
+from colonnade.spec.lab_network import save_lab_host_numbers
+from colonnade.spec.secrets.store import open_vault, read_vault
+
+NO_OPERATOR = Operator()
+
+
+@dataclass(frozen=True)
+class Session:
+    """A spec with its secrets opened."""
+
+    loaded: Loaded
+    vault: Vault
+    operator: Operator = NO_OPERATOR
+
+    @property
+    def site(self) -> Site:
+        return self.loaded.site
+
+    @property
+    def ca_path(self) -> Path:
+        return self.loaded.state / "ca.crt"
+
+    @cached_property
+    def visitor_cas(self) -> str:
+        """The CAs that visitors trust, PEM."""
+        return visitor_cas(self.site, self.vault)
+
+    def log(self, text: str) -> None:
+        self.operator.log(text)
+
+    def layout(self) -> Layout:
+        """Who offers what to whom, with what was measured last; asks no server."""
+        return lay_out(self.site, self.vault, known_facts(self.loaded.state, {}))
+
+    def with_vault(self, vault: Vault) -> Session:
+        """The same spec with other secrets."""
+        return replace(self, vault=vault).with_ca()
+
+    def with_ca(self) -> Session:
+        """Writes the CA's certificate to a file, for curl and browsers."""
+        if not self.ca_path.exists() or self.ca_path.read_text() != self.vault.ca_certs:
+            self.ca_path.parent.mkdir(parents=True, exist_ok=True)
+            self.ca_path.touch()
+            rewrite(self.ca_path, self.vault.ca_certs.encode())
+        return self
+
+    def known_design(self) -> Design:
+        """The design with what was measured last; asks no server."""
+        return design(self.site, self.vault, known_facts(self.loaded.state, {}))
+
+
+def load_session(file: Path, environment: str | None, operator: Operator = NO_OPERATOR) -> Session:
+    """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
+    loaded = load(file, environment)
+    if environment == LAB:
+        save_lab_host_numbers(loaded.state, loaded.site)
+    # A lab's secrets are not shared, and its machines need them before the first apply.
+    is_new_lab = environment == LAB and not loaded.secrets_path.exists()
+    return Session(loaded, (open_vault if is_new_lab else read_vault)(loaded, datetime.now(UTC)), operator).with_ca()

@@ -1,0 +1,112 @@
+"""The servers as they are, the design for them, and the plan that leads from one to the other."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager
+from dataclasses import dataclass, replace
+
+from colonnade.apply.decommission.plan import (
+    Removal,
+    plan_additions,
+    plan_removals,
+    removal_changes,
+    shrinking_servers,
+    site_during_removal,
+)
+from colonnade.apply.facts import known_facts
+from colonnade.apply.failover_default import failover_default_change
+from colonnade.apply.last_apply import last_apply
+from colonnade.apply.moved_workers import moved_workers
+from colonnade.apply.plan import make_plan
+from colonnade.apply.read import read
+from colonnade.apply.uploads_room import require_room_for_uploads
+from colonnade.design import design
+from colonnade.errors import Exit, UserError
+from colonnade.model.actual import Actual
+from colonnade.model.design import Design
+from colonnade.model.plan import Plan
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.spec.environments import LAB
+from colonnade.spec.secrets.store import doubtful_certificates
+
+
+@dataclass(frozen=True)
+class SiteState:
+    """The servers as they are, and the design for them."""
+
+    fleet: Fleet
+    design: Design
+    actual: dict[str, Actual]
+    """Also of removed servers, where they answer."""
+    failures: dict[str, UserError]
+    """Of the spec's servers."""
+    transition: Design
+    """With the removed servers and roles, as long as something of theirs runs."""
+    removals: tuple[Removal, ...]
+    spec: str
+    """Digest of what the spec says."""
+
+    def plan(self) -> Plan:
+        """Everything that an apply will do, with removals."""
+        plan = make_plan(self.design, self.actual)
+        additions = plan_additions(self.transition, self.design, self.actual).changes if self.removals else ()
+        changes = tuple(change for removal in self.removals for change in removal_changes(removal))
+        admissions = tuple(change for change in additions if change.server not in self.design.servers)
+        changes = (*plan.changes, *admissions, *changes)
+        return replace(plan, changes=changes, last_apply=last_apply(self.actual, self.spec))
+
+
+def log_warnings(session: Session, state: SiteState) -> None:
+    """Certificates that browsers refuse, apps that do not serve meanwhile, and defaults that change."""
+    for problem in doubtful_certificates(session.loaded, session.vault):
+        session.log(f"warning: {problem.error(session.loaded.positions)}")
+    for text in moved_workers(state.design.layout, state.actual):
+        session.log(f"warning: {text}")
+    if change := failover_default_change(session.site, state.actual):
+        session.log(f"warning: {change}")
+
+
+@asynccontextmanager
+async def read_site_state(session: Session) -> AsyncIterator[SiteState]:
+    """Connects, reads, designs."""
+    site = session.site
+    async with AsyncExitStack() as stack:
+        fleet = await stack.enter_async_context(open_fleet(site.servers, site.access))
+        # Most runs find what the last one has measured: the design for that is made while the servers answer.
+        (actual, failures), expected = await asyncio.gather(read(fleet), asyncio.to_thread(session.known_design))
+        if servers := [server for name, server in shrinking_servers(site, actual).items() if name not in site.by_name]:
+            others = await stack.enter_async_context(open_fleet(servers, site.access))
+            actual |= (await read(others))[0]
+            fleet = replace(fleet, remotes={**fleet.remotes, **others.remotes})
+        facts = known_facts(session.loaded.state, actual)
+        target = expected if expected.layout.facts == facts else design(site, session.vault, facts)
+        grown = site_during_removal(site, actual)
+        transition = target if grown == site else design(grown, session.vault, facts)
+        yield SiteState(
+            fleet,
+            target,
+            actual,
+            failures,
+            transition,
+            plan_removals(transition, target, actual),
+            session.loaded.digest,
+        )
+
+
+def require_all(session: Session, state: SiteState, hint: str, reachable: bool = False) -> None:
+    """UserError unless all servers have answered; with `reachable`, unless one has."""
+    for error in state.failures.values():
+        session.log(f"{'warning' if reachable else 'error'}: {error}")
+    if not state.failures or (reachable and state.actual):
+        return
+    problem = f"{', '.join(state.failures)} cannot be reached; nothing was changed"
+    raise UserError("", problem, hint, exit_code=Exit.UNREACHABLE)
+
+
+async def require_room(session: Session, state: SiteState, plan: Plan) -> None:
+    # Machines of a lab have no disks of their own.
+    if session.loaded.environment != LAB:
+        await require_room_for_uploads(session.site, state.fleet, state.actual, plan)

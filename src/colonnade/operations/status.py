@@ -1,0 +1,28 @@
+"""Is the site serving, and what can it still lose?"""
+
+from __future__ import annotations
+
+import asyncio
+
+from colonnade.apply.drain.status import read_planned_outage
+from colonnade.observe.external_check import check_from_outside
+from colonnade.observe.run_probes import run_probes, run_probes_in_batches
+from colonnade.observe.status import SiteStatus, judge
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet
+from colonnade.spec.environments import LAB
+
+# Lab machines share one computer. With thirty at once on two cores, probes timed out and a healthy site looked down.
+LARGE_LAB, LAB_BATCH = 16, 2
+
+
+async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
+    """One look at every server and, as a user would, at every virtual address."""
+    layout = session.layout()
+    is_large_lab = session.loaded.environment == LAB and len(session.site.servers) >= LARGE_LAB
+    readings, outside, planned = await asyncio.gather(
+        run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
+        check_from_outside(session.site, session.visitor_cas),
+        read_planned_outage(layout, fleet),
+    )
+    return judge(session.site, readings, outside, planned)

@@ -1,0 +1,149 @@
+"""The order of the other operations, and what their commands print."""
+
+import asyncio
+import json
+from contextlib import nullcontext
+from types import SimpleNamespace
+
+import pytest
+
+from colonnade.apply.drain.out_of_service import OutOfService
+from colonnade.cli import scale as scale_command
+from colonnade.errors import UserError
+from colonnade.operations import apply, backup, drain, import_export, patch, recover, rollback, scale
+from colonnade.operations.session import load_session
+from colonnade.operations.site_state import SiteState
+from colonnade.patch.server_updates import ServerUpdates
+from colonnade.patch.turn import StoppedAt
+from colonnade.remote.fleet import Fleet
+from tests.apply.fleet import fleet_of
+from tests.apply.world import machines, read
+from tests.readings import all_well
+
+
+def with_state(steps, module):
+    """Of servers before their first apply."""
+    design = load_session(steps.spec, None).known_design()
+    steps.around(
+        module, "read_site_state", SiteState(fleet_of(design), design, read(machines(design)), {}, design, (), "")
+    )
+
+
+@pytest.fixture
+def applying(steps):
+    with_state(steps, apply)
+    for name in ("require_newest", "require_no_restore", "store_vault", "fetch_programs", "record_apply"):
+        steps.note(apply, name)
+    steps.note(apply.Execution, "run", {})
+    return steps
+
+
+def test_an_apply_checks_locks_executes_and_records(applying):
+    assert ": applied " in applying.run("apply", "--yes")
+    assert applying.events == [
+        *("read_site_state", "require_newest", "require_no_restore", "site_lock", "recorded_run", "store_vault"),
+        *("fetch_programs", "run", "record_apply", "end recorded_run", "end site_lock", "end read_site_state"),
+    ]
+
+
+def test_from_python_it_prints_nothing_and_needs_a_yes(applying, capsys):
+    session = load_session(applying.spec, None)
+    with pytest.raises(UserError, match="confirmation required"):
+        asyncio.run(apply.apply(session))
+    assert "site_lock" not in applying.events
+    assert asyncio.run(apply.apply(session, yes=True)).plan.changes
+    assert capsys.readouterr() == ("", "")
+
+
+def test_a_drain_has_no_lease(steps):
+    with_state(steps, drain)
+    for name in ("run_probes", "read_drained", "require_tier_survives", "undrain_servers"):
+        steps.note(drain, name)
+    steps.note(OutOfService, "stop_new_work", label=lambda outage, _, lease: (outage.stopping, lease))
+    steps.note(drain, "wait_until_idle", True, lambda fleet, drains, within: within)
+    steps.note(drain, "wait_until_closed", True)
+    assert steps.run("drain", "b", "--within", "7") == "b is drained, until: colonnade undrain b\n"
+    assert steps.events[1:-2] == [
+        *("site_lock", "run_probes", "read_drained", "require_tier_survives", (["patroni", "valkey"], None), 7)
+    ]
+    assert steps.run("undrain", "b") == "b is in rotation\n"
+    assert steps.events[-5:-2] == ["site_lock", "wait_until_closed", "undrain_servers"]
+
+
+@pytest.fixture
+def patching(steps):
+    site = load_session(steps.spec, None).site
+    status = SimpleNamespace(servers=all_well(site))
+    steps.connect(patch)
+    steps.around(patch, "Connections", SimpleNamespace(fleet=Fleet({})))
+    steps.around(patch, "recorded_run")
+    steps.note(patch, "_read", patch.PatchPlan(site, {"a": ServerUpdates(units=("nginx.service",))}, status, ()))
+    steps.note(patch.PatchPlan, "require_ready")
+    steps.note(patch, "send_report", UserError("", "not sent"), lambda layout, subject, text: subject)
+    return steps
+
+
+@pytest.mark.parametrize("stops", [False, True])
+def test_a_patch_is_printed_and_reported_also_when_it_stops(patching, capsys, stops):
+    stopped = StoppedAt("a", UserError("a", "broken"), drained=True) if stops else None
+    patching.note(patch, "take_turns", patch.PatchOutcome(() if stops else ("a",), (), stopped))
+    with pytest.raises(UserError, match="broken; a stays drained") if stops else nullcontext():
+        printed = patching.run("patch", "-o", "json")
+    (server,) = json.loads(capsys.readouterr().out if stops else printed)["servers"]
+    assert server["result"] == ("failed" if stops else "patched")
+    assert patching.events == [
+        *("Connections", "recorded_run", "_read", "require_ready", "take_turns", "end recorded_run", "end Connections"),
+        "patch stopped" if stops else "patch succeeded",
+    ]
+
+
+def test_a_dry_run_takes_no_lock(patching):
+    assert "restart of nginx.service" in patching.run("patch", "--dry-run")
+    assert patching.events == ["_read", "require_ready"]
+
+
+def test_the_spec_is_not_scaled_during_a_restore(steps):
+    before = steps.spec.read_text()
+    steps.note(scale_command, "_converge")
+    steps.note(scale, "_require_no_restore", UserError("shop", "a restore is unfinished"))
+    with pytest.raises(UserError, match="unfinished"):
+        steps.run("scale", "web.workers=5", "--yes")
+    assert steps.spec.read_text() == before
+    steps.note(scale, "_require_no_restore")
+    steps.run("scale", "web.workers=5", "--yes")
+    assert "workers = 5" in steps.spec.read_text()
+    assert steps.events[-1] == "_converge"
+
+
+def test_an_import_is_migrated_under_the_lock(steps):
+    url = "postgresql://old:secret@old.example.com/shop"
+    for name in ("find_primary", "import_dump", "follow", "finish", "_migrate"):
+        steps.note(import_export, name)
+    steps.note(import_export, "copied", "1 of 2")
+    assert steps.run("db", "import", url, "--yes").startswith("web has the data of old.example.com/shop, after ")
+    assert steps.events == ["site_lock", "find_primary", "import_dump", "_migrate", "end site_lock"]
+    assert steps.run("db", "follow", url, "--yes") == "web follows old.example.com/shop: 1 of 2 tables are copied\n"
+    assert steps.run("db", "follow", url, "--finish").startswith("web has the data of ")
+    assert steps.events[-4:] == ["find_primary", "finish", "_migrate", "end site_lock"]
+
+
+def test_backups_are_made_one_after_the_other(steps):
+    steps.connect(backup)
+    steps.run("backup", "now")
+    assert steps.events == [f"{name}: systemctl start colonnade-backup.service" for name in "ab"]
+
+
+def test_a_rollback_has_the_lock(steps):
+    steps.note(rollback.Releases, "rollback", "r1")
+    assert steps.run("rollback").startswith("web: release r1 is live, ")
+    assert steps.events == ["site_lock", "rollback", "end site_lock"]
+
+
+def test_a_recovery_says_what_comes_next(steps):
+    steps.connect(recover)
+    steps.around(recover, "recorded_run")
+    steps.note(recover.Recovery, "run", ("a", 1), lambda recovery: recovery.lost)
+    takes_writes, then = steps.run("recover", "--lost", "c", "--yes").splitlines()
+    assert takes_writes.endswith(" takes writes on a")
+    assert then.startswith("next: install c anew")
+    assert steps.events == ["recorded_run", {"c"}, "end recorded_run"]
