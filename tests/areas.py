@@ -44,11 +44,13 @@ AREAS = {
     ),
     "backups": Area(
         _in("lab/backups", "beside damage dumps restore"),
-        "components/pgbackrest restore operations/backup operations/restore operations/import_export operations/database_servers",
+        "components/pgbackrest restore operations/backup operations/restore "
+        "operations/import_export operations/database_servers",
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
-        "components/haproxy components/nginx components/endpoints release/ apply/drain operations/deploy operations/rollback operations/drain",
+        "components/haproxy components/nginx components/endpoints release/ apply/drain "
+        "operations/deploy operations/rollback operations/drain",
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"

@@ -12,12 +12,10 @@ from typing import Annotated, NoReturn
 
 import typer
 
-from colonnade.cli.common.command_list import CommandList
+from colonnade.cli.common.command_list import CommandList, read_help
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.verbs import VERBS
 from colonnade.errors import Exit, UserError
-from colonnade.model import document_versions
-from colonnade.remote import waiting
 from colonnade.version import VERSION
 
 # They change nothing, and show what they understand of documents that a newer colonnade wrote.
@@ -32,8 +30,8 @@ def warn_about_newer(error: UserError) -> None:
     newer_documents.append(error)
 
 
-def build(verbs: dict[str, str]) -> typer.Typer:
-    """The command line with these verbs."""
+def build(verbs: dict[str, str], *, list_only: bool = False) -> typer.Typer:
+    """The command line with these verbs. With `list_only` none is imported, and none can be run."""
     app = typer.Typer(
         name="colonnade",
         cls=CommandList,
@@ -46,6 +44,9 @@ def build(verbs: dict[str, str]) -> typer.Typer:
     )
     for verb, target in verbs.items():
         module, _, name = target.partition(":")
+        if list_only:
+            app.command(verb, help=read_help(module, name))(lambda: None)
+            continue
         function = getattr(import_module(f"colonnade.cli.{module}"), name)
         if isinstance(function, typer.Typer):
             app.add_typer(function, name=verb, cls=CommandList)
@@ -79,11 +80,21 @@ def main() -> None:
     sys.argv[1:] = verb_first(sys.argv[1:])
     remember(sys.argv[1:])
     name = next((word for word in sys.argv[1:] if not word.startswith("-")), "")
-    chosen = {name: VERBS[name]} if name in VERBS else VERBS
-    if name in READ_ONLY:
+    if name not in VERBS:
+        # --help, --version or a mistake. Only a shell's completion needs the options of all verbs.
+        _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
+    _connect_warnings(name)
+    _exit(run({name: VERBS[name]}))
+
+
+def _connect_warnings(verb: str) -> None:
+    # Here, not above: with asyncio they would double the time of --help.
+    from colonnade.model import document_versions
+    from colonnade.remote import waiting
+
+    if verb in READ_ONLY:
         document_versions.on_newer = warn_about_newer
     waiting.on_slow_login = lambda server, text: print(f"{server}: {text}", file=sys.stderr)
-    _exit(run(chosen))
 
 
 def _exit(code: int) -> NoReturn:
@@ -98,11 +109,11 @@ def _exit(code: int) -> NoReturn:
     os._exit(code)
 
 
-def run(verbs: dict[str, str]) -> int:
+def run(verbs: dict[str, str], *, list_only: bool = False) -> int:
     """Loads these verbs and obeys the command line: the exit code."""
     try:
         # Typer hands back the code of a typer.Exit instead of raising it.
-        code: int = build(verbs)(standalone_mode=False) or Exit.OK
+        code: int = build(verbs, list_only=list_only)(standalone_mode=False) or Exit.OK
     except UserError as error:
         print(with_given_options(f"error: {error}"), file=sys.stderr)
         return error.exit_code

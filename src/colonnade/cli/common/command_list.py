@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import ast
 import re
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from typer.core import TyperGroup
@@ -27,3 +29,15 @@ class CommandList(TyperGroup):
 
     def _summary(self, name: str) -> str:
         return re.split(r"(?<=\.)\s", self.commands[name].help or "", maxsplit=1)[0]
+
+
+def read_help(module: str, name: str) -> str:
+    """Of a function or a sub-app under colonnade.cli, from its source: to import all commands takes a second."""
+    source = (Path(__file__).parent.parent / f"{module}.py").read_text()
+    for node in ast.parse(source).body:
+        match node:
+            case ast.FunctionDef() if node.name == name:
+                return ast.get_docstring(node) or ""
+            case ast.Assign([ast.Name(target)], ast.Call(keywords=keywords)) if target == name:
+                return next(str(ast.literal_eval(keyword.value)) for keyword in keywords if keyword.arg == "help")
+    raise LookupError(f"colonnade.cli.{module} has no {name}")
