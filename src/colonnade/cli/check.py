@@ -12,6 +12,7 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.check import as_document, as_text
 from colonnade.cli.output.findings import exit_code
 from colonnade.design.plan_notes import plan_notes
+from colonnade.design.ports import require_distinct_ports
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.operations.build_targets import build_targets
@@ -35,6 +36,7 @@ def check(
     """Validate the spec and its apps. Connects to the servers only with --connect."""
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
+    require_distinct_ports(session.site)
     check_apps(session)
     findings = _inspect(session) if connect else None
     notes = (*session.loaded.notes, *plan_notes(session.site, session.vault))

@@ -14,6 +14,7 @@ from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.plan import as_document, as_text
+from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
@@ -34,6 +35,7 @@ def plan(
 
 async def _plan(session: Session, output: str, exit_code: bool) -> int:
     started = perf_counter()
+    require_distinct_ports(session.site)
     async with read_site_state(session) as state:
         require_supported_debian(state.design, state.actual)
         plan = state.plan()

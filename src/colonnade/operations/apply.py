@@ -12,6 +12,7 @@ from colonnade.apply.preconditions import require_database_known, require_free_p
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.shared_cache import require_same_members
 from colonnade.apply.unfinished_restore import require_no_restore
+from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
 from colonnade.operations.opening import lock_site
@@ -30,6 +31,7 @@ class Applied(Preview):
 async def apply(session: Session, *, yes: bool = False, reachable: bool = False) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
     site, started = session.site, perf_counter()
+    require_distinct_ports(site)
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
         require_supported_debian(state.design, state.actual)

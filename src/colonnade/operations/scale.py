@@ -7,6 +7,7 @@ from dataclasses import replace
 from difflib import unified_diff
 from pathlib import Path
 
+from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
 from colonnade.operations.operator import Operator
@@ -26,7 +27,9 @@ def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, 
     after = edited_text(before, order, path.name, loaded.listed)
     if after == before:
         return path, False
-    require_enough(loaded.site, _drafted(file, loaded.environment, {path.name: after}))
+    scaled = _drafted(file, loaded.environment, {path.name: after})
+    require_enough(loaded.site, scaled)
+    require_distinct_ports(scaled)
     operator.log(
         "\n".join(unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm=""))
     )
