@@ -111,7 +111,7 @@ AREAS = {
     ),
     "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit"), "components/etcd"),
     "upgrade": Area(
-        "lab/upgrade", "apply/shared_cache onhost/document_versions onhost/manifest model/document_versions"
+        "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),

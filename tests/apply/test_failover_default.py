@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from colonnade.apply.failover_default import TURNS_OFF, TURNS_ON, failover_default_change
 from colonnade.apply.plan import make_plan
+from colonnade.apply.side_effects import TURNS_OFF, TURNS_ON, failover_default_change
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.actual import Actual
 from colonnade.model.site import Site

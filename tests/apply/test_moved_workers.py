@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from colonnade.apply.moved_workers import moved_workers
+from colonnade.apply.side_effects import moved_workers
 from colonnade.model.actual import Actual
 from tests.apply.world import applied, read
 from tests.sites import designed

@@ -8,12 +8,13 @@ from dataclasses import replace
 
 from colonnade.components import discover
 from colonnade.dashboard.build_snapshot import build_snapshot
-from colonnade.dashboard.snapshot import Alert, Event, Link, Load, Observation, Point, Snapshot, Source
+from colonnade.dashboard.snapshot import Event, Link, Load, Observation, Point, Snapshot, Source
 from colonnade.model.diagnosis import Diagnosis
 from colonnade.model.finding import Finding
 from colonnade.model.outline import Outline, make_outline
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Site
+from colonnade.observe.prometheus import Alert
 from tests.readings import Readings, all_well, lost, spoiled
 from tests.sites import example
 

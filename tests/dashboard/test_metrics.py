@@ -11,10 +11,10 @@ from colonnade.dashboard.build_snapshot import build_snapshot
 from colonnade.dashboard.metrics import NOW, Answers, links, loads, readings
 from colonnade.dashboard.page import parts
 from colonnade.dashboard.snapshot import Load, Observation
-from colonnade.dashboard.sources.prometheus import Sample
 from colonnade.dashboard.sources.prometheus_events import events
 from colonnade.model.probe import Status
 from colonnade.model.site import Role
+from colonnade.observe.prometheus import Sample
 from colonnade.observe.status import public_certificates
 from tests.dashboard.stories import NOON, shape
 from tests.sites import designed, example

@@ -9,10 +9,11 @@ import pytest
 
 from colonnade.dashboard.charts import ceiling, charts
 from colonnade.dashboard.page import PAGE, PARTS, parts, render_page
-from colonnade.dashboard.snapshot import Alert, Event, Link, Observation, Snapshot
+from colonnade.dashboard.snapshot import Event, Link, Observation, Snapshot
 from colonnade.model.diagnosis import Diagnosis
 from colonnade.model.finding import Finding
 from colonnade.model.probe import Status
+from colonnade.observe.prometheus import Alert
 from tests.dashboard import stories
 from tests.drill.report.page import parse
 from tests.readings import spoiled

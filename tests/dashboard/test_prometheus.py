@@ -9,9 +9,10 @@ from typing import Any
 
 import pytest
 
-from colonnade.dashboard.snapshot import Alert, Point
-from colonnade.dashboard.sources.prometheus import alerts, flow, merge_alerts, query, samples
+from colonnade.dashboard.snapshot import Point
+from colonnade.dashboard.sources.prometheus import flow, merge_alerts
 from colonnade.dashboard.sources.prometheus_poll import BOTH, History, ask_all
+from colonnade.observe.prometheus import Alert, alerts, query, samples
 
 
 def answer(*series: Any, kind: str = "matrix") -> str:

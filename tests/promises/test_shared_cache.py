@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.apply.older_sites.shared_cache import UNIT, require_same_members
 from colonnade.apply.plan import make_plan
-from colonnade.apply.shared_cache import UNIT, require_same_members
 from colonnade.errors import UserError
 from tests.apply.machine import Running
 from tests.apply.world import applied, carry_out, in_order, read

@@ -10,7 +10,7 @@ from typing import Any
 from colonnade.apply.markers import marker_changes
 from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
-from colonnade.apply.shared_cache import convert_shared_cache
+from colonnade.apply.older_sites.shared_cache import convert_shared_cache
 from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign

@@ -11,10 +11,10 @@ from colonnade.components.shared.generations import active, worker_name
 from colonnade.components.shared.uploaded_files import describe_use
 from colonnade.dashboard.snapshot import Link, Load
 from colonnade.dashboard.sources.haproxy_stats import TIERS, endpoint
-from colonnade.dashboard.sources.prometheus import Sample
 from colonnade.model.outline import Outline
 from colonnade.model.probe import Reading, Status
 from colonnade.model.public_certificate import METRIC, describe
+from colonnade.observe.prometheus import Sample
 
 NOW = {
     "up": "up",

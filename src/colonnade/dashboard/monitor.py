@@ -22,9 +22,9 @@ from colonnade.dashboard.refresh import keep_refreshing
 from colonnade.dashboard.routes import guarded, routes
 from colonnade.dashboard.server import open_socket, server
 from colonnade.dashboard.snapshot import Observation
-from colonnade.dashboard.sources.prometheus import query
 from colonnade.dashboard.sources.prometheus_poll import BOTH, Ask, History
 from colonnade.model.outline import Outline, from_json
+from colonnade.observe.prometheus import query
 
 SECONDS = 5.0
 LONGEST = 16 << 20

@@ -13,10 +13,11 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from colonnade.dashboard import formatting as words
 from colonnade.dashboard.charts import charts
 from colonnade.dashboard.diagram import link_title, narrow, wide
-from colonnade.dashboard.snapshot import Alert, Snapshot
+from colonnade.dashboard.snapshot import Snapshot
 from colonnade.html import FOLDER
 from colonnade.html.text import clean
 from colonnade.model.finding import merge_servers
+from colonnade.observe.prometheus import Alert
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import certificate_days, public_certificates, uploaded_files
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from colonnade.model.diagnosis import Diagnosis
 from colonnade.model.outline import Outline
 from colonnade.model.probe import Reading, Status
+from colonnade.observe.prometheus import Alert
 from colonnade.observe.status import SiteStatus
 
 
@@ -43,17 +44,6 @@ class Point:
     p50: float | None = None
     """Seconds, as is p99."""
     p99: float | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class Alert:
-    name: str
-    severity: str
-    summary: str
-    since: float
-    server: str = ""
-    runbook: str = ""
-    silenced: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from colonnade.dashboard.sources.prometheus import query, samples
-from colonnade.dashboard.sources.ssh import curl
 from colonnade.model.diagnostic import Histories, Series
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role
+from colonnade.observe.prometheus import curl, query, samples
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 

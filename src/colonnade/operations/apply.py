@@ -8,9 +8,9 @@ from time import perf_counter
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
+from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
 from colonnade.apply.secrets_revision import require_newest
-from colonnade.apply.shared_cache import require_same_members
 from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError

@@ -6,17 +6,20 @@ The secrets file is written before each apply. So whatever ends the command, a r
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
+from typing import Any
 
-from colonnade.apply.old_passwords import units_with_passwords
 from colonnade.errors import Exit, UserError
-from colonnade.model.site import Site
+from colonnade.model.site import Role, Site
 from colonnade.operations.apply import apply_under_lock
 from colonnade.operations.opening import open_operation
 from colonnade.operations.rotation_texts import command, effect, name, step
 from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import read_site_state, require_all
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.contents import Contents, Rotation, Secret
 from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
@@ -125,3 +128,14 @@ def _old_passwords(session: Session, contents: Contents) -> list[str]:
     if rotation.secret in (Secret.CA, Secret.KEY):
         return []
     return [old.password(password_purpose(secret, app)) for secret in secrets for app in apps]
+
+
+async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[str]) -> dict[str, list[str]]:
+    """Units by server; servers without any are left out. Raises the error of a server that does not answer."""
+
+    async def find_units(remote: Remote) -> Any:
+        return await ask(remote, "processes_with_passwords", passwords=list(passwords))
+
+    names = fleet.reached(site.with_role(Role.APP))
+    units_on = await fleet.run_or_raise(find_units, names if passwords else [])
+    return {name: units for name, units in units_on.items() if units}

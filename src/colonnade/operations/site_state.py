@@ -16,11 +16,10 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
-from colonnade.apply.failover_default import failover_default_change
 from colonnade.apply.last_apply import last_apply
-from colonnade.apply.moved_workers import moved_workers
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
+from colonnade.apply.side_effects import failover_default_change, moved_workers
 from colonnade.apply.uploads_room import require_room_for_uploads
 from colonnade.design import design
 from colonnade.errors import Exit, UserError

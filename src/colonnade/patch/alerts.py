@@ -5,12 +5,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from colonnade.dashboard.snapshot import Alert
-from colonnade.dashboard.sources.prometheus import ALERTS, alerts
-from colonnade.dashboard.sources.ssh import curl
 from colonnade.model.layout import Layout
 from colonnade.model.rules import Severity
 from colonnade.model.site import Role
+from colonnade.observe.prometheus import ALERTS, Alert, alerts, curl
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 

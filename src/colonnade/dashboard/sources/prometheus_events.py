@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from colonnade.dashboard.snapshot import Event
-from colonnade.dashboard.sources.prometheus import Sample
+from colonnade.observe.prometheus import Sample
 
 # Six hours in steps of a minute: a verb that ran twice within one is shown once.
 SPAN, STEP = "6h", "1m"

@@ -7,10 +7,11 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from colonnade.dashboard.snapshot import Alert, Event, Point, Source
-from colonnade.dashboard.sources.prometheus import ALERTS, FLOW, Sample, alerts, flow, over_time, query, samples
+from colonnade.dashboard.snapshot import Event, Point, Source
+from colonnade.dashboard.sources.prometheus import FLOW, flow, over_time
 from colonnade.dashboard.sources.prometheus_events import EVENTS, events
 from colonnade.model.diagnosis import BREAKS, RUN, Diagnosis, from_samples
+from colonnade.observe.prometheus import ALERTS, Alert, Sample, alerts, query, samples
 
 # Prometheus fetches every ten seconds; asked twice as often, what it knows is shown five seconds late at most.
 EVERY = 5.0

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 import time
 from collections import deque
 from collections.abc import AsyncIterator, Iterable, Sequence
@@ -18,9 +17,10 @@ from colonnade.dashboard.sources.prometheus import merge_alerts
 from colonnade.dashboard.sources.prometheus_poll import Ask, History
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Reading
-from colonnade.model.site import Role, Server, host_port
+from colonnade.model.site import Role, Server
 from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.heartbeat import LiveServer, live_servers
+from colonnade.observe.prometheus import curl
 from colonnade.observe.run_probes import probes_of
 from colonnade.observe.visitor_cas import visitor_cas
 
@@ -121,17 +121,6 @@ def prometheus_client(layout: Layout, monitor: LiveServer) -> Ask:
         return [line or None for line in (*lines, *("" for _ in paths))][: len(paths)]
 
     return ask
-
-
-def curl(layout: Layout, server: Server, paths: Sequence[str]) -> str:
-    """One process and one connection for all pages; each body in a line of its own, empty where it cannot be had."""
-    tls = layout.certificate("monitor", server)
-    port = next(
-        listener.port for listener in layout.listeners_of("prometheus", "web") if listener.server == server.name
-    )
-    root = f"https://{host_port(server.address, port)}"
-    show = f"--cacert {tls.ca_path} --cert {tls.certificate_path} --key {tls.key_path}"
-    return f"curl -s -m 5 -w '\\n' {show} {' '.join(shlex.quote(root + path) for path in paths)}"
 
 
 async def _ask_outside(source: SshSource) -> None:

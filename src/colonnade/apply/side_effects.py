@@ -1,12 +1,13 @@
-"""Whether an apply turns `fast_failover` on or off on a running site whose spec does not set it. Pure."""
+"""What an apply does to a running site that no diff of the spec shows. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from colonnade.components.patroni.guards import FAILOVER_SERVICE
 from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
 from colonnade.model.actual import Actual
+from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
 
 TURNS_ON = (
@@ -28,3 +29,13 @@ def failover_default_change(site: Site, actual: Mapping[str, Actual]) -> str | N
     if has_fast_failover(site):
         return None if all(is_on) else TURNS_ON
     return TURNS_OFF if any(is_on) else None
+
+
+def moved_workers(layout: Layout, actual: Mapping[str, Actual]) -> Iterator[str]:
+    """Ports of workers follow the order of the apps. Web servers use a new port before its worker is there."""
+    for app in layout.site.apps:
+        first = min(listener.port for listener in layout.listeners_of("app", app.name))
+        ports = {state.facts.worker_ports.get(app.name, first) for state in actual.values()}
+        if ports - {first}:
+            move = f"{app.name} does not serve until its workers have restarted: they move to port {first}"
+            yield f"{move}, since other apps come before it than at the last apply. Add apps last to avoid this"
