@@ -67,6 +67,7 @@ types:
 lint:
 	@$(BIN)/ruff check --quiet . $(SCRIPTS)
 	@$(BIN)/shellcheck --severity=warning $(shell find src -name '*.sh') scripts/setup scripts/lock
+	@$(BIN)/sqlfluff lint $(shell find src -name '*.sql')
 	@$(BIN)/python scripts/reference --check
 
 format:

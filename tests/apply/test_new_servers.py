@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.apply.new_servers.execute import PACK, UNPACK, make_current
+from colonnade.apply.new_servers.execute import make_current, pack_script, unpack_script
 from colonnade.components.app.image_sandbox import adopt_image
 from colonnade.components.app.sandbox import restrict_code
 from colonnade.errors import UserError
@@ -20,10 +20,9 @@ from tests.sites import example
 
 
 def copied(source: Path, target: Path, *parts: str) -> None:
-    close = restrict_code(getgrgid(os.getgid()).gr_name)
-    words = {"app": "web", "release": "r1", "parts": " ".join(parts), "close": close}
-    packed = subprocess.run(["/bin/sh", "-c", PACK.format(root=source, **words)], stdout=subprocess.PIPE, check=True)
-    subprocess.run(["/bin/sh", "-c", UNPACK.format(root=target, **words)], input=packed.stdout, check=True)
+    unpack = unpack_script(f"{target}/web", "r1", restrict_code(getgrgid(os.getgid()).gr_name))
+    packed = subprocess.check_output(["/bin/sh", "-c", pack_script(f"{source}/web", "r1", parts)])
+    subprocess.run(["/bin/sh", "-c", unpack], input=packed, check=True)
 
 
 def test_a_release_arrives_with_its_layers_however_often(tmp_path: Path) -> None:
@@ -36,14 +35,16 @@ def test_a_release_arrives_with_its_layers_however_often(tmp_path: Path) -> None
     (source / "web/releases/r1/app").symlink_to("../../layers/tree-1")
     (source / "web/releases/r1/static").symlink_to("../../layers/files-1")
     (source / "web/releases/r1/release.env").write_text("COLONNADE_RELEASE=r1\n")
+    (source / "web/releases/r1/runtime.uvicorn").touch()
     (target / "web").mkdir(parents=True)
     for _ in range(2):
         copied(source, target, "static")
     assert [path.name for path in (target / "web/layers").iterdir()] == ["files-1"]
     for _ in range(2):
-        copied(source, target, "app", "site")
+        copied(source, target, "app", "site", "runtime.*")
     assert (target / "web/releases/r1/app/main.py").read_text() == "app = 1\n"
     assert (target / "web/releases/r1/release.env").read_text() == "COLONNADE_RELEASE=r1\n"
+    assert (target / "web/releases/r1/runtime.uvicorn").exists()
     assert sorted(path.name for path in (target / "web").iterdir()) == ["layers", "releases"]
     modes = {path.name: path.stat().st_mode & 0o777 for path in (target / "web/layers").iterdir()}
     assert modes == {"files-1": 0o755, "tree-1": 0o750}

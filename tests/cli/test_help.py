@@ -31,7 +31,7 @@ def test_no_summary_of_a_subcommand_is_cut(group: str) -> None:
 
 @pytest.mark.parametrize("word", ["--help", "--version", "deplyo"])
 def test_the_list_of_commands_imports_none_of_them(word: str) -> None:
-    program = "import sys; sys.modules.update(asyncio=None, pydantic=None); from colonnade.cli.main import main; main()"
+    program = "import sys; sys.modules.update(asyncio=None, asyncssh=None); from colonnade.cli.main import main; main()"
     done = subprocess.run([sys.executable, "-c", program, word], capture_output=True, text=True, check=False)
     assert done.returncode == (64 if word == "deplyo" else 0), done.stderr
 

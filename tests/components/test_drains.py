@@ -16,7 +16,7 @@ from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
 from colonnade.components.endpoints import CONFIG, worker_drains
 from colonnade.components.keepalived import CHECK
-from colonnade.components.shared.haproxy_admin import Backend, Member
+from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.design import design
 from colonnade.model.drain import LEASES, Drain
 from colonnade.model.resources import File
@@ -83,7 +83,7 @@ def test_what_is_drained_stands_in_the_configuration_of_whom_it_is_kept_from(nam
     for server in design.servers.values():
         for drain in drains_of(design.layout, server.server):
             files = [f.content for _, f in design.servers[drain.run_on].all(File) if f.path.endswith("haproxy.cfg")]
-            lines = re.findall(r"echo '0 ([\w-]+) 0 ([\w-]+) [^']* ([01]) 0 - - 0'", drain.drain)
+            lines = re.findall(r"0 ([\w-]+) 0 ([\w-]+) - 2 8 .* ([01]) 0 - - 0", drain.drain)
             assert len(lines) == drain.drain.count("set server ")
             for backend, member, tls in lines:
                 assert any(stands(text, backend, member, tls == "1") for text in files), (drain.run_on, backend, member)
@@ -285,3 +285,13 @@ def test_a_balancer_that_is_kept_out_fails_its_own_check() -> None:
     layout = designed("guestbook").layout
     (drain,) = drains_of(layout, example("guestbook").by_name["lb1"])
     assert f"DRAINED={drain.is_drained.removeprefix('test -e ')}\n" in settings
+
+
+@pytest.mark.parametrize(("requests", "status"), [(0, 0), (1, 1)])
+def test_a_replaced_worker_counts_for_what_is_in_flight(tmp_path: Path, requests: int, status: int) -> None:
+    answers = {"show proc": r"1 master\n7 worker\n5 worker", "@!7 *": "web,,,,0", "@!5 *": f"web,,,,{requests}"}
+    cases = "".join(f"{words.replace(' ', '?')}) printf '{text}\\n';;" for words, text in answers.items())
+    (tmp_path / "socat").write_text(f"#!/bin/sh\ncase $(cat) in {cases} esac\n")
+    (tmp_path / "socat").chmod(0o755)
+    script = f"PATH={tmp_path}:$PATH; true && {nothing_in_flight_anywhere('/run/none.sock', '-1 2 -1', '$1 != 0')}"
+    assert subprocess.run(["/bin/sh", "-c", script], check=False).returncode == status

@@ -8,13 +8,15 @@ from typing import cast
 
 import pytest
 
+from colonnade.components.shared.psql import with_values
 from colonnade.errors import UserError
 from colonnade.remote.connection import Remote
 from colonnade.restore.dumps import LOADED, source_of
-from colonnade.restore.follow import TABLES, WITHOUT_KEY, follow
+from colonnade.restore.follow import TABLES, follow
 from tests.sites import example
 
 SERVER = example("trio").servers[0]
+ALL, WITHOUT_KEY = (with_values(TABLES, without_key=word).decode() for word in ("false", "true"))
 
 
 @dataclass(frozen=True)
@@ -39,7 +41,7 @@ class Primary:
         }
         if any(words in statement and no for words, no in refused.items()):
             return 3, b"", b"ERROR:  permission denied"
-        answers = {"import": LOADED, "SHOW wal_level": self.wal_level, TABLES: "a, b", WITHOUT_KEY: self.without_key}
+        answers = {"import": LOADED, "SHOW wal_level": self.wal_level, ALL: "a, b", WITHOUT_KEY: self.without_key}
         return 0, answers.get(statement, "").encode(), b""
 
 

@@ -6,12 +6,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from colonnade.components.shared.backup_options import backup_servers, has_own_backups
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.psql import psql, with_values
 from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_settings
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
 from colonnade.model.plan import Plan
+from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Site
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -19,15 +20,7 @@ from colonnade.remote.fleet import Fleet
 GB = 2**30
 COPIES = 3
 """With backups beside the files: the last one stays until the next is complete."""
-# Bytes that are free for the database; those of backups on the same disk, or nothing if they have another.
-DISK = """data=/var/lib/postgresql backups=/var/lib/pgbackrest
-[ -d $data ] || data=/var/lib
-[ -d $backups ] || backups=/var/lib
-df -B1 --output=avail $data | tail -n 1
-[ "$(df --output=target $data)" != "$(df --output=target $backups)" ] || {
-    du -sB1 /var/lib/pgbackrest 2>/dev/null || echo 0
-} | cut -f 1"""
-USED = "SELECT coalesce(sum(pg_database_size(datname)), 0) FROM pg_database WHERE datname IN ({names})"
+DISK = shell_script("apply", "database-disk")
 
 
 @dataclass(frozen=True)
@@ -43,16 +36,16 @@ async def require_room_for_uploads(site: Site, fleet: Fleet, actual: Mapping[str
     """UserError when a database server has none. Asks servers that are new, and all of them about a new size."""
     if not (names := servers_to_ask(site, actual, plan)):
         return
-    databases = ", ".join(f"'{app.uploads_database}'" for app in apps_without_bucket(site))
-    psql = f'{AS_POSTGRES} psql -h {SOCKETS} -AtXc "{USED.format(names=databases)}" postgres'
+    databases = ",".join(app.uploads_database for app in apps_without_bucket(site))
+    sizes = with_values(sql_script("apply", "database-sizes"), names=databases)
 
     keepers = {server.name for server in backup_servers(site)} if has_own_backups(site) else set()
 
     async def read(remote: Remote) -> Room:
-        _, disk, _ = await remote.run(DISK)
+        disk = await remote.require(DISK, "does not say how much room its disk has")
         free, *backups = map(int, disk.split())
         # A server without PostgreSQL has no files yet.
-        _, used, _ = await remote.run(f"{psql} 2>/dev/null || echo 0")
+        used = (await remote.run(f"{psql('postgres')} || echo 0", sizes)).output
         has_backups = bool(backups) and remote.server.name in keepers
         return Room(free + int(used) + (sum(backups) if has_backups else 0), has_backups)
 

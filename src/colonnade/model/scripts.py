@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from functools import cache
 from pathlib import Path
 
 
 def shell_script(package: str, name: str, /, **variables: str | int) -> str:
-    """`PACKAGE/scripts/NAME.sh`, after a line for each variable."""
+    """`PACKAGE/scripts/NAME.sh` with these variables, in a subshell: it is one command wherever it is used."""
     assignments = "".join(f"{variable}={shlex.quote(str(value))}\n" for variable, value in variables.items())
-    return assignments + _read(package, f"{name}.sh")
+    return f"(\n{assignments}{_read(package, f'{name}.sh')})"
 
 
 def sql_script(package: str, name: str) -> str:
@@ -20,4 +21,6 @@ def sql_script(package: str, name: str) -> str:
 
 @cache
 def _read(package: str, file: str) -> str:
-    return (Path(__file__).parent.parent / package / "scripts" / file).read_text()
+    """Without comment lines: every call sends it."""
+    text = (Path(__file__).parent.parent / package / "scripts" / file).read_text()
+    return re.sub(r"(?m)^ *(#|-- ).*\n", "", text)

@@ -13,6 +13,7 @@ from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG
 from colonnade.components.patroni.guards import start_command
 from colonnade.model.layout import Layout
 from colonnade.model.recovery import LOST
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role
 from colonnade.recover.decide import Action, Step
 from colonnade.recover.read import KV
@@ -20,21 +21,6 @@ from colonnade.recover.state import State
 from colonnade.remote.fleet import Fleet
 
 PATRONICTL = f"patronictl -c {CONFIG}"
-# For one start: with these settings each later one would remove all other members again.
-NEW_ETCD = """set -e
-folder=/run/systemd/system/etcd.service.d
-trap 'rm -f $folder/90-recover.conf; systemctl daemon-reload' EXIT
-trap '' HUP PIPE
-systemctl stop etcd
-mkdir -p $folder
-cat >$folder/90-recover.conf <<END
-[Service]
-ExecStartPre=
-ExecStartPost=
-Environment=ETCD_FORCE_NEW_CLUSTER=true ETCD_INITIAL_CLUSTER={member}
-END
-systemctl daemon-reload
-timeout 120 systemctl start etcd || {{ journalctl -u etcd -o cat -n 10 --no-pager; exit 1; }}"""
 
 
 @dataclass(frozen=True)
@@ -71,7 +57,8 @@ class Repair:
         blank = [member.name for member in state.members if not member.has_data]
         await self._run(blank, "systemctl stop 'patroni.*'", step)
         await self._run(others, "systemctl stop 'etcd.servic[e]'", step)
-        await self._run(step.servers, NEW_ETCD.format(member=f"{chosen.name}={etcd.peer_url(chosen)}"), step)
+        member = f"{chosen.name}={etcd.peer_url(chosen)}"
+        await self._run(step.servers, shell_script("recover", "new-etcd-cluster", MEMBER=member), step)
         await self._run(others, f"[ ! -e {etcd.JOIN} ] || systemctl start --no-block etcd", step)
 
     async def _without_majority(self, step: Step) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import shlex
 from base64 import b64decode
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
@@ -13,11 +12,13 @@ from colonnade.components import etcd, patroni
 from colonnade.components.etcd.probes import HEALTH_URL
 from colonnade.components.patroni.configuration import POSTGRES_PORT, REST_PORT, rest_url
 from colonnade.components.patroni.probes import PROGRESS
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.psql import psql
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site
 from colonnade.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
@@ -28,15 +29,7 @@ SECONDS = 30
 METRICS_URL = HEALTH_URL.replace("health", "metrics")
 KV = f". {patroni.ROOT}/settings; . {patroni.ROOT}/kv; kv"
 KEYS = ("sync", "status", "config")
-LAST_COMMIT = "SELECT extract(epoch FROM pg_last_xact_replay_timestamp())::bigint"
-# What Patroni logs once a second while it knows no primary.
-NO_PRIMARY = "not the healthiest node|not allowed to promote|Error communicating with DCS"
-SILENCE = (
-    f'at=$({AS_POSTGRES} psql -AtqX -h {SOCKETS} -c {shlex.quote(LAST_COMMIT)} 2>/dev/null) && [ -n "$at" ] || exit 0\n'
-    "end=$(journalctl -q -u patroni -o short-unix --since=@$((at + 1)) | "
-    f"grep -m 1 -E '{NO_PRIMARY}' | cut -d . -f 1)\n"
-    "echo $((${end:-$(date +%s)} - at + 1))"
-)
+SILENCE = shell_script("recover", "silence", PSQL=psql("postgres"))
 
 
 async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> State:

@@ -80,7 +80,11 @@ class Remote:
 
     def command(self, words: str) -> str:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""
-        return f"sudo -n /bin/sh -c {shlex.quote(words)}" if self.sudo else words
+        return self.shell(words) if self.sudo else words
+
+    def shell(self, script: str) -> str:
+        """A command that runs it with /bin/sh as root, whose login shell may be any."""
+        return f"{'sudo -n ' if self.sudo else ''}/bin/sh -c {shlex.quote(script)}"
 
     async def require(self, words: str, problem: str, stdin: bytes = b"", hint: str = AGAIN) -> bytes:
         """Runs a script with /bin/sh as root: its standard output. UserError with the problem if it fails."""
@@ -91,11 +95,9 @@ class Remote:
 
     async def run(self, words: str, stdin: bytes = b"") -> Result:
         """As `require`, for a caller to whom a failure is an answer."""
-        # Root's login shell may be any.
-        command = self.command(words if self.sudo else f"/bin/sh -c {shlex.quote(words)}")
         # asyncssh leaves standard input open where there is nothing to put in: who reads it would wait for ever.
         options = {"input": stdin} if stdin else {"stdin": asyncssh.DEVNULL}
-        done = await self.connection.run(command, encoding=None, **options)
+        done = await self.connection.run(self.shell(words), encoding=None, **options)
         return Result(_status(done), _bytes(done.stdout), _bytes(done.stderr))
 
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:

@@ -2,34 +2,22 @@
 
 from __future__ import annotations
 
-import asyncio
 import shlex
-from time import monotonic
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.postgres_paths import AS_POSTGRES
+from colonnade.components.shared.psql import PSQL, psql, with_values
 from colonnade.errors import UserError
+from colonnade.model.scripts import sql_script
 from colonnade.remote.connection import Remote
+from colonnade.remote.waiting import Wait
 from colonnade.restore.dumps import Source, import_dump, with_variables
 
+# Also in subscribe.sql.
 PUBLICATION = "colonnade"
 # Seconds until what was written last has arrived; the writes to the old database have stopped by then.
 CATCH_UP = 120.0
-SEQUENCES = (
-    "SELECT format('SELECT setval(%L, %s);', format('%I.%I', schemaname, sequencename), last_value)"
-    " FROM pg_sequences WHERE last_value IS NOT NULL"
-)
-# The statement contains a password, and one that fails would be logged in full.
-NOT_LOGGED = "SET log_min_error_statement = panic; SET log_statement = none; SET log_min_duration_statement = -1; "
-# Those that FOR ALL TABLES would publish, but for what extensions bring here themselves.
-TABLES = (
-    "SELECT string_agg(c.oid::regclass::text, ', ') FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"
-    " WHERE relkind = 'r' AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema'"
-    " AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')"
-)
-WITHOUT_KEY = TABLES + (
-    " AND (relreplident = 'n' OR relreplident = 'd' AND NOT EXISTS"
-    " (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate))"
-)
+SEQUENCES, SUBSCRIBE = sql_script("restore", "sequence-values"), sql_script("restore", "subscribe")
+TABLES, HAS_REACHED = sql_script("restore", "published-tables"), sql_script("restore", "has-reached")
 INSTEAD = "or stop the writes: colonnade db import"
 COPIED = "SELECT count(*) FILTER (WHERE srsubstate = 'r') || ' of ' || count(*) FROM pg_subscription_rel"
 
@@ -43,12 +31,11 @@ async def follow(primary: Remote, app: str, source: Source) -> None:
     await _old(primary, source, f"DROP PUBLICATION IF EXISTS {PUBLICATION}")
     await _old(primary, source, f"CREATE PUBLICATION {PUBLICATION} {tables}")
     # Of a copy that was begun before. Its tables are gone by now.
-    await _run_on_primary(primary, app, f"DROP SUBSCRIPTION IF EXISTS {subscription(app)}")
+    await _run_on_primary(primary, app, 'DROP SUBSCRIPTION IF EXISTS :"name"', name=subscription(app))
     names = {"PGDATABASE": "dbname"}
     options = {names.get(key, key.removeprefix("PG").lower()): value for key, value in source.variables}
-    connection = " ".join(f"{key}={_quoted(value)}" for key, value in options.items()).replace("'", "''")
-    create = f"CREATE SUBSCRIPTION {subscription(app)} CONNECTION '{connection}' PUBLICATION {PUBLICATION}"
-    await _run_on_primary(primary, app, f"{NOT_LOGGED}{create}")
+    connection = " ".join(f"{key}={_quoted(value)}" for key, value in options.items())
+    await _run_on_primary(primary, app, SUBSCRIBE, name=subscription(app), connection=connection)
 
 
 async def _require_replication(primary: Remote, source: Source) -> None:
@@ -66,7 +53,7 @@ async def _require_replication(primary: Remote, source: Source) -> None:
 
 async def _require_keys(primary: Remote, source: Source) -> None:
     """PostgreSQL refuses to change rows of a published table that it cannot identify: the old site would fail."""
-    if tables := await _old(primary, source, WITHOUT_KEY):
+    if tables := await _old(primary, source, TABLES, without_key="true"):
         hint = f"ALTER TABLE … REPLICA IDENTITY FULL there, or add primary keys; {INSTEAD}"
         raise UserError(source.name, f"cannot be followed: tables without a primary key: {tables}", hint)
 
@@ -74,7 +61,7 @@ async def _require_keys(primary: Remote, source: Source) -> None:
 async def published_tables(primary: Remote, source: Source) -> str:
     """All of them, as CREATE PUBLICATION takes them from this user. UserError if it takes none."""
     # Providers have roles of their own that may do what only superusers may elsewhere: trying is the only way to know.
-    for tables in ("FOR ALL TABLES", f"FOR TABLE {await _old(primary, source, TABLES)}"):
+    for tables in ("FOR ALL TABLES", f"FOR TABLE {await _old(primary, source, TABLES, without_key='false')}"):
         try:
             await _old(primary, source, f"BEGIN; CREATE PUBLICATION {PUBLICATION}_trial {tables}; ROLLBACK")
             return tables
@@ -92,18 +79,18 @@ async def copied(primary: Remote, app: str) -> str:
 async def finish(primary: Remote, app: str, source: Source) -> None:
     """Once nothing is written to the old database any more: both are equal, and separate."""
     end = await _old(primary, source, "SELECT pg_current_wal_lsn()")
-    reached = (
-        f"SELECT latest_end_lsn >= '{end}' FROM pg_stat_subscription"  # noqa: S608
-        f" WHERE relid IS NULL AND pid IS NOT NULL AND subname = '{subscription(app)[1:-1]}'"
-    )
-    deadline = monotonic() + CATCH_UP
-    while await _run_on_primary(primary, app, reached) != "t" or not _is_complete(await copied(primary, app)):
-        if monotonic() > deadline:
-            problem = f"{await copied(primary, app)} tables are copied, and the rest has not arrived"
-            raise UserError(source.name, problem, "stop the writes to the old database, then run it again")
-        await asyncio.sleep(0.5)
+    name, wait = subscription(app), Wait(CATCH_UP, 0.5)
+    while True:
+        has_reached = await _run_on_primary(primary, app, HAS_REACHED, name=name, position=end) == "t"
+        tables = await copied(primary, app)
+        if has_reached and _is_complete(tables):
+            break
+        problem = f"{tables} tables are copied, and the rest has not arrived"
+        await wait.pause_or_raise(
+            UserError(source.name, problem, "stop the writes to the old database, then run it again")
+        )
     await _run_on_primary(primary, app, await _old(primary, source, SEQUENCES))
-    await _run_on_primary(primary, app, f"DROP SUBSCRIPTION {subscription(app)}")
+    await _run_on_primary(primary, app, 'DROP SUBSCRIPTION :"name"', name=name)
     await _old(primary, source, f"DROP PUBLICATION {PUBLICATION}")
 
 
@@ -120,22 +107,20 @@ def _quoted(value: str) -> str:
 
 
 def subscription(app: str) -> str:
-    return f'"colonnade_{app}"'
+    return f"colonnade_{app}"
 
 
-async def _old(primary: Remote, source: Source, statement: str, options: str = "") -> str:
+async def _old(primary: Remote, source: Source, statement: str, options: str = "", /, **values: str) -> str:
     """On the old database. `options` are more of libpq's."""
-    words = f"{AS_POSTGRES} /bin/sh -c {shlex.quote(with_variables(f'psql -AtqX -v ON_ERROR_STOP=1 {options}'))}"
-    return await _answer(primary, words, source.head + statement.encode(), source.name)
+    words = f"{AS_POSTGRES} /bin/sh -c {shlex.quote(with_variables(f'{PSQL} {options}'))}"
+    return await _answer(primary, words, source.head + with_values(statement, **values), source.name)
 
 
-async def _run_on_primary(primary: Remote, app: str, statement: str) -> str:
-    words = f"{AS_POSTGRES} psql -AtqX -v ON_ERROR_STOP=1 -h {SOCKETS} -d {app}"
-    return await _answer(primary, words, statement.encode(), primary.server.name)
+async def _run_on_primary(primary: Remote, app: str, statement: str, /, **values: str) -> str:
+    return await _answer(primary, psql(app), with_values(statement, **values), primary.server.name)
 
 
 async def _answer(remote: Remote, words: str, stdin: bytes, where: str) -> str:
-    """The statement is on standard input: it may contain a password."""
     status, output, errors = await remote.run(words, stdin)
     if status:
         raise UserError(where, "PostgreSQL refuses", detail=errors.decode(errors="replace"))

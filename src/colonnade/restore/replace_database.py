@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from functools import partial
 
 from colonnade.components.databases import APPLY as APPLY_ROLES
 from colonnade.components.patroni import RESET
@@ -95,7 +96,7 @@ class DatabaseReplacement:
         # Apps that came later have no database in the earlier state.
         await self._run(APPLY_ROLES, (self.primary,))
         for app in apps_with_uploads(self.layout.site):
-            await self._run(skip_numbers(app), (self.primary,))
+            await self.fleet.run_or_raise(partial(skip_numbers, app=app), (self.primary,))
 
     async def start(self, names: tuple[str, ...]) -> None:
         """Returns when they lead or stream."""

@@ -2,29 +2,22 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.psql import psql
 from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_unit
 from colonnade.model.app import App
+from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role, Site
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-# An earlier state may be from before the first upload.
-SKIP_NUMBERS = """DO $$ BEGIN
-    UPDATE jfs_counter SET value = value + 1000000000 WHERE name IN ('nextInode', 'nextChunk', 'nextSession');
-EXCEPTION WHEN undefined_table THEN NULL; END $$"""
 
-
-def skip_numbers(app: App) -> str:
-    """Command on the primary's server, after a restore and before the files are mounted.
-
-    JuiceFS numbers files, content and mounts as they come. The earlier state would use numbers again for which servers
-    have other content in their caches. No site uses a thousand million between a moment and its restore.
-    """
-    return f"{AS_POSTGRES} psql -qX -h {SOCKETS} -d {app.uploads_database} -c {shlex.quote(SKIP_NUMBERS)}"
+async def skip_numbers(primary: Remote, app: App) -> None:
+    """After a restore, and before the files are mounted."""
+    problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
+    await primary.require(psql(app.uploads_database), problem, sql_script("restore", "skip-upload-numbers").encode())
 
 
 @asynccontextmanager

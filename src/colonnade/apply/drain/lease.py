@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 
 from colonnade.model.drain import LEASES, Drain
+from colonnade.model.scripts import shell_script
 
 
 def lease_unit(drain: Drain) -> str:
@@ -18,11 +19,11 @@ def drain_script(drain: Drain, lease: float | None) -> str:
     """A shell script. With a lease (seconds) the server's own systemd undrains it when the lease ends, or at boot."""
     if lease is None:
         return f"{_end_lease(drain)}\n{drain.drain}"
-    timer = f"--unit={lease_unit(drain)} --on-active={lease:.0f}s --timer-property=AccuracySec=1s"
-    file = _lease_file(drain)
-    script = f"mkdir -p {LEASES} && cat >{file} <<'END'\n{{ {drain.undrain}\n}} && rm -f {file}\nEND"
-    armed = f"systemd-run --quiet --collect {timer} /bin/sh {file}"
-    return f"{_end_lease(drain)}\n{script}\n{armed} && {drain.drain}"
+    unit = lease_unit(drain)
+    arm = shell_script(
+        "apply/drain", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=f"{lease:.0f}", UNDRAIN=drain.undrain
+    )
+    return f"{_end_lease(drain)}\n{arm} && {drain.drain}"
 
 
 def undrain_script(drain: Drain) -> str:

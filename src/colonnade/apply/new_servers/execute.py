@@ -2,35 +2,26 @@
 
 from __future__ import annotations
 
-import shlex
+from collections.abc import Iterable
 
 from colonnade.components.app.image_sandbox import adopt_image
 from colonnade.components.app.sandbox import account, restrict_code
 from colonnade.errors import UserError
 from colonnade.model.plan import Change
+from colonnade.model.scripts import shell_script
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
 ROOT = "/srv/colonnade"
-# A release is a folder of links to layers: both travel.
-PACK = """cd {root}/{app}
-{{ for part in {parts} release.env release.json migrated irreversible; do
-part=releases/{release}/$part
-[ ! -e $part ] || echo $part
-[ ! -L $part ] || readlink $part | sed 's,^../../,,'
-done
-}} | tar -I 'gzip -1' -cf - -T -"""
-UNPACK = """set -e
-cd {root}/{app}
-mkdir -p layers releases/{release}
-umask 077
-rm -rf .arriving; mkdir -p .arriving/layers
-tar -xpzf - -C .arriving
-cd .arriving; {close}; cd ..
-sync --file-system .
-for layer in $(ls .arriving/layers); do [ -d layers/$layer ] || mv .arriving/layers/$layer layers/$layer; done
-mv -f .arriving/releases/{release}/* releases/{release}; rm -rf .arriving"""
+
+
+def pack_script(folder: str, release: str, parts: Iterable[str]) -> str:
+    return shell_script("apply/new_servers", "pack-release", FOLDER=folder, RELEASE=release, PARTS=" ".join(parts))
+
+
+def unpack_script(folder: str, release: str, restrict: str) -> str:
+    return shell_script("apply/new_servers", "unpack-release", FOLDER=folder, RELEASE=release, RESTRICT=restrict)
 
 
 async def copy_app_state(fleet: Fleet, change: Change) -> None:
@@ -53,12 +44,11 @@ async def copy_release(fleet: Fleet, change: Change) -> None:
 async def copy_files(fleet: Fleet, change: Change) -> None:
     """UserError names the server that did not give or take it."""
     source, target = fleet.remotes[change.step["source"]], fleet.remotes[change.server]
-    app, parts = change.step["app"], " ".join(change.step["parts"])
-    close = f"{restrict_code(account(app))}; {adopt_image(account(app))}"
-    words = {"root": ROOT, "app": app, "release": change.step["release"], "close": close}
-    give, take = (f"/bin/sh -c {shlex.quote(script.format(parts=parts, **words))}" for script in (PACK, UNPACK))
-    async with source.connection.create_process(source.command(give), encoding=None) as packed:
-        done = await target.connection.run(target.command(take), stdin=packed.stdout, encoding=None)
+    app, release = change.step["app"], change.step["release"]
+    give = pack_script(f"{ROOT}/{app}", release, change.step["parts"])
+    take = unpack_script(f"{ROOT}/{app}", release, f"{restrict_code(account(app))}; {adopt_image(account(app))}")
+    async with source.connection.create_process(source.shell(give), encoding=None) as packed:
+        done = await target.connection.run(target.shell(take), stdin=packed.stdout, encoding=None)
         error = await packed.stderr.read()
         await packed.wait_closed()
     if packed.exit_status or done.exit_status:

@@ -9,6 +9,8 @@ from __future__ import annotations
 import shlex
 from dataclasses import asdict, dataclass
 
+from colonnade.model.scripts import shell_script
+
 # The balancer's; where Debian's HAProxy makes it.
 BALANCER = "/run/haproxy/admin.sock"
 # Of the process that starts the workers, also by Debian's unit.
@@ -18,11 +20,6 @@ FOLDER = "/var/lib/colonnade-drained"
 # Format 1 of HAProxy's `show servers state`: up (2), in forced drain (8), its last check passed (6 3 4 6). The address
 # is left to the configuration; neither port nor TLS can be: a 0 is taken at its word, also once the server is back.
 LINE = "0 {backend} 0 {name} - 2 8 {weight} {weight} 0 6 3 4 6 0 0 0 - {port} - {tls:d} 0 - - 0"
-# socat's status is 1 where no HAProxy runs; timeout's 124 means one that hangs.
-RUNS = "[ $? -le 1 ]"
-# HAProxy answers nothing when it obeys.
-SILENT = '{ [ -z "$said" ] || { echo "$said"; false; }; }'
-KNOWN = """echo "$said" | sed -E '/^(No such (server|backend)[.])?$/d'"""
 # Rows of `show stat`: of all proxies (-1) the backends (2), of each the sum of its servers (-1).
 BACKENDS = "-1 2 -1"
 # For awk, on the balancer's `show stat`. Its health checks go on while it is drained.
@@ -59,12 +56,11 @@ class Backend:
 
     @property
     def drain(self) -> str:
-        added = "; ".join(f"echo '{LINE.format(backend=self.name, **asdict(member))}'" for member in self.members)
-        return f"{self._file(f'{self._others}; {added}')} && {self._set('drain')}"
+        return self._set("drain", "\n".join(LINE.format(backend=self.name, **asdict(m)) for m in self.members))
 
     @property
     def undrain(self) -> str:
-        return f"{self._file(self._others)} && {self._set('ready')}"
+        return self._set("ready", "")
 
     @property
     def is_idle(self) -> str:
@@ -78,21 +74,17 @@ class Backend:
     def is_drained(self) -> str:
         return " && ".join(f"grep -q '^0 {self.name} 0 {m.name} ' {self.file}" for m in self.members)
 
-    @property
-    def _others(self) -> str:
-        """Lines of the file that are not about these; the first is the format's version."""
-        names = "|".join(m.name for m in self.members)
-        return f"grep -vE '^0 {self.name} 0 ({names}) ' {self.file} 2>/dev/null || echo 1"
-
-    def _file(self, content: str) -> str:
-        return f"mkdir -p {FOLDER} && {{ {content}; }} >{self.file}.new && mv {self.file}.new {self.file}"
-
-    def _set(self, state: str) -> str:
-        """A server that the running HAProxy does not know gets no traffic: it is new in the design, or was removed."""
-        answer = admin_command(
-            self.socket, "; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members)
+    def _set(self, state: str, lines: str) -> str:
+        return shell_script(
+            "components/shared",
+            "set-haproxy-servers",
+            FOLDER=FOLDER,
+            FILE=self.file,
+            PATTERN=f"^0 {self.name} 0 ({'|'.join(m.name for m in self.members)}) ",
+            STATES=lines,
+            SOCKET=self.socket,
+            COMMANDS="; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members),
         )
-        return f"{{ said=$({answer} 2>/dev/null); {RUNS}; }} && said=$({KNOWN}) && {SILENT}"
 
 
 def admin_command(socket: str, words: str) -> str:
@@ -101,12 +93,9 @@ def admin_command(socket: str, words: str) -> str:
 
 def nothing_in_flight(socket: str, rows: str, which: str) -> str:
     """Succeeds when those rows of `show stat` that awk's condition picks have no request."""
-    read_rows = f"rows=$({admin_command(socket, f'show stat {rows}')} 2>/dev/null); {RUNS}"
-    return f"{{ {read_rows} && echo \"$rows\" | awk -F, '{which} {{ n += $5 }} END {{ exit n > 0 }}'; }}"
+    return shell_script("components/shared", "is-haproxy-idle", SOCKET=socket, ROWS=rows, CONDITION=which)
 
 
 def nothing_in_flight_anywhere(master: str, rows: str, which: str) -> str:
     """As above, also in workers that a reload has replaced and that finish what they have."""
-    workers = f"{admin_command(master, 'show proc')} 2>/dev/null | awk '$2 == \"worker\" {{ print $1 }}'"
-    stat = f'echo "@!$worker show stat {rows}" | timeout 2 socat stdio {master}'
-    return f"for worker in $({workers}); do {stat}; done | awk -F, '{which} {{ n += $5 }} END {{ exit n > 0 }}'"
+    return shell_script("components/shared", "are-haproxy-workers-idle", MASTER=master, ROWS=rows, CONDITION=which)
