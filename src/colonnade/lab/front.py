@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.tls.leaf import issue
+from colonnade.components.tls.api import issue
 from colonnade.lab import nspawn
 from colonnade.lab.spec import LabSpec
 from colonnade.model.layout import Certificate

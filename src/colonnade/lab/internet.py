@@ -5,8 +5,7 @@ from __future__ import annotations
 import json
 
 from colonnade.components.shared.certificate_options import CertificateOptions
-from colonnade.components.tls.authorities import trusted
-from colonnade.components.tls.leaf import issue
+from colonnade.components.tls.api import issue, trusted
 from colonnade.lab import name_server, nspawn
 from colonnade.lab.spec import LabSpec
 from colonnade.model.authority import Authority

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterable
 
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.public_certificates.dns import provider_settings
+from colonnade.components.public_certificates.api import provider_settings
 from colonnade.components.shared.certificate_options import CertificateOptions
 from colonnade.components.shared.public_certificates import ordered_names, thumbprint
 from colonnade.model.site import Site, host_port, host_under, is_wildcard

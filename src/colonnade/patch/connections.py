@@ -8,7 +8,7 @@ from pathlib import Path
 from types import TracebackType
 
 from colonnade.apply.lock import site_lock
-from colonnade.components.base import UNDRAIN
+from colonnade.components.base.api import UNDRAIN
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault

@@ -6,9 +6,7 @@ from __future__ import annotations
 import json
 from time import time
 
-from colonnade.components.alertmanager import PORT
-from colonnade.components.alertmanager.options import AlertsOptions
-from colonnade.components.alertmanager.routing import REPORT
+from colonnade.components.alertmanager.api import PORT, REPORT, AlertsOptions
 from colonnade.components.shared.server_certificate import ask_monitor
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout

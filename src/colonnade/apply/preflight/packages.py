@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from colonnade.apply.preflight.facts import ServerFacts
-from colonnade.components.nftables.nat import UNIT, nat_of, tunnel_peers
+from colonnade.components.nftables.api import UNIT, nat_of, tunnel_peers
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding

@@ -2,5 +2,5 @@
 SET log_min_error_statement = 'panic';
 SET log_statement = 'none';
 SET log_min_duration_statement = -1;
--- sqlfluff knows no variable of psql in these places.
+-- The linter knows no variable of psql in these places.
 CREATE SUBSCRIPTION :"name" CONNECTION :'connection' PUBLICATION colonnade; -- noqa: PRS

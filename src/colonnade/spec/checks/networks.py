@@ -8,7 +8,7 @@ from itertools import islice
 
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.nftables.options import NftablesOptions
+from colonnade.components.nftables.api import NftablesOptions
 from colonnade.model.design import Note
 from colonnade.model.site import Role, Server, Site, is_ipv6
 from colonnade.spec.checks.problems import Problem

@@ -9,7 +9,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from colonnade.components.tls.authorities import LIFE, SKEW, ca_certificate
+from colonnade.components.tls.api import LIFE, SKEW, ca_certificate
 
 
 def create_site_key() -> bytes:

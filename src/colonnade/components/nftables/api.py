@@ -1,0 +1,6 @@
+"""What code outside the components may import of this one."""
+
+from colonnade.components.nftables.nat import UNIT, nat_of, tunnel_peers
+from colonnade.components.nftables.options import NftablesOptions
+
+__all__ = ["UNIT", "NftablesOptions", "nat_of", "tunnel_peers"]

@@ -1,0 +1,6 @@
+"""What code outside the components may import of this one."""
+
+from colonnade.components.tls.authorities import LIFE, SKEW, ca_certificate, trusted
+from colonnade.components.tls.leaf import issue
+
+__all__ = ["LIFE", "SKEW", "ca_certificate", "issue", "trusted"]
