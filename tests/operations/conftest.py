@@ -2,6 +2,7 @@
 
 from contextlib import asynccontextmanager
 from inspect import iscoroutinefunction
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -65,6 +66,7 @@ def steps(monkeypatch, capsys, tmp_path):
     spec.write_text(HEAD + ALL + APP)
     steps = Steps(monkeypatch, capsys, spec)
     steps.connect(opening)
+    monkeypatch.setattr(opening, "read_unfinished", AsyncMock(return_value=[]))
     steps.around(opening, "site_lock")
     steps.around(opening, "recorded_run")
     steps.note(Remote, "run", Result(0, b"done\n", b""), lambda remote, words, *_: f"{remote.server.name}: {words}")

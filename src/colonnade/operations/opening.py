@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager, nullcontext
 from colonnade.apply.lock import site_lock
 from colonnade.apply.run_metrics import recorded_run
 from colonnade.operations.session import Session
+from colonnade.operations.unfinished import read_unfinished
 from colonnade.remote.fleet import Fleet, open_fleet
 
 
@@ -21,7 +22,7 @@ async def open_operation(session: Session, verb: str, *, record: str = "") -> As
 
 @asynccontextmanager
 async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = "") -> AsyncIterator[None]:
-    """UserError while another operator has the lock, or a restore is unfinished.
+    """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work.
 
     `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any.
     """
@@ -30,4 +31,7 @@ async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = 
         site_lock(site, session.vault, fleet, verb),
         recorded_run(site, fleet, record) if record else nullcontext(),
     ):
+        for unfinished in await read_unfinished(session, fleet):
+            if verb not in unfinished.verbs:
+                session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")
         yield

@@ -1,0 +1,7 @@
+#!/bin/sh
+# Prints a line for each operation that has left its mark on this server: the files RESTORE, PATCH, and those in APPS.
+[ ! -e "$RESTORE" ] || echo "restore $(cat "$RESTORE")"
+[ ! -e "$PATCH" ] || echo patch
+for intent in "$APPS"/*/deploy.json; do
+    [ ! -e "$intent" ] || echo "deploy $(basename "${intent%/*}")"
+done
