@@ -89,7 +89,7 @@ AREAS = {
         _in("lab/disasters", "power_cuts restore"), "components/patroni/programs/replay apply/unfinished_restore"
     ),
     "recipes": Area(
-        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes"),
+        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "release/build release/recognition",
     ),
     "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),

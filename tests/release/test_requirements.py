@@ -89,3 +89,9 @@ def test_own_app_server_wins() -> None:
 
 def test_command_brings_its_own_server() -> None:
     assert servers.missing_server(App("web", Path(), command="./serve"), frozenset()) == ()
+
+
+def test_only_an_exact_version_is_a_pin() -> None:
+    loose = ("a==3.*", 'b; os_name == "posix"', "c>=1")
+    exact = ("d==1  --hash=sha256:00", "e @ https://example.com/e.zip", "wheels/f-1-py3-none-any.whl")
+    assert Requirements("", None, (*loose, *exact)).loose == loose

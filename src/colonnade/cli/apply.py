@@ -27,6 +27,7 @@ from colonnade.cli.output.plan import as_text, summary
 from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
 from colonnade.release.fetch_programs import fetch_programs
+from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.environments import LAB
 from colonnade.spec.secrets.store import store_vault
 
@@ -41,6 +42,7 @@ def apply(
 ) -> None:
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
+    refuse_unanswered(session.loaded.path)
     asyncio.run(converge(session, yes, reachable))
 
 

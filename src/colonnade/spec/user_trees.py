@@ -1,10 +1,13 @@
-"""Users' JSON and YAML as lists and dictionaries, within limits. Values of YAML stay text, whatever their tags."""
+"""Users' JSON and YAML as lists and dictionaries, within limits.
+
+Values of YAML stay text, whatever their tags: PyYAML follows YAML 1.1, in which NO is false and 22:30 is 1350.
+"""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Callable
 from typing import Any
 
 import yaml
@@ -16,6 +19,8 @@ DEEPEST = 50
 MOST_VALUES = 500_000
 """With aliases expanded. A provider describes a server with a few hundred."""
 SPACE = re.compile(r"\s*")
+NULL = ("", "~", "null", "Null", "NULL")
+MERGE = "<<"
 
 
 def read_json(text: str, where: str) -> Any:
@@ -28,47 +33,70 @@ def read_json(text: str, where: str) -> Any:
             position = _after_space(text, end)
     except RecursionError:
         raise _past_limits(where) from None
-    return _within_limits(documents, where)
+    return within_limits(documents, where)
 
 
-def read_yaml(text: str, where: str) -> Any:
-    """Several documents are a list. Raises YAMLError, and UserError past the limits or for a key defined twice."""
+def read_yaml(text: str, where: str, unquoted: Callable[[str], str] = str) -> Any:
+    """Several documents are a list. `unquoted` converts each value without quotes.
+
+    Raises YAMLError, and UserError past the limits, for a key defined twice and for an alias without an anchor.
+    """
     # Events, since PyYAML's loaders recurse without a limit.
     events = yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
-    starts = (event for event in events if isinstance(event, yaml.NodeEvent))
-    return _within_limits([_node(start, events, {}, where, 0) for start in starts], where)
+    anchors = dict[str | None, Any]()
 
-
-def _node(start: yaml.NodeEvent, events: Iterator[Any], anchors: dict[str, Any], where: str, depth: int) -> Any:
-    if depth > DEEPEST:
-        raise _past_limits(where)
-    if isinstance(start, yaml.AliasEvent):
-        return anchors.get(str(start.anchor), "")
-    value: Any
-    if isinstance(start, yaml.ScalarEvent):
-        value = start.value
-    else:
-        children = []
-        while not isinstance(event := next(events), yaml.CollectionEndEvent):
-            children.append((_node(event, events, anchors, where, depth + 1), event.start_mark.line + 1))
-        value = _mapping(children, where) if isinstance(start, yaml.MappingStartEvent) else [n for n, _ in children]
-    if start.anchor:
+    def node(start: Any, depth: int, is_key: bool = False) -> Any:
+        if depth > DEEPEST:
+            raise _past_limits(where)
+        if isinstance(start, yaml.AliasEvent):
+            if start.anchor not in anchors:
+                problem, hint = f"*{start.anchor} names no anchor", f"define &{start.anchor} above, or quote the value"
+                raise UserError(f"{where}:{start.start_mark.line + 1}", problem, hint)  # type: ignore[union-attr]
+            return anchors[start.anchor]
+        value: Any
+        if not isinstance(start, yaml.ScalarEvent):
+            is_mapping, children = isinstance(start, yaml.MappingStartEvent), list[tuple[Any, int]]()
+            while not isinstance(event := next(events), yaml.CollectionEndEvent):
+                child = node(event, depth + 1, is_mapping and len(children) % 2 == 0)
+                children.append((child, event.start_mark.line + 1))
+            value = _mapping(children, where) if is_mapping else [child for child, _ in children]
+        elif is_key or start.style or start.tag:
+            value = start.value
+        else:
+            value = None if start.value in NULL else unquoted(start.value)
         anchors[start.anchor] = value
-    return value
+        return value
+
+    documents = [node(event, 0) for event in events if isinstance(event, yaml.NodeEvent)]
+    return _with_merges(within_limits(documents, where))
+
+
+def _with_merges(node: Any) -> Any:
+    """A mapping's own keys count before those of `<<`, and the first of several before the later ones."""
+    if isinstance(node, list):
+        return [_with_merges(item) for item in node]
+    if not isinstance(node, dict):
+        return node
+    own = {key: _with_merges(value) for key, value in node.items()}
+    bases = own.pop(MERGE, [])
+    return {key: value for base in (*bases[::-1], own) if isinstance(base, dict) for key, value in base.items()}
 
 
 def _mapping(children: list[tuple[Any, int]], where: str) -> dict[str, Any]:
     """`children` are keys and values in turn, each with its line."""
     mapping = dict[str, Any]()
     for (key, line), (value, _) in zip(children[::2], children[1::2], strict=True):
-        if isinstance(key, str) and key in mapping and key != "<<":
+        if key == MERGE:
+            mapping.setdefault(MERGE, []).extend(value if isinstance(value, list) else [value])
+            continue
+        if isinstance(key, str) and key in mapping:
             raise UserError(f"{where}:{line}", f"{key} is defined twice", "keep one of the two, or rename it")
         # A template's {{ name }} is a key that is no text.
         mapping[key if isinstance(key, str) else f"line {line}"] = value
     return mapping
 
 
-def _within_limits(documents: list[Any], where: str) -> Any:
+def within_limits(documents: list[Any], where: str) -> Any:
     level, count = documents, 0
     for _ in range(DEEPEST + 1):
         below = list[Any]()

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.cli.apply import apply
 from colonnade.cli.check import check
 from colonnade.cli.deploy import deploy
 from colonnade.cli.init import init
@@ -35,7 +36,7 @@ DECLARED = {
     "compose.prod.yaml": "",
     "deploy/wiki.service": "",
 }
-NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 80:3000 9229:9229 web.made_up web mailer SPEED
+NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up web mailer SPEED
     mailer.shm_size tool pg postgis broker Procfile clock app.json REGION buildpacks render.yaml compose.prod.yaml
     deploy/wiki.service Dockerfile compose.yaml"""
 
@@ -59,7 +60,7 @@ def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:
     assert "limit = 3600 }  # from Procfile\n" in text
 
 
-@pytest.mark.parametrize("command", [check, deploy])
+@pytest.mark.parametrize("command", [check, apply, deploy])
 def test_a_dangerous_question_is_refused_until_its_line_is_gone(tmp_path, monkeypatch, command) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     result, path = initialised(tmp_path, SEED), tmp_path / "colonnade.toml"

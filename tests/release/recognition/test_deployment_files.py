@@ -12,10 +12,10 @@ from tests.release.recognition.projects import FLASK, NODE, compose, django, ini
 STAGES = "FROM node:24 AS dev\nFROM dev AS prod\nEXPOSE 3000\nFROM dev AS debug\nEXPOSE 9229\n"
 
 
-def test_scalars_stay_as_written(tmp_path: Path) -> None:
-    text = "services:\n  web:\n    image: a\n    ports:\n      - 22:40\n    environment: {A: no, B: 1:30, C: 010}\n"
+def test_scalars_are_those_of_compose(tmp_path: Path) -> None:
+    text = "services:\n web:\n  image: a\n  ports:\n  - 22:40\n  environment: {A: no, B: 1:30, C: 010, D: 1.10}\n"
     app = initialised(tmp_path, {"compose.yaml": text}).app
-    assert (app["port"], app["env"]) == (40, {"A": "no", "B": "1:30", "C": "010"})
+    assert (app["port"], app["env"]) == (40, {"A": "no", "B": "1:30", "C": "8", "D": "1.1"})
 
 
 def test_include_and_extends(tmp_path: Path) -> None:
@@ -34,9 +34,10 @@ def test_include_and_extends(tmp_path: Path) -> None:
     [
         ("include: [compose.yaml]", "steps of include and extends"),
         ("services: {a: {extends: a}}", "steps of include and extends"),
-        ("a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40)), "100000 values"),
+        ("include: [oci://registry.invalid/a]", "is not a local file"),
+        ("a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40)), "500,000 values"),
     ],
-    ids=["include", "extends", "aliases"],
+    ids=["include", "extends", "remote", "aliases"],
 )
 def test_a_file_without_end_is_refused(tmp_path: Path, text: str, error: str) -> None:
     with pytest.raises(UserError, match=error):

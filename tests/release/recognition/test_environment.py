@@ -105,4 +105,14 @@ def test_interpolation(text: str, value: str) -> None:
 
 def test_a_file_of_variables() -> None:
     text = 'A="x\\n\\"y\\""\nB=\'$one\nC=two\'\na.b=c # d\nD: e\n# F=1\n'
-    assert assignments(text, {}) == {"A": 'x\n"y"', "B": "$one\nC=two", "a.b": "c", "D": "e"}
+    assert assignments(text) == {"A": 'x\n"y"', "B": "$one\nC=two", "a.b": "c", "D": "e"}
+
+
+def test_a_file_of_variables_expands_no_secret() -> None:
+    values = assignments('HOST=a\nTOKEN=b\nURL="//${HOST}/\\$x"\nLINK=//${TOKEN}\n')
+    assert (values["URL"], values["LINK"], type(values["LINK"])) == ("//a/$x", "//${TOKEN}", Unresolved)
+
+
+def test_a_line_that_sets_no_variable_is_open(tmp_path: Path) -> None:
+    result = initialised(tmp_path, compose({"env_file": "a.env"}) | {"a.env": 'A=1\n\nB="open\nC=3\n'})
+    assert (result.app["env"], result.risks) == ({"A": "1", "C": "3"}, {"in line 3": "failure"})

@@ -22,7 +22,7 @@ def question_lines(app: FoundApp) -> Iterator[str]:
     questions = app.account.questions
     yield from (f"open ({entry.risk.label}): {entry}" for entry in questions)
     if any(entry.is_dangerous for entry in questions):
-        yield "check and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
+        yield "check, apply and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
 
 
 def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[str, Any]:

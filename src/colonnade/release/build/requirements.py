@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import hashlib
 import re
+import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+
+from packaging.requirements import InvalidRequirement, Requirement
 
 from colonnade.errors import UserError
 from colonnade.release.build import locks
@@ -15,10 +18,8 @@ from colonnade.release.build.project import declares_dependencies, dependencies,
 from colonnade.spec import atomic_files
 from colonnade.spec.user_text import read_text
 
-INCLUDE = re.compile(r"""^(-r|-c|--requirement|--constraint)[\s=]*(?!\S*://)((?:"[^"]*"|'[^']*'|\\ |\S)+)""")
-QUOTING = re.compile(r"""'([^']*)'|"([^"]*)"|\\( )""")
+INCLUDE = re.compile(r"(-r|-c|--requirement|--constraint)[\s=]*(?!\S*://)(\S.*)")
 COMMENT = re.compile(r"(^|\s)#.*")
-EXACT = re.compile(r"==|@|\.whl")
 PLAIN = ("requirements.txt", *(f"requirements/{name}.txt" for name in ("production", "prod", "base", "requirements")))
 """The first that is there decides."""
 
@@ -43,7 +44,17 @@ class Requirements:
     @property
     def loose(self) -> tuple[str, ...]:
         """Requirements without an exact version: a later build may get another."""
-        return tuple(line for line in self.lines if normalised(line) and not EXACT.search(line))
+        return tuple(line for line in self.lines if normalised(line) and not _is_exact(line))
+
+
+def _is_exact(line: str) -> bool:
+    """A marker such as `; os_name == "posix"` pins nothing, nor does `==3.*`."""
+    try:
+        requirement = Requirement(line.partition(" --")[0])
+    except InvalidRequirement:
+        return bool(re.search(r"@|\.whl", line))
+    pins = (pin for pin in requirement.specifier if pin.operator in ("==", "===") and "*" not in pin.version)
+    return bool(requirement.url or any(pins) or line.endswith(".whl"))
 
 
 def has_requirements(folder: Path) -> bool:
@@ -107,9 +118,17 @@ def _lines(path: Path, paths: tuple[Path, ...]) -> Iterator[str]:
     joined = read_text(path, "replace").replace("\\\n", " ").splitlines()
     for line in filter(None, (COMMENT.sub("", line).strip() for line in joined)):
         if included := INCLUDE.match(line):
-            yield from _included(path, included[1], QUOTING.sub(r"\1\2\3", included[2]), (*paths, path))
+            yield from _included(path, included[1], _file_name(path, included[2]), (*paths, path))
         else:
             yield line
+
+
+def _file_name(path: Path, text: str) -> str:
+    """Quoted as in a shell, as pip has it."""
+    try:
+        return shlex.split(text)[0]
+    except ValueError:
+        raise UserError(str(path), f"expected a file name, not {text}", "close the quote") from None
 
 
 def _included(path: Path, option: str, name: str, paths: tuple[Path, ...]) -> Iterator[str]:

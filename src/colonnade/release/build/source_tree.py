@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -29,6 +30,8 @@ Skip = Callable[[Path, bool], bool]
 
 IN_MEMORY = 1 << 20
 """Bytes of a file that is read once. Of a larger one, such as a log, a release gets its first size."""
+MOST_FILES = 200_000
+"""A large Django project has 10,000."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +48,7 @@ def read_source(root: Path, excluded: str | None = None) -> Source:
 
     Nothing below `excluded` is looked at, which may be large.
     """
-    ignore_rules, private = rules(root), list[str]()
+    ignore_rules, private = rules(root), set[str]()
 
     def skip(path: Path, is_folder: bool) -> bool:
         name = _name(root, path)
@@ -54,7 +57,7 @@ def read_source(root: Path, excluded: str | None = None) -> Source:
         if rule := deciding(ignore_rules, name, is_folder):
             return bool(rule.include)
         if reason := is_private(path, is_folder):
-            private.append(f"{name}/" if is_folder else name)
+            private.add(f"{name}/" if is_folder else name)
         return reason
 
     return Source(tuple(_first_reads(_read(root, skip))), tuple(sorted(private)))
@@ -80,7 +83,22 @@ def read(root: Path, ignore_rules: tuple[Rule, ...]) -> tuple[Member, ...]:
 def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
     if not root.is_dir():
         raise UserError(str(root), "there is no such folder", "set path in colonnade.toml to the app's folder")
+    _limit_files(root, skip)
     return tuple(sorted(_walk(root, skip), key=lambda member: member.name))
+
+
+def _limit_files(root: Path, skip: Skip) -> None:
+    """Before any file is read. A folder's first file stands for all, which a rule such as `logs/*` leaves out."""
+    counts = Counter[str]()
+    for folder, folders, files in os.walk(root):
+        directory = Path(folder)
+        folders[:] = [name for name in folders if not _is_skipped(directory / name, skip)]
+        with suppress(FileNotFoundError):
+            if files and not _is_skipped(directory / files[0], skip):
+                counts[_name(root, directory).partition("/")[0]] += len(files)
+        if counts.total() > MOST_FILES:
+            hint = f"name what the app does not need in .colonnadeignore; most are in {counts.most_common(1)[0][0]}/"
+            raise UserError(str(root), f"too many files: expected at most {MOST_FILES:,}", hint)
 
 
 def _walk(root: Path, skip: Skip) -> Iterator[Member]:

@@ -6,15 +6,14 @@ import os
 import re
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
 from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.compose_file import ComposeFile, Service
 from colonnade.release.recognition.dockerfile import add_health_check, add_ports, read_stages
-from colonnade.release.recognition.documents import as_command, as_list, as_table, as_text, read_text
+from colonnade.release.recognition.documents import as_command, as_table, as_text, read_text
 from colonnade.release.recognition.environment import add_variables
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.interpolation import Unresolved, assignments
+from colonnade.release.recognition.interpolation import Unresolved, assignments, malformed_lines
 from colonnade.release.recognition.processes import DEVELOPMENT, add_process, add_web_command
 from colonnade.release.recognition.services import add_service, role_of
 from colonnade.release.recognition.variables import Variable, is_secret
@@ -111,6 +110,9 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     services = compose.services
     for path in compose.files:
         app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
+    if compose.refusal:
+        question = f"compose refuses it, so init read it by itself: {compose.refusal}. Is the file right?"
+        app.account.declare("setting", "format", source).ask(question)
     app.account.declare_keys(compose.other_keys, source, NO_EFFECT)
     web = _web_service(services, None if app.image else app.path)
     own = [name for name in services if web and (name == web or _has_image_of(services[name], services[web]))]
@@ -124,8 +126,8 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     awaited = {
         name
         for service in services.values()
-        for name, dependency in as_table(service.get("depends_on")).items()
-        if as_table(dependency).get("condition") == "service_completed_successfully"
+        for name, condition in service.get("depends_on", {}).items()
+        if condition == "service_completed_successfully"
     }
     for name in (name for name in own if name != web):
         _add_worker(app, root, name, services[name], services[web], name in awaited, source)
@@ -138,8 +140,7 @@ def _add_web(app: FoundApp, root: Path, name: str, service: Service, source: str
         app.put(app.account.declare("setting", f"{name}.entrypoint", source), "entrypoint", command and entrypoint)
     if command or entrypoint or not app.image:
         add_web_command(app, name, command or entrypoint, source)
-    ports = [as_table(port).get("target", port) for key in ("ports", "expose") for port in as_list(service.get(key))]
-    add_ports(app, list(map(as_text, ports)), source)
+    add_ports(app, [*service.get("ports", ()), *service.get("expose", ())], source)
     add_health_check(app, as_command(as_table(service.get("healthcheck")).get("test")), source)
     add_volumes(app, _mounts(service), source)
     variables = _variables(app, root, service, source)
@@ -198,7 +199,11 @@ def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list
             entry.use("apps.web")
         else:
             entry.ask("it is not here. Which variables does it have? Add them to env and secrets", Risk.FAILURE)
-        values = assignments(read_text(root / file), {})
+        text = read_text(root / file)
+        for number in malformed_lines(text):
+            question = "expected NAME=value, with closed quotes. Which variable does it set?"
+            app.account.declare("variable", f"in line {number}", file).ask(question, Risk.FAILURE)
+        values = assignments(text)
         variables |= {name: Variable(name, file, value) for name, value in values.items()}
     variables |= {name: Variable(name, source, value) for name, value in service.get("environment", {}).items()}
     return list(variables.values())
@@ -212,10 +217,4 @@ def _has_image_of(service: Service, web: Service) -> bool:
 
 
 def _mounts(service: Service) -> list[str]:
-    return [_mount(volume) for volume in as_list(service.get("volumes"))]
-
-
-def _mount(volume: Any) -> str:
-    if not isinstance(volume, dict):
-        return as_text(volume)
-    return f"{volume.get('source', '')}:{volume.get('target', '')}:{'ro' if volume.get('read_only') == 'true' else ''}"
+    return list(service.get("volumes", {}).values())

@@ -13,7 +13,7 @@ from colonnade.release.recognition import platforms, process_lists
 from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.documents import read_text
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.sources import SKIPPED, is_environment
+from colonnade.release.recognition.sources import MOST_FOLDERS, SKIPPED, is_environment
 
 Reader = Callable[[FoundApp, Path, str], None]
 READERS: dict[str, Reader] = {
@@ -32,7 +32,7 @@ OTHERS = re.compile(
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
 )
 FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|ci|e2e)([./_-]|$)")
-DEEPEST, MOST_FOLDERS = 3, 5000
+DEEPEST = 3
 
 
 def deployment_files(root: Path) -> list[PurePosixPath]:
@@ -57,7 +57,7 @@ def read_files(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> Non
             try:
                 read(app, root, source)
             except UserError as error:
-                entry.ask(f"it {error.problem}. Which commands, variables and volumes does it have?", Risk.FAILURE)
+                entry.ask(f"{error.problem}. Which commands, variables and volumes does it have?", Risk.FAILURE)
             else:
                 entry.use("apps.web")
 

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import re
 import shlex
 import tomllib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -14,18 +13,7 @@ import yaml
 
 from colonnade.errors import UserError
 from colonnade.spec import user_text
-
-MOST_VALUES = 100_000
-"""In one file, with its aliases expanded. A compose file of 50 services has about 3,000."""
-
-
-class Loader(yaml.SafeLoader):
-    """Scalars stay as written. PyYAML follows YAML 1.1, in which NO is false and 22:30 is 1350."""
-
-    yaml_implicit_resolvers = {
-        first: [(tag, pattern) for tag, pattern in resolvers if tag.endswith((":null", ":merge"))]
-        for first, resolvers in yaml.SafeLoader.yaml_implicit_resolvers.items()
-    }
+from colonnade.spec.user_trees import read_json, read_yaml, within_limits
 
 
 def read_text(path: Path) -> str:
@@ -36,30 +24,16 @@ def read_text(path: Path) -> str:
         return ""
 
 
-def read_document(path: Path) -> dict[str, Any]:
+def read_document(path: Path, unquoted: Callable[[str], str] = str) -> dict[str, Any]:
     """JSON, TOML or YAML, by the file's name. Raises UserError."""
     form = {".json": "JSON", ".toml": "TOML"}.get(path.suffix, "YAML")
-    text = read_text(path)
+    text, where = read_text(path), str(path)
     try:
         if form == "YAML":
-            document = yaml.load(text, Loader)  # noqa: S506
-        else:
-            document = json.loads(text) if form == "JSON" else tomllib.loads(text)
-        _limit_size(document)
+            return as_table(read_yaml(text, where, unquoted))
+        return as_table(read_json(text, where) if form == "JSON" else within_limits([tomllib.loads(text)], where))
     except (yaml.YAMLError, ValueError, RecursionError) as error:
-        raise UserError(str(path), f"cannot be read as {form}", "correct the file", detail=str(error)) from error
-    return as_table(document)
-
-
-def _limit_size(document: Any) -> None:
-    pending, count = [(document, 0)], 0
-    while pending:
-        value, depth = pending.pop()
-        inner = list(value.values()) if isinstance(value, dict) else value if isinstance(value, list) else []
-        count += len(inner)
-        if count > MOST_VALUES or depth > 50:
-            raise ValueError(f"more than {MOST_VALUES} values, or more than 50 levels")
-        pending += [(item, depth + 1) for item in inner]
+        raise UserError(where, f"cannot be read as {form}", "correct the file", detail=str(error)) from error
 
 
 def as_table(value: Any) -> dict[str, Any]:

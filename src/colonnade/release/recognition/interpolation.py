@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from io import StringIO
+
+from dotenv.parser import Binding, parse_stream
+
+from colonnade.release.recognition.variables import is_secret
 
 REFERENCE = re.compile(r"\$(?:(\$)|([A-Za-z_]\w*)|\{(\w+)(:?[-+?])?)")
-ASSIGNMENT = re.compile(
-    r"""^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*[=:][ \t]*(?:"((?:\\.|[^"\\])*)"|'([^']*)'|([^\n]*))""",
-    re.MULTILINE | re.DOTALL,
-)
-ESCAPES = {"n": "\n", "r": "\r", "t": "\t", '"': '"', "\\": "\\", "$": "$$"}
+BEGINNING = re.compile(r"\s*(?:export\s+)?[\w.-]+[ \t]*([=:])[ \t]*(['\"]?)")
+"""Of an assignment. Compose takes a colon too, and python-dotenv does not tell which quotes a value had."""
+HARMLESS = re.compile(r"(?!.*[A-Za-z0-9]{20})[\w.,:/ -]*")
+"""A value that cannot be a token or a URL with a password."""
 Values = Mapping[str, str | None]
 """None: the variable is set, and its value must not be copied."""
 
@@ -50,15 +54,36 @@ def _value(name: str, operator: str, operand: str, values: Values) -> str | None
     return values.get(name)
 
 
-def assignments(text: str, values: Values) -> dict[str, str]:
-    """Of a file of variables. A value in single quotes is literal; others can refer to `values`."""
-    assigned = dict[str, str]()
-    for match in ASSIGNMENT.finditer(text):
-        name, double, single, plain = match.groups()
-        if single is not None:
-            assigned[name] = single
-        elif double is not None:
-            assigned[name] = interpolate(re.sub(r"\\(.)", lambda m: ESCAPES.get(m[1], m[0]), double), values)
-        else:
-            assigned[name] = interpolate(re.sub(r"\s#.*", "", plain).strip(), values)
+def assignments(text: str) -> dict[str, str]:
+    """Of a file of variables. A value in single quotes is literal; others can refer to earlier harmless ones."""
+    assigned, values = dict[str, str](), dict[str, str | None]()
+    for binding, quote in _bindings(text):
+        if name := binding.key:
+            value = f"${{{name}}}" if binding.value is None else binding.value
+            value = value.replace("\\$", "$$") if quote == '"' else value
+            assigned[name] = value if quote == "'" else interpolate(value, values)
+            values |= harmless({name: assigned[name]})
     return assigned
+
+
+def malformed_lines(text: str) -> list[int]:
+    """Numbers of the lines of such a file that are no assignment."""
+    originals = (binding.original for binding, _ in _bindings(text) if binding.error)
+    return [line + string[: -len(string.lstrip())].count("\n") for string, line in originals]
+
+
+def harmless(assigned: Mapping[str, str]) -> dict[str, str | None]:
+    """Values that may be secret stay unexpanded: they do not belong in a spec."""
+    return {
+        n: value if HARMLESS.fullmatch(value) and not is_secret(n, value) else None for n, value in assigned.items()
+    }
+
+
+def _bindings(text: str) -> Iterator[tuple[Binding, str]]:
+    """Each with the quote of its value."""
+    for binding in parse_stream(StringIO(text)):
+        beginning = BEGINNING.match(binding.original.string)
+        if beginning and beginning[1] == ":":
+            line = binding.original.string.replace(":", "=", 1)
+            binding = next(parse_stream(StringIO(line)))._replace(original=binding.original)
+        yield binding, beginning[2] if beginning else ""

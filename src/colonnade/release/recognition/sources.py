@@ -8,6 +8,7 @@ import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import islice
 from pathlib import Path
 
 SKIPPED = frozenset({"node_modules", "site-packages", "tests", "test", "docs", "examples", "migrations", "__pycache__"})
@@ -15,6 +16,7 @@ DEVELOPERS = frozenset({"local", "dev", "develop", "development", "test", "testi
 """Modules that no server loads."""
 MOST = 3000
 """Modules; a project with more is a folder of projects."""
+MOST_FOLDERS = 20_000
 
 
 @dataclass(frozen=True)
@@ -94,7 +96,7 @@ def import_root(root: Path, path: Path) -> Path:
 
 
 def python_files(root: Path, skipped: frozenset[str] = SKIPPED) -> Iterator[Path]:
-    for folder, folders, files in os.walk(root):
+    for folder, folders, files in islice(os.walk(root), MOST_FOLDERS):
         directory = Path(folder)
         folders[:] = [n for n in folders if n not in skipped and n[0] != "." and not is_environment(directory / n)]
         yield from (
