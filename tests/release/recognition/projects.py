@@ -13,7 +13,7 @@ from typing import Any
 from colonnade.cli.init import init
 from colonnade.spec import load
 
-NODE = {"Dockerfile": 'FROM node:24\nCMD ["node", "index.js"]\n'}
+NODE = {"Dockerfile": 'FROM node:24\nENV PORT=3000\nCMD ["node", "index.js"]\n'}
 FLASK = "import os\nfrom flask import Flask\napp = Flask(__name__)\n"
 
 

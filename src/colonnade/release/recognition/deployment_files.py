@@ -27,11 +27,11 @@ READERS: dict[str, Reader] = {
 """By the path from the project's folder. Where two files disagree, the earlier one counts."""
 OTHERS = re.compile(
     r"(.*/)?((docker-)?compose[^/]*\.ya?ml|([^/]*\.)?(Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
-    r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|Chart|kustomization|serverless)\.ya?ml"
+    r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
     r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab|[^/]*\.(cron|service|timer)"
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
 )
-FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|ci|e2e)([./_-]|$)")
+FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e)([./_-]|$)")
 DEEPEST = 3
 
 

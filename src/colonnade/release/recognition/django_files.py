@@ -18,6 +18,7 @@ from colonnade.release.recognition.variables import literal
 
 REPLACED = ("MEDIA_ROOT", "STATIC_ROOT", "STATIC_URL", "SECRET_KEY", "DEBUG")
 """By the settings for the site, after the project's have run."""
+LOGIN = re.compile(r"(login|permission|staff_member)_required|(Login|Permission)RequiredMixin|IsAuthenticated")
 GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
 
 
@@ -61,7 +62,7 @@ def add_media(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) ->
 
     if any(_has_route_below(module, url) for module in modules):
         entry.leave_out(f"the project has its own route below {url}, so the app decides who gets a file")
-    elif not is_path or any(map(_guards_files, modules)):
+    elif not is_path or any(map(_guards_files, modules)) or _has_documents_and_logins(modules):
         entry.ask(f"some uploads may be private. May nginx serve all to everybody at {url}?", Risk.EXPOSURE, publish)
     else:
         publish()
@@ -77,6 +78,13 @@ def _has_route_below(module: Module, url: str) -> bool:
         elif name == "static" and route and "MEDIA_URL" in ast.unparse(route) and argument(call, 1, "view"):
             return True
     return False
+
+
+def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
+    """An ImageField is mostly for everybody. A FileField of an app with logins may hold a contract."""
+    has_documents = any(name_of(call.func).endswith("models.FileField") for module in modules for call in module.calls)
+    names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
+    return has_documents and any(LOGIN.fullmatch(name) for name in names)
 
 
 def _guards_files(module: Module) -> bool:

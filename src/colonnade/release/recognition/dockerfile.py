@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from glob import escape
 from pathlib import Path, PurePosixPath
 
 from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.documents import read_text
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.health import forget_fallback
-from colonnade.release.recognition.processes import DESTRUCTIVE
+from colonnade.release.recognition.interpolation import interpolate
+from colonnade.release.recognition.processes import DESTRUCTIVE, ask_about_migration
 from colonnade.release.recognition.services import role_of
-from colonnade.release.recognition.volumes import UPLOADS, add_volumes, add_writable, keep_folder
+from colonnade.release.recognition.volumes import UPLOADS, add_volumes, add_writable, ask_about_sqlite, keep_folder
 
 NAMES = ("Dockerfile", "Containerfile")
 MANIFESTS = ("package.json", "go.mod", "Gemfile", "composer.json", "mix.exs", "Cargo.toml", "pom.xml")
@@ -50,17 +52,57 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
     def arguments(instruction: str) -> list[str]:
         return [argument for name, argument in stage if name == instruction]
 
-    add_ports(app, " ".join(arguments("EXPOSE")[::-1]).split(), source)
+    values = _values(stage)
+    add_ports(app, interpolate(" ".join(arguments("EXPOSE")[::-1]), values).split(), source)
+    for name, value in values.items():
+        if re.search(r"(?i)^sqlite", value) and name not in app.env and not name.endswith("VERSION"):
+            ask_about_sqlite(app.account.declare("variable", name, source))
     add_volumes(app, re.findall(r"/[^\s\",\]]*", " ".join(arguments("VOLUME"))), source)
     for folder in " ".join(OWNED.findall("\n".join(arguments("RUN")))).split():
         _add_owned(app, folder, source)
     _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
     add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
-    start = default_command(app, root)
-    if "command" not in app.keys and DESTRUCTIVE.search(start.lower()):
+    start = "" if "command" in app.keys else default_command(app, root)
+    if DESTRUCTIVE.search(start.lower()):
         question = f"`{start}` may change or delete data each time a worker starts. Is it safe? If not, set command"
         entry = app.account.declare("process", "CMD", source)
         entry.ask(question, Risk.DESTRUCTIVE)
+    else:
+        ask_about_migration(app, "CMD", start, source)
+    if "entrypoint" not in app.image:
+        _review_entry_point(app, root, _words(" ".join(arguments("ENTRYPOINT")[-1:])), source)
+    reads_port = "PORT" in values or re.search(r"PORT|rails server|puma", app.keys.get("command", start))
+    if not reads_port and not any(entry.kind == "port" and "mail" not in entry.name for entry in app.account.entries):
+        app.account.declare("port", "of the app", source).ask(
+            "no file names it. Does the app read $PORT? If not, set port"
+        )
+
+
+def _values(stage: Stage) -> dict[str, str]:
+    """Of ARG and ENV."""
+    values = dict[str, str]()
+    for argument in (argument for name, argument in stage if name in ("ARG", "ENV")):
+        pairs = re.findall(r"""(\w+)=["']?([^\s"']*)""", argument) or re.findall(r"^(\w+)\s+(.*)", argument)
+        values |= {name: interpolate(value, values)[:200] for name, value in pairs}
+    return values
+
+
+def _review_entry_point(app: FoundApp, root: Path, words: str, source: str) -> None:
+    """Every command of the spec starts through it."""
+    names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint", word)]
+    paths = (
+        path for name in names for depth in range(3) for path in (root / app.path).glob("*/" * depth + escape(name))
+    )
+    script = re.sub(r"(?m)^\s*#.*", "", next(map(read_text, paths), ""))
+    ask_about_migration(app, "ENTRYPOINT", script, source)
+    takes_commands = not words or re.search(r"\$\{?[@*1]|\btini|dumb-init|\bexec$", f"{script} {words}")
+    if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
+        question = f'`{words}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
+        app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
+
+
+def _words(argument: str) -> str:
+    return " ".join(re.findall(r'[^\s",\[\]]+', argument))
 
 
 def _stage(app: FoundApp, root: Path) -> Stage:
@@ -70,7 +112,7 @@ def _stage(app: FoundApp, root: Path) -> Stage:
 
 def default_command(app: FoundApp, root: Path) -> str:
     """The words of CMD; empty where the app has no Dockerfile, or that has none."""
-    return " ".join(re.findall(r'[^\s",\[\]]+', dict(_stage(app, root)).get("CMD", "")))
+    return _words(dict(_stage(app, root)).get("CMD", ""))
 
 
 def _add_owned(app: FoundApp, folder: str, source: str) -> None:
@@ -88,6 +130,9 @@ def _add_owned(app: FoundApp, folder: str, source: str) -> None:
 def _add_base_image(app: FoundApp, image: str, source: str) -> None:
     if re.search(r"(^|/)php:.*apache", image):
         add_writable(app, app.account.declare("setting", f"FROM {image}", source), APACHE)
+    elif re.search(r"(^|/)php:.*fpm", image):
+        question = "PHP-FPM does not speak HTTP. Does the image also start a web server?"
+        app.account.declare("setting", f"FROM {image}", source).ask(question, Risk.FAILURE)
     elif re.search(r"nginx|httpd|apache|openresty", image):
         question = "the image is read-only, and its server writes a PID file and caches. Which folders go in writable?"
         app.account.declare("setting", f"FROM {image}", source).ask(question, Risk.FAILURE)

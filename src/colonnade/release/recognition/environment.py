@@ -28,11 +28,17 @@ EXTERNAL = "external"
 HOST = re.compile(r"(?:[\w+:]+://(?:[^/]*@)?)?([\w.-]+)(:\d+)?(?:[/?].*)?")
 ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]")
 OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
+WITHOUT_TLS = re.compile(
+    r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
+    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|(FORCE|ASSUME|USE)_(SSL|HTTPS)=(false|0)|(PROTOCOL|SCHEME)=http)"
+)
+PLACEHOLDER = re.compile(r"(?i)\bexample\.com|your-?domain|change[_-]?me")
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
 
 def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> None:
     """Those of one file, or of the app's source. A variable that the spec has already keeps its value."""
+    variables = [_without_file(app, variable) for variable in variables]
     entry_point = app.keys.get("wsgi") or app.keys.get("asgi") or ""
     project_names = (root.name, re.split(r"[.:]", entry_point)[0])
     prefixes = own_prefixes(project_names, (variable.name for variable in variables))
@@ -48,8 +54,18 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
             _keep_value(app, entry, variable)
         else:
             _decide(app, entry, variable, prefixes, connections)
-        open_mail_port(app, variable.name, variable.value or "", variable.source)
-    _ask_for_missing_parts(app, variables)
+        if not variable.is_example:
+            open_mail_port(app, variable.name, variable.value or "", variable.source)
+
+
+def _without_file(app: FoundApp, variable: Variable) -> Variable:
+    """By convention, NAME_FILE names the file of a secret that NAME can hold as well."""
+    if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
+        return variable
+    name = variable.name.removesuffix("_FILE")
+    question = f"secrets are variables on the site, so the spec has {name}. Does the app read that?"
+    app.account.declare("variable", variable.name, variable.source).ask(question, Risk.FAILURE)
+    return Variable(name, variable.source, is_confidential=True)
 
 
 def open_mail_port(app: FoundApp, name: str, value: str, source: str) -> None:
@@ -114,7 +130,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         entry.leave_out("the site sets it")
     elif variable.switch and variable.required:
         entry.ask(f"it is read only if {variable.switch} is on. If you turn that on, add it to env or secrets")
-    elif not variable.required:
+    elif not variable.required and not (variable.is_example and value == app.uploads):
         _keep_default(entry, variable)
     elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
         app.env.pop(name, None)
@@ -131,6 +147,10 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     else:
         app.env[name] = value.replace("${", "$${")
         entry.use(f"env.{name}")
+        if WITHOUT_TLS.fullmatch(f"{name}={value}"):
+            entry.ask(f'"{value}" is in env, and the site has only HTTPS. Should it change?', Risk.FAILURE)
+        elif PLACEHOLDER.search(value):
+            entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:
@@ -163,7 +183,13 @@ def _use_site_value(app: FoundApp, entry: Entry, variable: Variable, site_value:
 
 
 def _keep_default(entry: Entry, variable: Variable) -> None:
-    if LOCAL.search(variable.value or ""):
+    if variable.is_example and variable.value and is_secret(variable.name, variable.value):
+        entry.ask("the example has a value for it. Does the app need one? Then add it to secrets", Risk.FAILURE)
+    elif variable.is_example:
+        entry.leave_out("its value is an example")
+    elif re.fullmatch(r"/(etc|opt|srv|var|data)/.+", variable.value or ""):
+        entry.ask(f"its default is {variable.value}, which the servers do not have. Does the app need it?")
+    elif LOCAL.search(variable.value or ""):
         entry.ask("its default names localhost. What is its value on the site? Add it to env", Risk.FAILURE)
     elif "SECRET" in variable.name.upper() and variable.value:
         entry.ask("its default is in the source, so it is no secret. Add it to secrets if the app uses it")
@@ -180,12 +206,13 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
         entry.ask(f"{question} It is empty in env", Risk.FAILURE)
 
 
-def _ask_for_missing_parts(app: FoundApp, variables: Sequence[Variable]) -> None:
+def ask_for_missing_parts(app: FoundApp) -> None:
     """A host alone reaches neither service: their ports are not the usual ones, and Valkey has no default user."""
-    values = " ".join(app.env.values())
+    values, names = " ".join(app.env.values()), {entry.name for entry in app.account.entries}
     for service, parts in (("DATABASE", ("PORT",)), ("VALKEY", ("PORT", "USER", "PASSWORD"))):
-        host = next((v for v in variables if f"${{{service}_HOST}}" in app.env.get(v.name, "")), None)
+        keys = (f"env.{name}" for name, value in app.env.items() if f"${{{service}_HOST}}" in value)
+        host = next((entry for key in keys for entry in app.account.used_for(key)), None)
         missing = [f"${{{service}_{part}}}" for part in parts if f"${{{service}_{part}}}" not in values]
-        if host and missing:
+        if host and missing and not (service == "VALKEY" and "REDIS_URL" in names):
             question = f"the app also needs {' and '.join(missing)}. Which variables does it read them from?"
             app.account.declare("setting", f"connection to {host.name}", host.source).ask(question, Risk.FAILURE)

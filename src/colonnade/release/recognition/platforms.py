@@ -39,9 +39,9 @@ def read_app_json(app: FoundApp, root: Path, source: str) -> None:
         variables.append(Variable(name, source, value, value is not None or table.get("required") is not False))
     add_variables(app, root, variables)
     for name, script in as_table(document.pop("scripts", None)).items():
-        command = as_command(as_table(script).get("command", script))
+        command = as_command(as_table(script).get("command") or as_table(script).get("predeploy", script))
         # Heroku runs postdeploy once, when it creates the app.
-        is_migration = name == "postdeploy" and MIGRATION.search(command)
+        is_migration = name in ("postdeploy", "dokku") and MIGRATION.search(command)
         if is_migration:
             add_process(app, name, command, source)
         else:

@@ -71,9 +71,14 @@ def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None
         entry.ask(f"`{command}` is for development, so the image's CMD runs. Is that the server?", Risk.FAILURE)
     else:
         app.put(entry, "command", command)
-        if MIGRATION.search(command):
-            question = "each worker would migrate when it starts. Can that step move from command to migrate?"
-            app.account.declare("build step", f"migration of {name}", source).ask(question, Risk.FAILURE)
+        ask_about_migration(app, name, command, source)
+
+
+def ask_about_migration(app: FoundApp, name: str, script: str, source: str) -> None:
+    """`script` starts the web server."""
+    if MIGRATION.search(script) or re.search(r" --(install|upgrade)\b.*&&", script):
+        question = "each worker would migrate when it starts. Can that step move to migrate?"
+        app.account.declare("build step", f"migration of {name}", source).ask(question, Risk.FAILURE)
 
 
 def _ask_destructive(entry: Entry, key: str, command: str, use: Callable[[], None]) -> None:
@@ -88,8 +93,13 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
             if other == command:
                 entry.use(f"{kind}.{name}")
                 return
-            if not app.account.used_for(f"{kind}.{name}") and _worker(other) == _worker(command) != "":
-                del table[name]
+            if _worker(other) == _worker(command) != "":
+                sources = {declared.source for declared in app.account.used_for(f"{kind}.{name}")}
+                if not sources:
+                    del table[name]
+                elif entry.source not in sources:
+                    entry.ask(f"{kind}.{name} looks like the same worker. Should `{command}` replace it, or run too?")
+                    return
     if key == "migrate" and not app.account.used_for(key) and MIGRATION.search(command):
         app.keys.pop(key, None)
     if key.startswith("jobs.") and command.startswith("celery ") and not app.image:

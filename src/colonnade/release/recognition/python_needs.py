@@ -17,7 +17,8 @@ from colonnade.release.recognition.account import Risk
 from colonnade.release.recognition.documents import as_table, as_text, read_document, read_text
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.services import add_extension, add_session_feature
-from colonnade.release.recognition.sources import MOST, SKIPPED, Module, python_files, texts_in
+from colonnade.release.recognition.sources import MOST, SKIPPED, Module, name_of, python_files, texts_in
+from colonnade.release.recognition.variables import platform_switches
 from colonnade.release.recognition.volumes import ask_about_sqlite
 
 SESSION_FEATURE = re.compile(
@@ -26,7 +27,7 @@ SESSION_FEATURE = re.compile(
 )
 EXTENSION = re.compile(
     r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
-    r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\b"
+    r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\.db\b"
 )
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
@@ -52,6 +53,18 @@ def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
     urls = ((module, text) for module in modules for text in texts_in(module.tree) if SQLITE.match(text))
     for module, url in islice(urls, 1):
         ask_about_sqlite(app.account.declare("database", url, module.path.relative_to(root).as_posix()))
+
+
+def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """What makes an app fall back to its settings for development."""
+    for module in modules:
+        source = module.path.relative_to(root).as_posix()
+        for name in platform_switches(module):
+            question = "a provider sets it, and the site does not. Does the app use its production settings anyway?"
+            app.account.declare("variable", name, source).ask(question, Risk.FAILURE)
+        if any(name_of(call.func).endswith(("config.from_pyfile", "config.from_envvar")) for call in module.calls):
+            question = "the app reads a file of settings. Is it in the release, with the site's database and key?"
+            app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
 
 
 def _document(path: Path) -> dict[str, Any]:
@@ -82,7 +95,11 @@ def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
 
 
 def _add_front_end(app: FoundApp, root: Path, path: Path) -> None:
-    scripts = as_table(_document(path).get("scripts"))
+    document = _document(path)
+    scripts = as_table(document.get("scripts"))
+    if document.get("dependencies") and not any("build" in name for name in scripts):
+        question = "they are not installed. Does the app serve files from node_modules? Then copy them in build"
+        app.account.declare("build step", "dependencies", path.relative_to(root).as_posix()).ask(question, Risk.FAILURE)
     for name in (name for name in scripts if "build" in name):
         entry = app.account.declare("build step", name, path.relative_to(root).as_posix())
         if name == "build" and path.parent == root / app.path:

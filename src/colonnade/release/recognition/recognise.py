@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 
@@ -9,18 +10,21 @@ from colonnade.errors import UserError
 from colonnade.release.recognition import compose, django, dockerfile, health, web_app
 from colonnade.release.recognition.account import Kind, Risk
 from colonnade.release.recognition.compose_file import read_compose
-from colonnade.release.recognition.deployment_files import deployment_files, list_unread, read_files
-from colonnade.release.recognition.environment import add_variables
+from colonnade.release.recognition.deployment_files import FOR_DEVELOPERS, deployment_files, list_unread, read_files
+from colonnade.release.recognition.documents import read_text
+from colonnade.release.recognition.environment import add_variables, ask_for_missing_parts
+from colonnade.release.recognition.example_variables import read_examples
 from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.python_needs import add_needs, add_sqlite
+from colonnade.release.recognition.python_needs import add_needs, add_outside_settings, add_sqlite
 from colonnade.release.recognition.site_values import database_url
 from colonnade.release.recognition.sources import DEVELOPERS, named_from, read_modules
-from colonnade.release.recognition.stacks import add_conventions
+from colonnade.release.recognition.stacks import add_conventions, ask_about_database
 from colonnade.release.recognition.variables import dialects, variables
 from colonnade.release.recognition.workers import add_workers
 
 PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
 """A project with one of these has its compose file for development."""
+POSTGRES = re.compile(r"image:.*(postgres|postgis|pgvector)")
 
 
 def recognise(root: Path) -> FoundApp | None:
@@ -30,6 +34,7 @@ def recognise(root: Path) -> FoundApp | None:
     if app is None or _is_tool(app, root):
         app = _image_app(root, files)
     if app:
+        ask_for_missing_parts(app)
         list_unread(app, files)
         if app.secrets:
             app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
@@ -42,8 +47,14 @@ def _is_tool(app: FoundApp, root: Path) -> bool:
     return app.path != "." and (root / "Dockerfile").is_file() and any((root / name).is_file() for name in manifests)
 
 
-def _compose_name(root: Path) -> str | None:
-    return next((name for name in compose.FILES if (root / name).is_file()), None)
+def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
+    """One for production or PostgreSQL that stands alone; else compose's default; else the nearest of the others."""
+    names = [str(file) for file in files if re.fullmatch(r"(docker-)?compose.*\.ya?ml", file.name)]
+    default = next((name for name in compose.FILES if name in names), None)
+    # A file without the database only overrides parts of another.
+    others = [name for name in names if not FOR_DEVELOPERS.search(name) and POSTGRES.search(read_text(root / name))]
+    preferred = (name for word in ("prod", "postgres") for name in others if word in name)
+    return next(preferred, default or next(iter(others), None))
 
 
 def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
@@ -60,15 +71,19 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     if url and "DATABASE_URL" in {variable.name for variable in app_variables}:
         app.env["DATABASE_URL"] = url
     read_files(app, root, files)
-    if name := _compose_name(root):
+    if name := _compose_name(root, files):
         try:
             compose.read_services(app, root, read_compose(root, root / name), name)
         except UserError as error:
             question = f"{error.problem}. Which commands, variables and volumes does it have?"
             app.account.declare("file", name, name).ask(question, Risk.FAILURE)
     add_variables(app, root, app_variables)
+    read_examples(app, root)
     add_needs(app, root)
-    if "${DATABASE_" not in str(app.env) and "DATABASE_URL" not in {variable.name for variable in app_variables}:
+    add_outside_settings(app, root, modules)
+    # A variable of compose may be for the image's entry point, which does not run.
+    read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
+    if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
         add_sqlite(app, root, modules)
     _declare_suggested(app)
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
@@ -92,18 +107,23 @@ def _declare_suggested(app: FoundApp) -> None:
 
 def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     app = dockerfile.recognise(root, files)
-    name = None if app and set(PLATFORMS) & set(files) else _compose_name(root)
+    name = None if app and set(PLATFORMS) & set(files) else _compose_name(root, files)
     if name:
         services = read_compose(root, root / name)
-        app = compose.recognise(root, services, name) or app
+        of_compose = compose.recognise(root, services, name)
+        # An example for other people names the published image of this Dockerfile.
+        if of_compose and not (app and "image" in of_compose.image and name not in compose.FILES):
+            app = of_compose
         if app:
             compose.read_services(app, root, services, name)
     if app is None:
         return None
     read_files(app, root, files)
+    add_conventions(app, root)
+    read_examples(app, root)
     if "dockerfile" in app.image:
-        add_conventions(app, root)
         dockerfile.read_dockerfile(app, root)
+    ask_about_database(app, root)
     if "health" not in app.keys:
         health.choose(app, (), "/")
     return app

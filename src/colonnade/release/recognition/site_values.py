@@ -17,10 +17,8 @@ PARTS = {
 BY_NAME = (
     (rf"{DATABASE}_?(?:URL|URI|DSN)|SQLALCHEMY_DATABASE_URI", "${DATABASE_URL}"),
     *((rf"{DATABASE}_?(?:{names})", f"${{DATABASE_{part}}}") for part, names in PARTS.items()),
-    (
-        rf"{CACHE}_?(?:URL|URI|LOCATION)|(?:CELERY|RESULT)_BACKEND|CELERY_BROKER|(?<!USE_)(?<!ENABLE_)REDIS",
-        "${REDIS_URL}",
-    ),
+    (rf"{CACHE}_?(?:URL|URI|LOCATION)|(?:CELERY|RESULT)_BACKEND|CELERY_BROKER", "${REDIS_URL}"),
+    (r"(?<!USE_)(?<!ABLE_)(?<!MOCK_)(?<!FAKE_)(?<!WITH_)(?<!SKIP_)(?<!NO_)REDIS", "${REDIS_URL}"),
     *((rf"(?:REDIS|VALKEY)_?(?:{names})", f"${{VALKEY_{part}}}") for part, names in PARTS.items() if part != "NAME"),
     (r"ALLOWED_HOSTS?", "${DOMAIN}"),
     (r"CSRF_TRUSTED_ORIGINS|SITE_URL", "https://${DOMAIN}"),
@@ -29,7 +27,7 @@ BY_NAME = (
 BY_OWN_NAME = (
     (r"SECRET_KEY(?:_BASE)?", "${SECRET_KEY}"),
     (r"SERVER_NAME|DOMAIN(?:_NAME)?", "${DOMAIN}"),
-    (r"(?:BASE|PUBLIC|FRONTEND)_URL", "https://${DOMAIN}"),
+    (r"(?:APP|BASE|PUBLIC|FRONTEND)_URL", "https://${DOMAIN}"),
 )
 """After a prefix of the app alone: STRIPE_SECRET_KEY and MAILGUN_DOMAIN belong to other services."""
 OWN_PREFIXES = ("", "APP_", "SITE_", "WEB_", "PUBLIC_", "DJANGO_", "FLASK_")

@@ -6,6 +6,7 @@ import re
 from pathlib import Path, PurePosixPath
 
 from colonnade.release.recognition.account import Entry, Kind, Risk
+from colonnade.release.recognition.dockerfile import MANIFESTS
 from colonnade.release.recognition.documents import read_text
 from colonnade.release.recognition.found_app import FoundApp
 from colonnade.release.recognition.processes import add_process
@@ -18,6 +19,7 @@ RAILS_WORKERS = {
     "good_job": "bundle exec good_job start",
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
+DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)""")
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
 
@@ -72,6 +74,21 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_prisma(project, schema)
 
 
+def ask_about_database(app: FoundApp, root: Path) -> None:
+    """For an app with a driver of PostgreSQL, whose framework is not known."""
+    project = _Project(app, root)
+    file = next((name for name in MANIFESTS if DRIVER.search(project.text(name))), None)
+    names = {entry.name for entry in app.account.entries}
+    if file is None or file == "Gemfile":
+        return
+    if "${DATABASE_" not in str(app.env) and "DATABASE_URL" not in names:
+        question = "no file names its variables. Does the app read DATABASE_URL? If not, add its variables to env"
+        project.declare("database", "connection", file).ask(question, Risk.FAILURE)
+    if "migrate" not in app.keys and not any(name.startswith("migration") for name in names):
+        question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
+        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
+
+
 def _add_rails(project: _Project, gems: list[str]) -> None:
     app, file = project.app, "Gemfile" if gems else "config/database.yml"
     if "command" not in app.keys:
@@ -79,7 +96,11 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         project.suggest("setting", "entrypoint", "", file)
         project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
-    if project.text("config/credentials.yml.enc") or project.text("config/credentials/production.yml.enc"):
+    has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
+    if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
+        question = "the project deploys without it. Does the app read its credentials? Then add it to secrets"
+        project.declare("variable", "RAILS_MASTER_KEY", "config/credentials.yml.enc").ask(question)
+    elif has_credentials:
         project.require_secret("RAILS_MASTER_KEY", "config/credentials.yml.enc")
     project.suggest("variable", "env.SECRET_KEY_BASE", "${SECRET_KEY}", file)
     add_writable(app, project.declare("volume", "log and tmp", file), ("log", "tmp"))
@@ -90,7 +111,7 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
     for gem in (gem for gem in gems if gem in RAILS_WORKERS):
         if not any(re.search(f"{gem}|jobs", command) for command in app.processes.values()):
             add_process(app, gem, RAILS_WORKERS[gem], project.source(file))
-    databases = project.text("config/database.yml")
+    databases = "".join(project.text(f"config/database.yml{suffix}") for suffix in ("", ".sample", ".example"))
     pattern = r"adapter:\s*(\w+)"
     adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
     project.add_database(adapters, "config/database.yml")
@@ -110,6 +131,9 @@ def _add_laravel(project: _Project) -> None:
     project.require_secret("APP_KEY", file)
     for name, value in (("DB_CONNECTION", "pgsql"), ("DB_URL", "${DATABASE_URL}"), ("APP_URL", "https://${DOMAIN}")):
         project.suggest("variable", f"env.{name}", value, file)
+    if re.search(r"SESSION_DRIVER', *'file'", project.text("config/session.php")) and "SESSION_DRIVER" not in app.env:
+        question = "sessions in files are lost from one worker to the next. Can env set it to redis or database?"
+        project.declare("variable", "SESSION_DRIVER", "config/session.php").ask(question, Risk.FAILURE)
     add_writable(app, project.declare("volume", "caches and logs", file), LARAVEL_FOLDERS)
     keep_folder(app, project.declare("volume", "storage/app", file))
     if (project.folder / "app/Jobs").is_dir() and not re.search("queue:|horizon", " ".join(app.processes.values())):

@@ -13,6 +13,7 @@ from colonnade.release.recognition.sources import Module, argument, name_of, tex
 READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "config")
 """`config` is python-decouple's."""
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
+OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
 WITH_PASSWORD = re.compile(r"://[^/\s]*:[^/\s]*@")
 
 
@@ -30,6 +31,8 @@ class Variable:
     """It is read only while this variable is on, which it is not by default."""
     is_confidential: bool = False
     """The project keeps it with its secrets."""
+    is_example: bool = False
+    """`value` only shows what it may be."""
 
 
 def is_secret(name: str, value: str | None) -> bool:
@@ -52,6 +55,12 @@ def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
 
 def _need(variable: Variable) -> tuple[bool, bool]:
     return variable.required and not variable.switch, variable.required
+
+
+def platform_switches(module: Module) -> list[str]:
+    """Variables by which it finds out whether it runs at a provider."""
+    names = (*_looked_for(module), *(variable.name for _, variable in _of_module(module)))
+    return [name for name in dict.fromkeys(names) if name and OF_PLATFORM.fullmatch(name)]
 
 
 def dialects(module: Module) -> Iterator[str]:

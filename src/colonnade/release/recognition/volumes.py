@@ -28,6 +28,8 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str) -> None:
             entry.leave_out("each release has its own packages and assets")
         elif SCRATCH.fullmatch(name):
             _add_scratch(app, entry)
+        elif name == ".env":
+            entry.ask("the site has no such file. Are its variables in env and secrets?", Risk.FAILURE)
         elif DATABASE.search(folder):
             ask_about_sqlite(entry)
         elif "ro" in options or (is_of_host and PurePosixPath(folder).suffix):
