@@ -71,7 +71,7 @@ AREAS = {
         "release/build/dockerignore onhost/layers",
     ),
     "machines": Area(
-        _in("golden", "accepted") + _in("lab", "machines disk firewall thirty_machines"),
+        _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
     ),
     "model": Area(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Annotated, Any
 from urllib.parse import urlsplit
 
@@ -26,7 +27,8 @@ def _url(text: str) -> str:
         fits = parts.scheme in PORTS and bool(parts.hostname) and (parts.port or 1) > 0 and text.isprintable()
     except ValueError:
         fits = False
-    if not fits:
+    # Alertmanager refuses these, which Python takes.
+    if not fits or re.search(r"^ |%(?![0-9A-Fa-f]{2})|//[^/?#]*[ \\^`{|}]", text):
         raise wrong_value(f'expected a URL, got "{text}"', 'write it as "https://hooks.example.com/alerts"')
     return text
 
