@@ -90,7 +90,7 @@ AREAS = {
     ),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
-        "release/build release/recognition",
+        "release/build recognition",
     ),
     "scaling": Area("lab/scaling " + _in("lab", "two_debians"), "apply/decommission apply/new_servers spec/scaling"),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls"),

@@ -9,7 +9,7 @@ import pytest
 
 from colonnade.cli.init import init
 from colonnade.spec import load, starter
-from tests.release.recognition.test_django import SET, SQLITE
+from tests.recognition.test_django import SET, SQLITE
 
 FLASK = "from flask import Flask\napp = Flask(__name__)\n@app.get('/healthz')\ndef healthz(): ...\n"
 

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from colonnade.lab import apt_sources, host, image
-from colonnade.release.recognition import compose_file
-from colonnade.release.recognition.compose_file import read_compose
-from colonnade.release.recognition.interpolation import assignments
-from tests.release.recognition.projects import initialised, write
+from colonnade.recognition import compose_file
+from colonnade.recognition.compose_file import read_compose
+from colonnade.recognition.interpolation import assignments
+from tests.recognition.projects import initialised, write
 
 pytestmark = pytest.mark.lab
 

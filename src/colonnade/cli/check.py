@@ -15,9 +15,9 @@ from colonnade.cli.output.findings import exit_code
 from colonnade.design.plan_notes import plan_notes
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
+from colonnade.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.release.build.check import check as check_app
 from colonnade.release.build.uv import UnreachableError
-from colonnade.release.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates

@@ -12,12 +12,12 @@ from colonnade.cli.common.options import OutputOption
 from colonnade.cli.common.session import log, print_json
 from colonnade.cli.output.init import as_document, left_out_lines, question_lines
 from colonnade.errors import UserError
+from colonnade.recognition.deployment_files import deployment_files
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.recognise import recognise
+from colonnade.recognition.spec_text import spec_text
+from colonnade.recognition.valid_keys import drop_invalid
 from colonnade.release.build.requirements import has_requirements
-from colonnade.release.recognition.deployment_files import deployment_files
-from colonnade.release.recognition.found_app import FoundApp
-from colonnade.release.recognition.recognise import recognise
-from colonnade.release.recognition.spec_text import spec_text
-from colonnade.release.recognition.valid_keys import drop_invalid
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.sqlite_files import local_database_note

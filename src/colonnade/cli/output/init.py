@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from colonnade.release.recognition.account import Entry
-from colonnade.release.recognition.found_app import FoundApp
+from colonnade.recognition.account import Entry
+from colonnade.recognition.found_app import FoundApp
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""

@@ -89,3 +89,11 @@ def _is_whole(match: re.Match[str], name: str, is_folder: bool) -> bool:
         return match.end("ps_d") == len(name)
     # `a/**` is what is in the folder, and not the folder.
     return not is_folder or match.end() < len(name)
+
+
+def is_environment(folder: Path) -> bool:
+    """Whether it is a virtual environment, which may have any name; False for another user's folder."""
+    try:
+        return (folder / "pyvenv.cfg").exists()
+    except PermissionError:
+        return False

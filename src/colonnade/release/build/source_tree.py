@@ -16,10 +16,9 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.release.build.archive import Member, executable
 from colonnade.release.build.entry_point import missing_entry_point
-from colonnade.release.build.ignore import deciding, ignored, rules
+from colonnade.release.build.ignore import deciding, ignored, is_environment, rules
 from colonnade.release.build.own_files import is_own
 from colonnade.release.build.private_files import is_private
-from colonnade.release.recognition.sources import is_environment
 
 if TYPE_CHECKING:
     from colonnade.release.build.ignore import Rule

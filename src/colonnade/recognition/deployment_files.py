@@ -1,0 +1,73 @@
+"""Files that describe a deployment. Each is read, or listed as open."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Sequence
+from itertools import islice
+from pathlib import Path, PurePosixPath
+
+from colonnade.errors import UserError
+from colonnade.recognition import platforms, process_lists
+from colonnade.recognition.account import Risk
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.sources import MOST_FOLDERS, SKIPPED
+from colonnade.release.build.ignore import is_environment
+
+Reader = Callable[[FoundApp, Path, str], None]
+READERS: dict[str, Reader] = {
+    r"config/deploy\.yml": platforms.read_kamal,
+    r"fly\.toml": platforms.read_fly,
+    r"Procfile": process_lists.read_procfile,
+    r"app\.json": platforms.read_app_json,
+    r"(.*/)?[^/]*uwsgi[^/]*\.ini": process_lists.read_uwsgi,
+    r"(.*/)?supervisord?[^/]*(/[^/]*)?\.(conf|ini)": process_lists.read_supervisord,
+}
+"""By the path from the project's folder. Where two files disagree, the earlier one counts."""
+OTHERS = re.compile(
+    r"(.*/)?((docker-)?compose[^/]*\.ya?ml|([^/]*\.)?(Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
+    r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
+    r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab|[^/]*\.(cron|service|timer)"
+    r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
+)
+FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e)([./_-]|$)")
+DEEPEST = 3
+
+
+def deployment_files(root: Path) -> list[PurePosixPath]:
+    """Nearest to the root first, and those for developers last."""
+    known = re.compile("|".join((*READERS, OTHERS.pattern)))
+    files = list[PurePosixPath]()
+    for folder, folders, names in islice(os.walk(root), MOST_FOLDERS):
+        relative = PurePosixPath(Path(folder).relative_to(root))
+        skipped = (*SKIPPED, "vendor", "deps") if len(relative.parts) < DEEPEST else tuple(folders)
+        folders[:] = [n for n in folders if n not in skipped and n[0] != "." and not is_environment(Path(folder, n))]
+        files += [relative / name for name in names if known.fullmatch(str(relative / name))]
+    return sorted(files, key=lambda file: (bool(FOR_DEVELOPERS.search(str(file))), len(file.parts), file))
+
+
+def read_files(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> None:
+    for pattern, read in READERS.items():
+        for source in (str(file) for file in files if re.fullmatch(pattern, str(file))):
+            # Expo has an app.json too.
+            if FOR_DEVELOPERS.search(source) or '"expo"' in read_text(root / source):
+                continue
+            entry = app.account.declare("file", source, source)
+            try:
+                read(app, root, source)
+            except UserError as error:
+                entry.ask(f"{error.problem}. Which commands, variables and volumes does it have?", Risk.FAILURE)
+            else:
+                entry.use("apps.web")
+
+
+def list_unread(app: FoundApp, files: Sequence[PurePosixPath]) -> None:
+    listed = {entry.name for entry in app.account.entries if entry.kind == "file"}
+    for source in (str(file) for file in files if str(file) not in listed):
+        entry = app.account.declare("file", source, source)
+        if FOR_DEVELOPERS.search(source):
+            entry.leave_out("its name says that it is for development")
+        else:
+            entry.ask("init does not read it. Does it have commands, variables or volumes that the site needs?")

@@ -1,0 +1,143 @@
+"""Django projects: found by manage.py, and served with settings of their own beside it."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterable
+from pathlib import Path, PurePosixPath
+
+from colonnade.recognition import health
+from colonnade.recognition.django_files import Settings, add_media, review_settings
+from colonnade.recognition.django_settings import DATABASE, site_settings
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.settings_modules import (
+    SETTINGS,
+    settings_chain,
+    settings_for_servers,
+    settings_module,
+)
+from colonnade.recognition.sources import Module, argument, name_of, named_from, text_of, texts_in
+from colonnade.recognition.workers import installed_apps
+from colonnade.release.build.app_servers import SITE_SETTINGS
+
+MOST = 1000
+"""Pages."""
+
+
+def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
+    """The project nearest to the root. One that is packaged has no manage.py, and django-admin does the same."""
+    manage = next((module for module in modules if module.path.name == "manage.py"), None)
+    entry = _entry(modules)
+    folder = manage.path.parent if manage else entry.folder if entry else root
+    # There Python imports from, with or without __init__.py in the packages.
+    project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
+    entry = _entry(project_modules)
+    settings = settings_module(entry) or settings_module(manage)
+    if entry is None or settings is None:
+        return None
+    settings = settings_for_servers(settings, project_modules)
+    app = FoundApp("Django", folder.relative_to(root).as_posix())
+    kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
+    web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
+    app.put(web, kind, f"{entry.name}:application")
+    chain = settings_chain(folder, settings)
+    own = Settings(root, chain)
+    _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
+    review_settings(app, own)
+    pages, admin = _routes(project_modules, chain)
+    health.choose(app, pages, login=admin)
+    return app
+
+
+def installed(root: Path, app: FoundApp) -> tuple[str, ...]:
+    """INSTALLED_APPS, as far as they are texts."""
+    folder = root / app.path
+    names = [m.values for m in settings_chain(folder, _project_settings(app))]
+    lists = ("INSTALLED_APPS", "DJANGO_APPS", "THIRD_PARTY_APPS", "LOCAL_APPS")
+    return installed_apps(values[name] for values in names for name in lists if name in values)
+
+
+def _project_settings(app: FoundApp) -> str:
+    text = app.files[PurePosixPath(app.path) / SITE_SETTINGS]
+    named = re.search(r"^from (\S+) import \*", text, re.MULTILINE)
+    return named[1] if named else ""
+
+
+def _entry(modules: Iterable[Module]) -> Module | None:
+    """wsgi.py; asgi.py where it does what WSGI cannot."""
+    by_name = dict[str, Module]()
+    for module in modules:
+        if module.path.name in ("wsgi.py", "asgi.py") and "application" in module.values:
+            by_name.setdefault(module.path.stem, module)
+    asgi = by_name.get("asgi")
+    if asgi and any(name_of(call.func).endswith("ProtocolTypeRouter") for call in asgi.calls):
+        return asgi
+    return by_name.get("wsgi") or asgi
+
+
+def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, ...], manage: str) -> None:
+    """The project's own settings are written for a developer's computer: the site's are in a file beside manage.py."""
+    values = own.values
+    texts = {text for module in own.chain for text in texts_in(module.tree)}
+    spatial = any("postgis" in text or "spatialite" in text for text in texts)
+    url = add_media(app, own, modules) if "MEDIA_ROOT" in values and not _stores_elsewhere(values) else None
+    text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
+    if "node_modules" in texts:
+        app.remarks.append(
+            "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"
+        )
+    app.files[PurePosixPath(app.path) / SITE_SETTINGS] = text
+    names = ("DOMAIN", *DATABASE)
+    app.env |= {SETTINGS: SITE_SETTINGS.removesuffix(".py"), **{name: f"${{{name}}}" for name in names}}
+    app.keys |= {
+        "static": "staticfiles",
+        "collect": f"{manage} collectstatic --noinput",
+        "migrate": f"{manage} migrate --noinput",
+    }
+    if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
+        app.keys["collect"] += f" && {manage} compress --force"
+        app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
+
+
+def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:
+    """In an object store, by django-storages."""
+    settings = (values[name] for name in ("STORAGES", "DEFAULT_FILE_STORAGE") if name in values)
+    return any(text.startswith("storages.") for value in settings for text in texts_in(value))
+
+
+def _has_static_elsewhere(values: dict[str, ast.expr]) -> bool:
+    storages = values.get("STORAGES")
+    entries = zip(storages.keys, storages.values, strict=True) if isinstance(storages, ast.Dict) else ()
+    return any(
+        text_of(key) == "staticfiles" and any(text.startswith("storages.") for text in texts_in(value))
+        for key, value in entries
+    )
+
+
+def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[list[str], str | None]:
+    """Pages of the URL configuration, and the admin's login, which needs no database."""
+    root = next((text_of(m.values["ROOT_URLCONF"]) for m in reversed(chain) if "ROOT_URLCONF" in m.values), None)
+    by_name = {module.name: module for module in modules}
+    pages, admin, left = list[str](), list[str](), [(root, "/")]
+    while left and len(pages) < MOST:
+        name, prefix = left.pop()
+        for call in by_name[name].calls if name in by_name else ():
+            path = _literal(argument(call, 0, "route"))
+            if name_of(call.func) not in ("path", "re_path", "url") or path is None or re.search(r"[<(\[\\]", path):
+                continue
+            page, view = f"{prefix}{path.strip('^$')}", argument(call, 1, "view")
+            if isinstance(view, ast.Call) and name_of(view.func) == "include":
+                left.append((text_of(argument(view, 0, "arg")), page))
+            elif name_of(view).endswith("site.urls"):
+                admin.append(f"{page}login/")
+            else:
+                pages.append(page)
+    return pages, next(iter(admin), None)
+
+
+def _literal(node: ast.expr | None) -> str | None:
+    """A path; what is computed in front of it is empty in most installations."""
+    if isinstance(node, ast.JoinedStr):
+        return "".join(text_of(part) or "" for part in node.values)
+    return "" if isinstance(node, ast.Name) else text_of(node)

@@ -1,0 +1,174 @@
+"""A Django project's media and static files, and the settings that its own would get wrong on a site."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from colonnade.recognition.account import Risk
+from colonnade.recognition.environment import open_mail_port
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.mounts import absolute
+from colonnade.recognition.site_values import LOCAL
+from colonnade.recognition.sources import Module, argument, name_of, text_of, texts_in
+from colonnade.recognition.uploads import uploads_folder
+from colonnade.recognition.variables import literal
+
+REPLACED = ("MEDIA_ROOT", "STATIC_ROOT", "STATIC_URL", "SECRET_KEY", "DEBUG")
+"""By the settings for the site, after the project's have run."""
+LOGIN = re.compile(r"(login|permission|staff_member)_required|(Login|Permission)RequiredMixin|IsAuthenticated")
+GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
+
+
+class Settings:
+    """The modules of a project's settings, the innermost first."""
+
+    def __init__(self, root: Path, chain: tuple[Module, ...]) -> None:
+        self.root, self.chain = root, chain
+        self.values = {name: value for module in chain for name, value in module.values.items()}
+
+    def module_of(self, name: str) -> Module:
+        return next(module for module in reversed(self.chain) if name in module.values)
+
+    def source(self, name: str) -> str:
+        return self.module_of(name).path.relative_to(self.root).as_posix()
+
+    def default(self, name: str) -> str | None:
+        """A literal, or the default of the variable that it is read from."""
+        value = self.values.get(name)
+        if isinstance(value, ast.Call) and name_of(value.func) in ("int", "bool", "str") and value.args:
+            value = value.args[0]
+        return literal(argument(value, 1, "default") if isinstance(value, ast.Call) else value)
+
+
+def add_media(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> str | None:
+    """Returns MEDIA_URL. nginx serves the folder there only if the project leaves that to a web server."""
+    app.uploads = uploads_folder(settings.chain) or "media"
+    app.account.declare("volume", "MEDIA_ROOT", settings.source("MEDIA_ROOT")).use("uploads")
+    if "MEDIA_URL" not in settings.values:
+        app.remarks.append("there is no MEDIA_URL, so nginx does not serve the uploads")
+        return None
+    stated = settings.default("MEDIA_URL") or ""
+    is_path = re.fullmatch(r"/?[\w.~-]+(/[\w.~-]+)*/", stated)
+    url = f"/{stated.lstrip('/')}" if is_path else "/media/"
+    entry = app.account.declare("setting", "MEDIA_URL", settings.source("MEDIA_URL"))
+
+    def publish() -> None:
+        app.uploads_url = url
+        entry.use("uploads")
+        app.remarks.append(f"uploads are public: nginx serves every file below {url} to everybody, without a login")
+
+    if any(_has_route_below(module, url) for module in modules):
+        entry.leave_out(f"the project has its own route below {url}, so the app decides who gets a file")
+    elif not is_path or any(map(_guards_files, modules)) or _has_documents_and_logins(modules):
+        entry.ask(f"some uploads may be private. May nginx serve all to everybody at {url}?", Risk.EXPOSURE, publish)
+    else:
+        publish()
+    return url
+
+
+def _has_route_below(module: Module, url: str) -> bool:
+    for call in module.calls:
+        name, route = name_of(call.func).rpartition(".")[2], argument(call, 0, "route")
+        if name in ("path", "re_path", "url") and route:
+            if "MEDIA_URL" in ast.unparse(route) or any(f"/{t.lstrip('^/')}".startswith(url) for t in texts_in(route)):
+                return True
+        elif name == "static" and route and "MEDIA_URL" in ast.unparse(route) and argument(call, 1, "view"):
+            return True
+    return False
+
+
+def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
+    """An ImageField is mostly for everybody. A FileField of an app with logins may hold a contract."""
+    has_documents = any(name_of(call.func).endswith("models.FileField") for module in modules for call in module.calls)
+    names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
+    return has_documents and any(LOGIN.fullmatch(name) for name in names)
+
+
+def _guards_files(module: Module) -> bool:
+    """Whether it hands out files itself, which a project does to check who asks."""
+    if any(name_of(call.func).endswith("FileResponse") for call in module.calls):
+        return True
+    names = (name_of(call.func) for call in module.calls)
+    return any(GUARDS.search(text) for text in (*names, *texts_in(module.tree)))
+
+
+def review_settings(app: FoundApp, settings: Settings) -> None:
+    for name, value in settings.values.items():
+        used = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} - {name}
+        question = None
+        if name in REPLACED or not name.isupper():
+            continue
+        if old := [other for other in REPLACED if other in used and not (other == "DEBUG" and _is_off(settings))]:
+            question = f"it is computed from your {old[0]}, which the site replaces later. Is it right on the site?"
+        elif LOCAL.search(text_of(value) or "") or (name == "CACHES" and _names_localhost(value)):
+            question = "it names localhost. What is its value on the site?"
+        if question:
+            entry = app.account.declare("setting", name, settings.source(name))
+            entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)
+    if "EMAIL_PORT" in settings.values:
+        open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
+    _review_static_folders(app, settings)
+    for module in settings.chain:
+        for name in _missing_imports(module):
+            entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
+            entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)
+
+
+def _source(settings: Settings, module: Module) -> str:
+    return module.path.relative_to(settings.root).as_posix()
+
+
+def _is_off(settings: Settings) -> bool:
+    """DEBUG is off already, or comes from a variable that the spec turns off."""
+    return literal(settings.values.get("DEBUG")) != "True"
+
+
+def _names_localhost(value: ast.expr) -> bool:
+    """Defaults of variables do not count."""
+    tables = (node for node in ast.walk(value) if isinstance(node, ast.Dict))
+    return any(LOCAL.search(text_of(item) or "") for table in tables for item in table.values)
+
+
+def _missing_imports(module: Module) -> Iterator[str]:
+    """Modules of the project itself. An import below `try` or `if` is optional."""
+    for node in (node for node in module.tree.body if isinstance(node, ast.ImportFrom)):
+        name = absolute(module, node)
+        path = module.folder / name.replace(".", "/")
+        is_own = node.level or ("." in name and (module.folder / name.partition(".")[0]).is_dir())
+        if name and is_own and not path.is_dir() and not path.with_suffix(".py").is_file():
+            yield name
+
+
+def _review_static_folders(app: FoundApp, settings: Settings) -> None:
+    folders = settings.values.get("STATICFILES_DIRS")
+    for node in folders.elts if isinstance(folders, ast.List | ast.Tuple) else ():
+        folder = _path(node, settings, settings.module_of("STATICFILES_DIRS"))
+        if folder and not folder.resolve().is_relative_to((settings.root / app.path).resolve()):
+            question = f'it is outside of path = "{app.path}", so it is not shipped. Can it move there?'
+            name = f"STATICFILES_DIRS {folder.name}"
+            app.account.declare("setting", name, settings.source("STATICFILES_DIRS")).ask(question, Risk.FAILURE)
+
+
+def _path(node: ast.expr, settings: Settings, module: Module, depth: int = 0) -> Path | None:
+    """The value of an expression of pathlib or os.path; None for any other."""
+
+    def inner(part: ast.expr, home: Module = module) -> Path | None:
+        return _path(part, settings, home, depth + 1) if depth < 20 else None
+
+    match node:
+        case ast.Name(id="__file__"):
+            return module.path
+        case ast.Name(id=name) if name in settings.values:
+            return inner(settings.values[name], settings.module_of(name))
+        case ast.BinOp(left, ast.Div(), ast.Constant(str(part))):
+            return (base := inner(left)) and base / part
+        case ast.Attribute(value, "parent") | ast.Call(ast.Attribute(attr="dirname"), [value]):
+            return (base := inner(value)) and base.parent
+        case ast.Call(ast.Attribute(value, "resolve" | "absolute")):
+            return inner(value)
+        case ast.Call(function, [first, *parts]) if re.search(r"(Path|str|join|abspath|realpath)$", name_of(function)):
+            return (base := inner(first)) and base.joinpath(*(text_of(part) or "" for part in parts))
+    return None

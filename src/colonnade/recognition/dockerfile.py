@@ -1,0 +1,180 @@
+"""Apps of any language: what their Dockerfile tells."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from glob import escape
+from pathlib import Path, PurePosixPath
+
+from colonnade.recognition.account import Risk
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.health import forget_fallback
+from colonnade.recognition.interpolation import interpolate
+from colonnade.recognition.processes import DESTRUCTIVE, ask_about_migration
+from colonnade.recognition.services import role_of
+from colonnade.recognition.volumes import UPLOADS, add_volumes, add_writable, ask_about_sqlite, keep_folder
+
+NAMES = ("Dockerfile", "Containerfile")
+MANIFESTS = ("package.json", "go.mod", "Gemfile", "composer.json", "mix.exs", "Cargo.toml", "pom.xml")
+PAGE = re.compile(r"https?://[^/\s'\"]+(/[A-Za-z0-9/_.-]+)")
+OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
+"""Folders that the image gives to its user, which writes there."""
+APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
+Stage = list[tuple[str, str]]
+"""Instructions with their arguments, after those of the stage that it is built on."""
+
+
+def recognise(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    """By the Dockerfile in the root, else the nearest one with a port: others build packages or tools."""
+    candidates = (file for file in files if file.name in NAMES and not role_of(file.parent.name))
+    file = min(candidates, key=lambda f: bool(f.parent.name) and "EXPOSE" not in read_text(root / f), default=None)
+    if file is None:
+        return None
+    is_own_project = any((root / file.parent / name).is_file() for name in MANIFESTS)
+    context = file.parent if is_own_project else PurePosixPath()
+    app = FoundApp("Dockerfile", str(context))
+    app.put(app.account.declare("file", str(file), str(file)), "dockerfile", str(file.relative_to(context)))
+    if file.parent.name:
+        question = f'the image is built from the folder "{context}". Is that right? If not, change path and dockerfile'
+        app.account.declare("build step", "context", str(file)).ask(question)
+    return app
+
+
+def read_dockerfile(app: FoundApp, root: Path) -> None:
+    """Port, health page and folders of the stage that runs."""
+    source = str(PurePosixPath(app.path) / str(app.image["dockerfile"]))
+    if not any(entry.name == source for entry in app.account.entries):
+        app.account.declare("file", source, source).use("dockerfile")
+    stage = _stage(app, root)
+
+    def arguments(instruction: str) -> list[str]:
+        return [argument for name, argument in stage if name == instruction]
+
+    values = _values(stage)
+    add_ports(app, interpolate(" ".join(arguments("EXPOSE")[::-1]), values).split(), source)
+    for name, value in values.items():
+        if re.search(r"(?i)^sqlite", value) and name not in app.env and not name.endswith("VERSION"):
+            ask_about_sqlite(app.account.declare("variable", name, source))
+    add_volumes(app, re.findall(r"/[^\s\",\]]*", " ".join(arguments("VOLUME"))), source)
+    for folder in " ".join(OWNED.findall("\n".join(arguments("RUN")))).split():
+        _add_owned(app, folder, source)
+    _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
+    add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
+    start = "" if "command" in app.keys else default_command(app, root)
+    if DESTRUCTIVE.search(start.lower()):
+        question = f"`{start}` may change or delete data each time a worker starts. Is it safe? If not, set command"
+        entry = app.account.declare("process", "CMD", source)
+        entry.ask(question, Risk.DESTRUCTIVE)
+    else:
+        ask_about_migration(app, "CMD", start, source)
+    if "entrypoint" not in app.image:
+        _review_entry_point(app, root, _words(" ".join(arguments("ENTRYPOINT")[-1:])), source)
+    reads_port = "PORT" in values or re.search(r"PORT|rails server|puma", app.keys.get("command", start))
+    if not reads_port and not any(entry.kind == "port" and "mail" not in entry.name for entry in app.account.entries):
+        app.account.declare("port", "of the app", source).ask(
+            "no file names it. Does the app read $PORT? If not, set port"
+        )
+
+
+def _values(stage: Stage) -> dict[str, str]:
+    """Of ARG and ENV."""
+    values = dict[str, str]()
+    for argument in (argument for name, argument in stage if name in ("ARG", "ENV")):
+        pairs = re.findall(r"""(\w+)=["']?([^\s"']*)""", argument) or re.findall(r"^(\w+)\s+(.*)", argument)
+        values |= {name: interpolate(value, values)[:200] for name, value in pairs}
+    return values
+
+
+def _review_entry_point(app: FoundApp, root: Path, words: str, source: str) -> None:
+    """Every command of the spec starts through it."""
+    names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint", word)]
+    paths = (
+        path for name in names for depth in range(3) for path in (root / app.path).glob("*/" * depth + escape(name))
+    )
+    script = re.sub(r"(?m)^\s*#.*", "", next(map(read_text, paths), ""))
+    ask_about_migration(app, "ENTRYPOINT", script, source)
+    takes_commands = not words or re.search(r"\$\{?[@*1]|\btini|dumb-init|\bexec$", f"{script} {words}")
+    if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
+        question = f'`{words}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
+        app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
+
+
+def _words(argument: str) -> str:
+    return " ".join(re.findall(r'[^\s",\[\]]+', argument))
+
+
+def _stage(app: FoundApp, root: Path) -> Stage:
+    stages = read_stages(read_text(root / app.path / str(app.image.get("dockerfile", ""))))
+    return stages.get(str(app.image.get("target")).lower()) or next(reversed(stages.values()), [])
+
+
+def default_command(app: FoundApp, root: Path) -> str:
+    """The words of CMD; empty where the app has no Dockerfile, or that has none."""
+    return _words(dict(_stage(app, root)).get("CMD", ""))
+
+
+def _add_owned(app: FoundApp, folder: str, source: str) -> None:
+    if folder == ".":
+        return
+    entry = app.account.declare("volume", folder, source)
+    if app.uploads and app.uploads.startswith(f"{folder}/"):
+        entry.leave_out(f"{app.uploads} in it is kept")
+    elif UPLOADS.search(folder) or PurePosixPath(folder).name == "data":
+        keep_folder(app, entry)
+    else:
+        add_writable(app, entry, [folder])
+
+
+def _add_base_image(app: FoundApp, image: str, source: str) -> None:
+    if re.search(r"(^|/)php:.*apache", image):
+        add_writable(app, app.account.declare("setting", f"FROM {image}", source), APACHE)
+    elif re.search(r"(^|/)php:.*fpm", image):
+        question = "PHP-FPM does not speak HTTP. Does the image also start a web server?"
+        app.account.declare("setting", f"FROM {image}", source).ask(question, Risk.FAILURE)
+    elif re.search(r"nginx|httpd|apache|openresty", image):
+        question = "the image is read-only, and its server writes a PID file and caches. Which folders go in writable?"
+        app.account.declare("setting", f"FROM {image}", source).ask(question, Risk.FAILURE)
+
+
+def add_ports(app: FoundApp, ports: Sequence[str], source: str) -> None:
+    """The first one is taken for HTTP."""
+    for stated in ports:
+        entry, port = app.account.declare("port", stated, source), container_port(stated)
+        if not app.image:
+            entry.leave_out("the site gives each worker its port")
+        elif port is None:
+            entry.ask("a variable holds it. Does the app read $PORT? If not, set port")
+        else:
+            app.put(entry, "port", port)
+
+
+def container_port(stated: str) -> int | None:
+    """None where a variable without a default says it."""
+    match = re.search(r"(?:^|:)(\d{1,5})(?:-\d+)?(?:/\w+)?$", stated)
+    return int(match[1]) if match else None
+
+
+def add_health_check(app: FoundApp, check: str, source: str) -> None:
+    """`check` is a command that requests a page, or the page's path."""
+    page = PAGE.search(check) or re.fullmatch(r"(/[\w/.-]*)", check)
+    if page:
+        forget_fallback(app)
+        app.put(app.account.declare("setting", "health check", source), "health", page[1])
+    elif check:
+        app.account.declare("setting", "health check", source).leave_out("it requests no page")
+
+
+def read_stages(text: str) -> dict[str, Stage]:
+    """By name, or by number for those without one."""
+    stages, stage = dict[str, Stage](), Stage()
+    for line in re.sub(r"\\[ \t]*\n", " ", re.sub(r"(?m)^[ \t]*#.*\n", "", text)).splitlines():
+        match = re.fullmatch(r"\s*(\w+)\s+(?:--platform=\S+\s+)?(\S.*)", line)
+        if match and match[1].upper() == "FROM":
+            base, *rest = match[2].split()
+            stage = list(stages.get(base.lower(), [("FROM", base)]))
+            stages[rest[-1].lower() if rest else str(len(stages))] = stage
+        elif match:
+            stage.append((match[1].upper(), match[2]))
+    return stages

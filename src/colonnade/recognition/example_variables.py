@@ -1,0 +1,28 @@
+"""Files such as `.env.example`: they name the variables of an app, with values for a developer."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.environment import add_variables
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.interpolation import assignments
+from colonnade.recognition.variables import Variable
+
+EXAMPLE = r"(?:example|sample|template|dist)"
+FILE = re.compile(rf"(?i)(?:[\w-]*\.)?env(?:\.prod\w*)?[.-]{EXAMPLE}|\.?{EXAMPLE}\.env")
+
+
+def read_examples(app: FoundApp, root: Path) -> None:
+    """Only the site's own values go into the spec."""
+    for path in sorted(path for path in root.iterdir() if FILE.fullmatch(path.name)):
+        entry = app.account.declare("file", path.name, path.name)
+        if not app.image:
+            entry.leave_out("the source tells which variables the app reads")
+            continue
+        known = {other.name for other in app.account.entries if other.kind == "variable"}
+        values = {name: value for name, value in assignments(read_text(path)).items() if name not in known}
+        add_variables(app, root, [Variable(n, path.name, value, False, is_example=True) for n, value in values.items()])
+        entry.ask("its values are examples, so the spec has only those that the site knows. Which others are needed?")

@@ -1,0 +1,111 @@
+"""What a Python app needs besides its source: a version of Python, packages, a front end, features of PostgreSQL."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+from packaging.specifiers import InvalidSpecifier, SpecifierSet
+
+from colonnade.errors import UserError
+from colonnade.recognition.account import Risk
+from colonnade.recognition.documents import as_table, as_text, read_document, read_text
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.services import add_extension, add_session_feature
+from colonnade.recognition.sources import MOST, SKIPPED, Module, name_of, python_files, texts_in
+from colonnade.recognition.variables import platform_switches
+from colonnade.recognition.volumes import ask_about_sqlite
+from colonnade.release.build.wheels import DEBIAN_13
+
+SESSION_FEATURE = re.compile(
+    r"\bpg_(?:try_)?advisory_lock\b|(?:(?<=import )|(?<=from ))(?:django_pglocks|pglock|procrastinate|pgpubsub)\b"
+    r"|(?<=[\"'])LISTEN(?= )"
+)
+EXTENSION = re.compile(
+    r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
+    r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\.db\b"
+)
+SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
+LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
+
+
+def add_needs(app: FoundApp, root: Path) -> None:
+    for folder in dict.fromkeys((root / app.path, root)):
+        _add_project_file(app, root, folder / "pyproject.toml")
+        _add_front_end(app, root, folder / "package.json")
+    seen = set[str]()
+    for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
+        text, source = read_text(path), path.relative_to(root).as_posix()
+        features = dict.fromkeys(SESSION_FEATURE.findall(text), add_session_feature)
+        extensions = ("".join(groups).lower() for groups in EXTENSION.findall(text))
+        features |= {"postgis" if name == "gis" else name: add_extension for name in extensions}
+        for name in sorted(features.keys() - seen):
+            features[name](app, name, source)
+        seen |= features.keys()
+
+
+def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """For an app that reads no variable of the site's database."""
+    urls = ((module, text) for module in modules for text in texts_in(module.tree) if SQLITE.match(text))
+    for module, url in islice(urls, 1):
+        ask_about_sqlite(app.account.declare("database", url, module.path.relative_to(root).as_posix()))
+
+
+def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """What makes an app fall back to its settings for development."""
+    for module in modules:
+        source = module.path.relative_to(root).as_posix()
+        for name in platform_switches(module):
+            question = "a provider sets it, and the site does not. Does the app use its production settings anyway?"
+            app.account.declare("variable", name, source).ask(question, Risk.FAILURE)
+        if any(name_of(call.func).endswith(("config.from_pyfile", "config.from_envvar")) for call in module.calls):
+            question = "the app reads a file of settings. Is it in the release, with the site's database and key?"
+            app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
+
+
+def _document(path: Path) -> dict[str, Any]:
+    """Empty for a file with an error, which the build reports."""
+    with suppress(UserError):
+        return read_document(path)
+    return {}
+
+
+def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
+    document, source = _document(path), path.relative_to(root).as_posix()
+    project = as_table(document.get("project"))
+    required = as_text(project.get("requires-python"))
+    with suppress(InvalidSpecifier):
+        if not any(f"{DEBIAN_13.python}.{patch}" in SpecifierSet(required) for patch in range(6)):
+            question = (
+                f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
+            )
+            app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
+    has_packages = project.get("dependencies") or any(path.parent.glob("requirements*"))
+    for group in as_table(document.get("dependency-groups")):
+        entry = app.account.declare("build step", f"[dependency-groups] {group}", source)
+        if re.search(r"dev|test|lint|docs|typ", group) or (has_packages and not re.search("prod|main|deploy", group)):
+            entry.leave_out("dependency groups are not installed")
+        else:
+            question = "dependency groups are not installed. Can its packages move to dependencies of [project]?"
+            entry.ask(question, Risk.FAILURE)
+
+
+def _add_front_end(app: FoundApp, root: Path, path: Path) -> None:
+    document = _document(path)
+    scripts = as_table(document.get("scripts"))
+    if document.get("dependencies") and not any("build" in name for name in scripts):
+        question = "they are not installed. Does the app serve files from node_modules? Then copy them in build"
+        app.account.declare("build step", "dependencies", path.relative_to(root).as_posix()).ask(question, Risk.FAILURE)
+    for name in (name for name in scripts if "build" in name):
+        entry = app.account.declare("build step", name, path.relative_to(root).as_posix())
+        if name == "build" and path.parent == root / app.path:
+            tool = next((tool for lock, tool in LOCKS.items() if path.with_name(lock).is_file()), "npm")
+            app.put(entry, "build", f"{tool} run build")
+        elif "build" in scripts and name != "build":
+            entry.leave_out("the script build is the usual one")
+        else:
+            entry.ask("does the app serve files that this script makes? Then name it in build", Risk.FAILURE)

@@ -1,0 +1,129 @@
+"""From a folder to an app of a spec."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path, PurePosixPath
+
+from colonnade.errors import UserError
+from colonnade.recognition import compose, django, dockerfile, health, web_app
+from colonnade.recognition.account import Kind, Risk
+from colonnade.recognition.compose_file import read_compose
+from colonnade.recognition.deployment_files import FOR_DEVELOPERS, deployment_files, list_unread, read_files
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.environment import add_variables, ask_for_missing_parts
+from colonnade.recognition.example_variables import read_examples
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.python_needs import add_needs, add_outside_settings, add_sqlite
+from colonnade.recognition.site_values import database_url
+from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
+from colonnade.recognition.stacks import add_conventions, ask_about_database
+from colonnade.recognition.variables import dialects, variables
+from colonnade.recognition.workers import add_workers
+
+PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
+"""A project with one of these has its compose file for development."""
+POSTGRES = re.compile(r"image:.*(postgres|postgis|pgvector)")
+
+
+def recognise(root: Path) -> FoundApp | None:
+    """The Python application in `root`, else one with a compose file or a Dockerfile; None where there is none."""
+    files = deployment_files(root)
+    app = _python_app(root, files)
+    if app is None or _is_tool(app, root):
+        app = _image_app(root, files)
+    if app:
+        ask_for_missing_parts(app)
+        list_unread(app, files)
+        if app.secrets:
+            app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
+    return app
+
+
+def _is_tool(app: FoundApp, root: Path) -> bool:
+    """Whether a Python app is in a subfolder of a project in another language. package.json is no sign of that."""
+    manifests = (name for name in dockerfile.MANIFESTS if name != "package.json")
+    return app.path != "." and (root / "Dockerfile").is_file() and any((root / name).is_file() for name in manifests)
+
+
+def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
+    """One for production or PostgreSQL that stands alone; else compose's default; else the nearest of the others."""
+    names = [str(file) for file in files if re.fullmatch(r"(docker-)?compose.*\.ya?ml", file.name)]
+    default = next((name for name in compose.FILES if name in names), None)
+    # A file without the database only overrides parts of another.
+    others = [name for name in names if not FOR_DEVELOPERS.search(name) and POSTGRES.search(read_text(root / name))]
+    preferred = (name for word in ("prod", "postgres") for name in others if word in name)
+    return next(preferred, default or next(iter(others), None))
+
+
+def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    modules = tuple(module for module in read_modules(root) if module.path.stem not in DEVELOPERS)
+    if app := django.recognise(root, modules):
+        modules = tuple(named_from(root / app.path, m) for m in modules if m.path.is_relative_to(root / app.path))
+        add_workers(app, modules, django.installed(root, app))
+    elif app := web_app.recognise(root, modules):
+        add_workers(app, modules)
+    else:
+        return None
+    app_variables = variables(root, modules)
+    url = database_url(text for module in modules for text in dialects(module))
+    if url and "DATABASE_URL" in {variable.name for variable in app_variables}:
+        app.env["DATABASE_URL"] = url
+    read_files(app, root, files)
+    if name := _compose_name(root, files):
+        try:
+            compose.read_services(app, root, read_compose(root, root / name), name)
+        except UserError as error:
+            question = f"{error.problem}. Which commands, variables and volumes does it have?"
+            app.account.declare("file", name, name).ask(question, Risk.FAILURE)
+    add_variables(app, root, app_variables)
+    read_examples(app, root)
+    add_needs(app, root)
+    add_outside_settings(app, root, modules)
+    # A variable of compose may be for the image's entry point, which does not run.
+    read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
+    if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
+        add_sqlite(app, root, modules)
+    _declare_suggested(app)
+    if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
+        kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
+        source = str(PurePosixPath(app.path, file))
+        reason = f'to run the app in its image, write dockerfile = "{file}" instead of {kind}'
+        app.account.declare("file", source, source).leave_out(reason)
+    return app
+
+
+def _declare_suggested(app: FoundApp) -> None:
+    """Commands and folders that only the source tells of."""
+    keys: dict[str, Kind] = {key: "build step" for key in ("collect", "migrate") if key in app.keys}
+    keys |= {f"{table}.{name}": "process" for table in ("processes", "jobs") for name in getattr(app, table)}
+    if app.uploads:
+        keys["uploads"] = "volume"
+    for key, kind in keys.items():
+        if not app.account.used_for(key):
+            app.account.declare(kind, key.rpartition(".")[2], "the source").use(key)
+
+
+def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    app = dockerfile.recognise(root, files)
+    name = None if app and set(PLATFORMS) & set(files) else _compose_name(root, files)
+    if name:
+        services = read_compose(root, root / name)
+        of_compose = compose.recognise(root, services, name)
+        # An example for other people names the published image of this Dockerfile.
+        if of_compose and not (app and "image" in of_compose.image and name not in compose.FILES):
+            app = of_compose
+        if app:
+            compose.read_services(app, root, services, name)
+    if app is None:
+        return None
+    read_files(app, root, files)
+    add_conventions(app, root)
+    read_examples(app, root)
+    if "dockerfile" in app.image:
+        dockerfile.read_dockerfile(app, root)
+    ask_about_database(app, root)
+    if "health" not in app.keys:
+        health.choose(app, (), "/")
+    return app

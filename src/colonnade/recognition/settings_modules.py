@@ -1,0 +1,60 @@
+"""The modules that a Django project has its settings in."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from colonnade.recognition.mounts import absolute
+from colonnade.recognition.sources import (
+    DEVELOPERS,
+    Module,
+    argument,
+    name_of,
+    named_from,
+    read_module,
+    text_of,
+)
+
+SETTINGS = "DJANGO_SETTINGS_MODULE"
+PRODUCTION = ("production", "prod", "live", "deploy")
+
+
+def settings_module(module: Module | None) -> str | None:
+    """What `os.environ.setdefault("DJANGO_SETTINGS_MODULE", …)` names."""
+    for call in module.calls if module else ():
+        if name_of(call.func).endswith("environ.setdefault") and text_of(argument(call, 0, "key")) == SETTINGS:
+            return text_of(argument(call, 1, "default"))
+    return None
+
+
+def settings_for_servers(settings: str, modules: Iterable[Module]) -> str:
+    """Settings for production, where the project has them beside those for a developer."""
+    by_name = {module.name: module for module in modules}
+    # A package can take everything from one of its modules.
+    inner = _starred(by_name[settings]) if settings in by_name else ()
+    used = (path.rpartition(".") for path in (settings, *(path for path in inner if path.startswith(f"{settings}."))))
+    packages = [package for package, _, name in used if name in DEVELOPERS]
+    production = (f"{package}.{name}" for package in packages for name in PRODUCTION)
+    return next((path for path in production if path in by_name), settings)
+
+
+def settings_chain(folder: Path, name: str) -> tuple[Module, ...]:
+    """The settings module and those that it takes everything from, the innermost first."""
+    chain, names = list[Module](), [name]
+    while names:
+        path = folder / names.pop().replace(".", "/")
+        file = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
+        module = read_module(folder, file) if file.is_file() else None
+        if module and file not in [link.path for link in chain]:
+            module = named_from(folder, module)
+            chain.insert(0, module)
+            names += _starred(module)
+    return tuple(chain)
+
+
+def _starred(module: Module) -> Iterator[str]:
+    for node in ast.walk(module.tree):
+        if isinstance(node, ast.ImportFrom) and node.names[0].name == "*":
+            yield absolute(module, node)

@@ -1,0 +1,95 @@
+"""The spec for a recognised app: the starter, with what was found in place of its example."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from colonnade.recognition.found_app import FoundApp
+from colonnade.spec.checks.unanswered import MARK
+from colonnade.spec.template import with_servers
+
+TABLE = "[apps.web]"
+SERVERS = """[servers]                             # every role on each; a larger site has servers for each role
+all = { a = "203.0.113.2", b = "203.0.113.3", c = "203.0.113.4" }
+"""
+ORDER = ("wsgi", "asgi", "command", "health", "warm", "static", "build", "collect", "migrate")
+TABLES = {
+    "build_args": "",
+    "env": "",
+    "processes": "",
+    "jobs": "  # one process for the site: started each minute unless it runs, ended after an hour",
+}
+"""With their comments."""
+
+
+def spec_text(starter: str, folder: str, app: FoundApp) -> str:
+    """`folder` is the project's, after which the site is named."""
+    head, _, rest = starter.partition(f"{TABLE}\n")
+    name = re.sub(r"[^a-z0-9]+", "-", folder.lower()).strip("-") or "shop"
+    name = (name if name[0].isalpha() else f"site-{name}")[:32].strip("-")
+    head = head.replace('name = "shop" ', f'name = "{name}" ').replace('"shop.example.com" ', f'"{name}.example.com" ')
+    head = with_servers(head, SERVERS)
+    _, _, after = rest.partition("\n# [balance]")
+    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), "", f"# [balance]{after}"))
+
+
+def app_table(app: FoundApp) -> dict[str, Any]:
+    """`[apps.web]` as plain data."""
+    url = {"url": app.uploads_url} if app.uploads_url else {}
+    optional = {
+        "uploads": app.uploads and {"path": app.uploads, **url},
+        "secrets": list(app.secrets),
+        "build_args": dict(app.build_args),
+        "env": dict(app.env),
+        "processes": dict(app.processes),
+        "jobs": {name: {"command": command, "at": "minutely", "limit": 3600} for name, command in app.jobs.items()},
+    }
+    return {
+        "path": app.path,
+        **{key: list(value) if isinstance(value, list) else value for key, value in app.image.items()},
+        **{key: app.keys[key] for key in ORDER if key in app.keys},
+        **{key: value for key, value in optional.items() if value},
+    }
+
+
+def _lines(app: FoundApp) -> Iterator[str]:
+    for key, value in app_table(app).items():
+        if key in TABLES:
+            yield from ("", f"[apps.web.{key}]{TABLES[key]}")
+            yield from (f"{name} = {_toml(item)}  {_origin(app, f'{key}.{name}')}" for name, item in value.items())
+        elif key == "path":
+            yield f"path = {_toml(value)}"
+        else:
+            size = "; the same on all app servers, up to 10 GB" if key == "uploads" else ""
+            yield f"{key} = {_toml(value)}  {_origin(app, key)}{size}"
+    if app.egress:
+        yield from ("", "[firewall]", f"egress = {_toml(app.egress)}  {_origin(app, 'firewall.egress')}")
+
+
+def _origin(app: FoundApp, key: str) -> str:
+    if sources := dict.fromkeys(entry.source for entry in app.account.used_for(key)):
+        return _comment(f"from {', '.join(sources)}")
+    return "# see the open questions" if app.image or key.removeprefix("env.") in _open(app) else "# from the source"
+
+
+def _open(app: FoundApp) -> set[str]:
+    return {entry.name for entry in app.account.questions}
+
+
+def _questions(app: FoundApp) -> Iterator[str]:
+    if questions := app.account.questions:
+        yield from ("", "# Open questions, the worst first. Change the spec as each needs, then delete its line.")
+        yield from (_comment(f"{MARK if entry.is_dangerous else 'open:'} {entry}") for entry in questions)
+
+
+def _comment(text: str) -> str:
+    return f"# {''.join(character if character.isprintable() else '?' for character in text)}"
+
+
+def _toml(value: Any) -> str:
+    if isinstance(value, dict):
+        return f"{{ {', '.join(f'{key} = {_toml(item)}' for key, item in value.items())} }}"
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")

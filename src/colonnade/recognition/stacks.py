@@ -1,0 +1,172 @@
+"""The key, the migration and the worker of Rails, Laravel, Phoenix and Prisma, for an app that runs in an image."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path, PurePosixPath
+
+from colonnade.recognition.account import Entry, Kind, Risk
+from colonnade.recognition.dockerfile import MANIFESTS
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.processes import add_process
+from colonnade.recognition.services import add_extension, add_session_feature
+from colonnade.recognition.volumes import add_writable, ask_about_sqlite, keep_folder
+
+RAILS_WORKERS = {
+    "sidekiq": "bundle exec sidekiq",
+    "solid_queue": "./bin/jobs",
+    "good_job": "bundle exec good_job start",
+    "delayed_job_active_record": "./bin/rails jobs:work",
+}
+DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)""")
+LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
+
+
+class _Project:
+    """An app with the files of its folder. What a deployment file has declared counts before a convention."""
+
+    def __init__(self, app: FoundApp, root: Path) -> None:
+        self.app, self.folder = app, root / app.path
+
+    def text(self, file: str) -> str:
+        """Without lines of comments."""
+        return re.sub(r"(?m)^[ \t]*(#|//).*", "", read_text(self.folder / file))
+
+    def source(self, file: str) -> str:
+        return str(PurePosixPath(self.app.path, file))
+
+    def declare(self, kind: Kind, name: str, file: str) -> Entry:
+        return self.app.account.declare(kind, name, self.source(file))
+
+    def suggest(self, kind: Kind, key: str, value: str, file: str) -> None:
+        table, name = self.app.table_of(key)
+        if name not in table and name not in self.app.secrets:
+            self.app.put(self.declare(kind, name, file), key, value)
+
+    def require_secret(self, name: str, file: str) -> None:
+        if name not in self.app.secrets and name not in self.app.env:
+            self.app.secrets.append(name)
+            self.declare("variable", name, file).use("secrets")
+
+    def add_database(self, adapters: list[str], file: str) -> None:
+        if not adapters:
+            return
+        entry = self.declare("database", adapters[-1], file)
+        if any(adapter.startswith("post") for adapter in adapters):
+            entry.leave_out("replaced by the site's PostgreSQL")
+        elif "sqlite" in adapters[-1]:
+            ask_about_sqlite(entry)
+        else:
+            entry.ask("the site has PostgreSQL. Can the app use it, or does this database run elsewhere?", Risk.FAILURE)
+
+
+def add_conventions(app: FoundApp, root: Path) -> None:
+    project = _Project(app, root)
+    gems = re.findall(r"""(?m)^\s*gem\s+["']([\w-]+)""", project.text("Gemfile"))
+    if {"rails", "railties"} & set(gems) or project.text("config/database.yml"):
+        _add_rails(project, gems)
+    if "laravel/framework" in project.text("composer.json"):
+        _add_laravel(project)
+    if "{:phoenix," in project.text("mix.exs"):
+        _add_phoenix(project)
+    if schema := project.text("prisma/schema.prisma"):
+        _add_prisma(project, schema)
+
+
+def ask_about_database(app: FoundApp, root: Path) -> None:
+    """For an app with a driver of PostgreSQL, whose framework is not known."""
+    project = _Project(app, root)
+    file = next((name for name in MANIFESTS if DRIVER.search(project.text(name))), None)
+    names = {entry.name for entry in app.account.entries}
+    if file is None or file == "Gemfile":
+        return
+    if "${DATABASE_" not in str(app.env) and "DATABASE_URL" not in names:
+        question = "no file names its variables. Does the app read DATABASE_URL? If not, add its variables to env"
+        project.declare("database", "connection", file).ask(question, Risk.FAILURE)
+    if "migrate" not in app.keys and not any(name.startswith("migration") for name in names):
+        question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
+        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
+
+
+def _add_rails(project: _Project, gems: list[str]) -> None:
+    app, file = project.app, "Gemfile" if gems else "config/database.yml"
+    if "command" not in app.keys:
+        # The entry point of `rails new` migrates at each start.
+        project.suggest("setting", "entrypoint", "", file)
+        project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
+    project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
+    has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
+    if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
+        question = "the project deploys without it. Does the app read its credentials? Then add it to secrets"
+        project.declare("variable", "RAILS_MASTER_KEY", "config/credentials.yml.enc").ask(question)
+    elif has_credentials:
+        project.require_secret("RAILS_MASTER_KEY", "config/credentials.yml.enc")
+    project.suggest("variable", "env.SECRET_KEY_BASE", "${SECRET_KEY}", file)
+    add_writable(app, project.declare("volume", "log and tmp", file), ("log", "tmp"))
+    if route := re.search(r"""get\s+["']/?([\w/-]+)["'].*rails/health#show""", project.text("config/routes.rb")):
+        project.suggest("setting", "health", f"/{route[1]}", "config/routes.rb")
+    if re.search(r"service:\s*Disk", project.text("config/storage.yml")):
+        keep_folder(app, project.declare("volume", "storage", "config/storage.yml"))
+    for gem in (gem for gem in gems if gem in RAILS_WORKERS):
+        if not any(re.search(f"{gem}|jobs", command) for command in app.processes.values()):
+            add_process(app, gem, RAILS_WORKERS[gem], project.source(file))
+    databases = "".join(project.text(f"config/database.yml{suffix}") for suffix in ("", ".sample", ".example"))
+    pattern = r"adapter:\s*(\w+)"
+    adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
+    project.add_database(adapters, "config/database.yml")
+    if not re.search(r"advisory_locks:\s*false", databases):
+        question = "Rails' migrations take a session lock, which fails behind PgBouncer. Is advisory_locks: false set?"
+        project.declare("setting", "advisory_locks", "config/database.yml").ask(question, Risk.FAILURE)
+    for gem in (gem for gem in gems if gem in ("good_job", "que", "with_advisory_lock")):
+        add_session_feature(app, gem, project.source(file))
+    for name in re.findall(r"""enable_extension\s+["'](?:\w+\.)?([\w-]+)""", project.text("db/schema.rb")):
+        add_extension(app, name, project.source("db/schema.rb"))
+
+
+def _add_laravel(project: _Project) -> None:
+    app, file = project.app, "composer.json"
+    project.suggest("build step", "migrate", "php artisan migrate --force", file)
+    # Laravel takes a key of exactly 32 bytes, as `php artisan key:generate --show` prints it.
+    project.require_secret("APP_KEY", file)
+    for name, value in (("DB_CONNECTION", "pgsql"), ("DB_URL", "${DATABASE_URL}"), ("APP_URL", "https://${DOMAIN}")):
+        project.suggest("variable", f"env.{name}", value, file)
+    if re.search(r"SESSION_DRIVER', *'file'", project.text("config/session.php")) and "SESSION_DRIVER" not in app.env:
+        question = "sessions in files are lost from one worker to the next. Can env set it to redis or database?"
+        project.declare("variable", "SESSION_DRIVER", "config/session.php").ask(question, Risk.FAILURE)
+    add_writable(app, project.declare("volume", "caches and logs", file), LARAVEL_FOLDERS)
+    keep_folder(app, project.declare("volume", "storage/app", file))
+    if (project.folder / "app/Jobs").is_dir() and not re.search("queue:|horizon", " ".join(app.processes.values())):
+        add_process(app, "queue", "php artisan queue:work", project.source("app/Jobs"))
+    for name in ("routes/console.php", "app/Console/Kernel.php"):
+        if re.search(r"Schedule::|\$schedule->", project.text(name)) and not app.jobs:
+            add_process(app, "schedule", "php artisan schedule:run", project.source(name))
+    if route := re.search(r"health:\s*'(/[\w/-]*)'", project.text("bootstrap/app.php")):
+        project.suggest("setting", "health", route[1], "bootstrap/app.php")
+
+
+def _add_phoenix(project: _Project) -> None:
+    file = "mix.exs"
+    # Phoenix refuses a key of fewer than 64 bytes, as `mix phx.gen.secret` prints it.
+    if project.app.env.get("SECRET_KEY_BASE") == "${SECRET_KEY}":
+        del project.app.env["SECRET_KEY_BASE"]
+        for entry in project.app.account.used_for("env.SECRET_KEY_BASE"):
+            entry.use("secrets")
+    project.require_secret("SECRET_KEY_BASE", file)
+    project.suggest("variable", "env.PHX_HOST", "${DOMAIN}", file)
+    if project.text("rel/overlays/bin/migrate"):
+        project.suggest("build step", "migrate", "/app/bin/migrate", "rel/overlays/bin/migrate")
+    elif ":ecto_sql" in project.text(file) and "migrate" not in project.app.keys:
+        question = "the release has no command for them. Does `mix phx.gen.release` add one? Name it in migrate"
+        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
+
+
+def _add_prisma(project: _Project, schema: str) -> None:
+    file = "prisma/schema.prisma"
+    project.add_database(re.findall(r'datasource[^}]*?provider\s*=\s*"(\w+)"', schema), file)
+    if (project.folder / "prisma/migrations").is_dir():
+        project.suggest("build step", "migrate", "npx prisma migrate deploy", file)
+        add_session_feature(project.app, "prisma migrate", project.source(file))
+    elif "migrate" not in project.app.keys:
+        question = "there is no prisma/migrations. Which command creates the tables? Name it in migrate"
+        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)

@@ -1,0 +1,145 @@
+"""Flask, FastAPI and others: the variable or the function that is the application."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from posixpath import normpath
+
+from colonnade.recognition import health
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
+from colonnade.recognition.sources import Module, argument, name_of, text_of
+from colonnade.recognition.uploads import uploads_folder
+
+MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "__init__")
+"""Names of modules that usually have it, the most likely first."""
+NAMES = ("app", "application", "api", "server")
+API_PAGES = {"FastAPI": "/docs", "Litestar": "/schema"}
+"""Pages that the frameworks add."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A candidate."""
+
+    module: Module
+    name: str
+    kind: str
+    call: ast.Call
+    """Where the framework's class is called."""
+    home: Module
+    """The module of that call."""
+
+    @property
+    def rank(self) -> tuple[int, int, int, int]:
+        last = self.module.path.stem
+        position = MODULES.index(last) if last in MODULES else len(MODULES)
+        plain = self.name.removesuffix("()")
+        return (
+            len(self.module.path.parts),
+            self.name.endswith("()"),
+            position,
+            NAMES.index(plain) if plain in NAMES else len(NAMES),
+        )
+
+
+def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
+    """The most likely application of the project."""
+    modules = tuple(module for module in modules if not module.configures_alembic)
+    subclasses = subclasses_in(modules)
+    factories = {entry.name: entry for entry in _factories(modules, subclasses)}
+    entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
+    if not entries:
+        return None
+    entry = entries[0]
+    kind = KINDS[entry.kind]
+    app = FoundApp(entry.kind, _path(root, entry.module))
+    web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
+    app.put(web, kind, entry_point(kind, entry.module.name, entry.name))
+    _static(app, root, entry, modules)
+    _migrate(app, root, entry, modules)
+    _uploads(app, modules)
+    health.choose(app, health.routes(modules), API_PAGES.get(entry.kind))
+    if entry.kind == "aiohttp" and runs_when_imported(entry.home):
+        name = entry.home.path.name
+        app.remarks.append(f"{name} starts a server when imported: write `if __name__ == '__main__':` above run_app")
+    others = sorted({f"{other.module.name}:{other.name}" for other in entries[1:] if other.call is not entry.call})
+    if others:
+        app.remarks.append(f"there are other applications, which may be meant: {', '.join(others[:3])}")
+    return app
+
+
+def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasses: dict[str, str]) -> Iterator[Entry]:
+    """`app = Flask(__name__)`, and `app = create_app()`."""
+    for module in modules:
+        for name, value in module.values.items():
+            if isinstance(value, ast.Call):
+                if kind := framework(module, value, subclasses):
+                    yield Entry(module, name, kind, value, module)
+                elif factory := factories.get(f"{name_of(value.func).rpartition('.')[2]}()"):
+                    yield Entry(module, name, factory.kind, factory.call, factory.home)
+
+
+def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterator[Entry]:
+    """Functions without required parameters that make an application; aiohttp's may be coroutines."""
+    for module in modules:
+        for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
+            required = len(function.args.args) - len(function.args.defaults)
+            calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
+            constructors = ((call, kind) for call in calls if (kind := framework(module, call, subclasses)))
+            constructor, kind = next(constructors, (None, ""))
+            if (
+                constructor
+                and not required
+                and (isinstance(function, ast.FunctionDef) or kind == "aiohttp")
+                and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function))
+            ):
+                yield Entry(module, f"{function.name}()", kind, constructor, module)
+
+
+def _path(root: Path, module: Module) -> str:
+    """Modules below src/ of an installed project are found from the project's folder too."""
+    folder = module.folder
+    if folder.name == "src" and (folder.parent / "pyproject.toml").is_file():
+        folder = folder.parent
+    return folder.relative_to(root).as_posix()
+
+
+def _static(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module]) -> None:
+    """Where the framework itself would serve them at /static."""
+    folder = entry.home.path.parent / (text_of(argument(entry.call, 9, "static_folder")) or "static")
+    if entry.kind not in ("APIFlask", "Flask"):
+        mounts = (
+            call for module in modules for call in module.calls if name_of(call.func).endswith(("mount", "Mount"))
+        )
+        mounted = next((call for call in mounts if text_of(argument(call, 0, "path")) == "/static"), None)
+        inner = argument(mounted, 1, "app") if mounted else None
+        named = text_of(argument(inner, 0, "directory")) if isinstance(inner, ast.Call) else None
+        if named is None:
+            return
+        folder = root / app.path / named
+    folder, base = Path(normpath(folder)), root / app.path
+    if folder.is_dir() and any(folder.iterdir()) and folder.is_relative_to(base):
+        app.keys["static"] = folder.relative_to(base).as_posix()
+
+
+def _uploads(app: FoundApp, modules: Iterable[Module]) -> None:
+    folder = uploads_folder(modules)
+    if folder and "static" in app.keys and f"{folder}/".startswith(f"{app.keys['static']}/"):
+        app.remarks.append(
+            f"uploads go to {folder}, among the static files: keep them in a folder beside, and see uploads"
+        )
+    else:
+        app.uploads = folder
+
+
+def _migrate(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module]) -> None:
+    base = root / app.path
+    migrates = any(name_of(call.func).endswith("Migrate") for module in modules for call in module.calls)
+    if migrates and "wsgi" in app.keys:
+        app.keys["migrate"] = f"flask --app {app.keys['wsgi'].removesuffix('()')} db upgrade"
+    elif (base / "alembic.ini").is_file():
+        app.keys["migrate"] = "alembic upgrade head"
