@@ -59,7 +59,7 @@ CONTEXTS = {
     "apps.web.jobs": 'apps.web.jobs.web = { command = "tidy", at = "Mon..Fri *-*-1/2 03:00 Europe/Berlin" }',
     "apps.web.uploads": f'apps.web.uploads = {{ path = "media", bucket = "https://s3.example.com/b", {BUCKET} }}',
     "backups": f'backups = {{ bucket = "shop-backups", {BUCKET} }}',
-    "balance": f'ssh.allow = {NETWORKS}\nbalance = {{ front = {NETWORKS}, trusted = {NETWORKS}, client = "X-Real-IP" }}',
+    "balance": f'ssh.allow = {NETWORKS}\nbalance = {{ front = {NETWORKS}, trusted = {NETWORKS}, client = "X-IP" }}',
     "certificates": f'certificates = {{ {ACME}, eab = {{ id = "kid", key = "EAB" }} }}',
     "certificates.dns": 'certificates.dns = { provider = "cloudflare", secrets.auth_token = "DNS" }',
     "dashboard": 'dashboard = { host = "status.example.com", users.web = "PASSWORD" }',

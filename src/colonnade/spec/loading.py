@@ -71,7 +71,10 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
         hint = f"remove it, and `colonnade init {path.name}` writes one to begin with"
         raise UserError(path.name, "the file is empty", hint)
     spec = validate(document)
-    site, notes, listed = _site(spec, document, path.parent)
+    try:
+        site, notes, listed = _site(spec, document, path.parent)
+    except OSError as error:
+        raise UserError(path.name, f"cannot look at {error.filename}: {error.strerror}", "correct that path") from None
     state = path.parent / ".colonnade" / (environment or PRODUCTION)
     if environment == LAB:
         site = to_lab(site, state)
