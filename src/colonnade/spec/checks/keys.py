@@ -12,6 +12,7 @@ from typing import Any
 from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
+from colonnade.spec.checks import daemon_text
 from colonnade.spec.checks.problems import Problem, dotted, fail_on, nearest
 from colonnade.spec.renamed_keys import new_name
 from colonnade.spec.tables import lookup as known
@@ -30,10 +31,12 @@ def validate(document: Document) -> SpecTable:
     """The document as a model. Raises UserError with every problem of its keys and values."""
     try:
         # through JSON, because pydantic's strict mode takes a list for a tuple only there
-        return spec_model().model_validate_json(json.dumps(document.data), strict=True)
+        spec = spec_model().model_validate_json(json.dumps(document.data), strict=True)
     except ValidationError as error:
         fail_on(_problems(error, document.data), document.positions)
         raise
+    fail_on(daemon_text.problems(document.data), document.positions)
+    return spec
 
 
 def _problems(error: ValidationError, data: Mapping[str, Any]) -> Iterator[Problem]:

@@ -1,0 +1,26 @@
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from colonnade.errors import UserError
+from colonnade.spec import load
+from tests.spec.conftest import ALL, APP, HEAD
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ('[alerts.smtp]\nhost = "2001:db8::25:587"\nsender = "a@example.com"', "expected a host and a port"),
+        ('[alerts]\nwebhook = " https://example.com"', "expected a URL"),
+        ('[monitor]\nrunbooks = "https://example.com/{{a"', "begins a template"),
+        ('[web]\nmax_body = "99999999999999999999m"', "a size that nginx can count"),
+        (f'[apps.b]\npath = "."\nhost = "b.example.com"\ndockerfile = "{"a" * 300}"', "File name too long"),
+    ],
+    ids=["smtp", "webhook", "runbooks", "max_body", "path"],
+)
+def test_what_would_fail_later_is_refused(tmp_path: Path, text: str, error: str) -> None:
+    (tmp_path / "colonnade.toml").write_text(f"{HEAD}{ALL}{APP}{text}\n")
+    with pytest.raises(UserError, match=error):
+        load(tmp_path / "colonnade.toml")
