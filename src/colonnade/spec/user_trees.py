@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import yaml
@@ -42,16 +42,17 @@ def read_yaml(text: str, where: str, unquoted: Callable[[str], str] = str) -> An
     Raises YAMLError, and UserError past the limits, for a key defined twice and for an alias without an anchor.
     """
     # Events, since PyYAML's loaders recurse without a limit.
-    events = yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
+    events: Iterator[Any] = yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
     anchors = dict[str | None, Any]()
 
     def node(start: Any, depth: int, is_key: bool = False) -> Any:
         if depth > DEEPEST:
             raise _past_limits(where)
+        line = start.start_mark.line + 1
         if isinstance(start, yaml.AliasEvent):
             if start.anchor not in anchors:
                 problem, hint = f"*{start.anchor} names no anchor", f"define &{start.anchor} above, or quote the value"
-                raise UserError(f"{where}:{start.start_mark.line + 1}", problem, hint)  # type: ignore[union-attr]
+                raise UserError(f"{where}:{line}", problem, hint)
             return anchors[start.anchor]
         value: Any
         if not isinstance(start, yaml.ScalarEvent):
