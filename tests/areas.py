@@ -78,7 +78,7 @@ AREAS = {
         "release/build/dockerignore onhost/layers",
     ),
     "machines": Area(
-        _in("golden", "accepted") + _in("lab", "machines disk firewall thirty_machines"),
+        _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
     ),
     "model": Area(
@@ -97,8 +97,8 @@ AREAS = {
         "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
     ),
     "recipes": Area(
-        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes"),
-        "release/build release/recognition",
+        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
+        "release/build recognition",
     ),
     "scaling": Area(
         "lab/scaling " + _in("lab", "two_debians"),

@@ -11,6 +11,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.output.plan import as_text
 from colonnade.operations import apply as operation
+from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")]
 
@@ -23,6 +24,7 @@ def apply(
 ) -> None:
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
+    refuse_unanswered(session.loaded.path)
     asyncio.run(converge(session, yes, reachable))
 
 

@@ -16,9 +16,9 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.operations.build_targets import build_targets
+from colonnade.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.release.build.check import check as check_app
 from colonnade.release.build.uv import UnreachableError
-from colonnade.release.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates

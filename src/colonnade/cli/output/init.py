@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from colonnade.release.recognition.account import Entry
-from colonnade.release.recognition.found_app import FoundApp
+from colonnade.recognition.account import Entry
+from colonnade.recognition.found_app import FoundApp
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""
@@ -22,7 +22,7 @@ def question_lines(app: FoundApp) -> Iterator[str]:
     questions = app.account.questions
     yield from (f"open ({entry.risk.label}): {entry}" for entry in questions)
     if any(entry.is_dangerous for entry in questions):
-        yield "check and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
+        yield "check, apply and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
 
 
 def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[str, Any]:

@@ -1,0 +1,63 @@
+"""A project's files as text or plain data. Each accessor takes a value of any type, since people write these files."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import tomllib
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from colonnade.errors import UserError
+from colonnade.spec import user_text
+from colonnade.spec.user_trees import read_json, read_yaml, within_limits
+
+
+def read_text(path: Path) -> str:
+    """Empty for a file that is missing or cannot be read."""
+    try:
+        return user_text.read_text(path, errors="replace") if path.is_file() else ""
+    except OSError:
+        return ""
+
+
+def read_document(path: Path, unquoted: Callable[[str], str] = str) -> dict[str, Any]:
+    """JSON, TOML or YAML, by the file's name. Raises UserError."""
+    form = {".json": "JSON", ".toml": "TOML"}.get(path.suffix, "YAML")
+    text, where = read_text(path), str(path)
+    try:
+        if form == "YAML":
+            return as_table(read_yaml(text, where, unquoted))
+        return as_table(read_json(text, where) if form == "JSON" else within_limits([tomllib.loads(text)], where))
+    except (yaml.YAMLError, ValueError, RecursionError) as error:
+        raise UserError(where, f"cannot be read as {form}", "correct the file", detail=str(error)) from error
+
+
+def as_table(value: Any) -> dict[str, Any]:
+    return {str(key): item for key, item in value.items()} if isinstance(value, Mapping) else {}
+
+
+def as_list(value: Any) -> list[Any]:
+    if isinstance(value, list):
+        return value
+    return [] if value is None else [value]
+
+
+def as_text(value: Any) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    if isinstance(value, str):
+        return value
+    return "" if value is None else str(value)
+
+
+def as_command(value: Any) -> str:
+    """On one line, unless a script in quotes has several."""
+    if isinstance(value, list):
+        return shlex.join(map(as_text, value))
+    text = as_text(value)
+    has_script = re.search(r"""(["'])[^"']*\n[^"']*\1""", text)
+    return text.strip() if has_script else " ".join(text.split())
