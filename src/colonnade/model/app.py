@@ -62,6 +62,22 @@ class Cache:
     max_memory: str | None = None
     """An equal share of the site's when None."""
     policy: str | None = None
+    queue: bool = False
+    """It has jobs, so no key may be evicted."""
+    notifications: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Database:
+    """An application's database, and how it connects to it."""
+
+    pool: str = "transaction"
+    """`session` or `transaction`: what DATABASE_URL is for workers and processes."""
+    connections: int | None = None
+    """A share of the servers' when None."""
+    extensions: tuple[str, ...] = ()
+    locale: str | None = None
+    """ICU's name. Only a new database gets it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +172,7 @@ class App:
     secrets: tuple[str, ...] = ()
     processes: tuple[Process, ...] = ()
     jobs: tuple[Job, ...] = ()
+    database: Database = field(default_factory=Database)
     cache: Cache = field(default_factory=Cache)
     uploads: Uploads | None = None
     drill: Pages = field(default_factory=Pages)

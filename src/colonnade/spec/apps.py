@@ -11,7 +11,7 @@ from pathlib import Path
 from colonnade.components import discover
 from colonnade.components.app.environment import REFERENCES, unknown
 from colonnade.errors import UserError
-from colonnade.model.app import App, Bucket, Cache, Executable, Job, Pages, Process, Uploads
+from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.spec.checks import app_hosts, images, uploads
 from colonnade.spec.checks.problems import Problem, nearest
@@ -148,7 +148,7 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int) -> tuple[App
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
     converted = {"path", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
-    tables = {"processes", "jobs", "cache", "uploads", "drill"}
+    tables = {"processes", "jobs", "database", "cache", "uploads", "drill"}
     plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     return App(
         name=name,
@@ -162,6 +162,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         env=tuple(app.env.items()),
         processes=tuple(Process(name, **process.model_dump()) for name, process in app.processes.items()),
         jobs=tuple(Job(name, job.command, zoned(job.at), job.limit) for name, job in app.jobs.items()),
+        database=Database(**app.database.model_dump()),
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,
         drill=Pages(**app.drill.model_dump()),

@@ -84,6 +84,40 @@ class CacheTable(Table):
     policy: Policy | None = Field(
         default=None, description="what is dropped when memory is full; as in [cache] when not set"
     )
+    queue: bool = Field(
+        default=False, description="it keeps jobs there: no key is ever dropped, and writes fail when memory is full"
+    )
+    notifications: str | None = Field(
+        default=None,
+        pattern=r"^[KEg$lshzxetmdnA]+$",
+        examples=["Ex"],
+        description="keyspace notifications, as Valkey's notify-keyspace-events",
+    )
+
+
+class DatabaseTable(Table):
+    """The application's database in PostgreSQL."""
+
+    pool: Literal["session", "transaction"] = Field(
+        default="transaction",
+        description="DATABASE_URL of workers and processes: a connection of their own, or one for each transaction",
+    )
+    connections: int | None = Field(
+        default=None,
+        ge=10,
+        le=5000,
+        examples=[120],
+        description="most connections to PostgreSQL, pooled ones included; a share of max_connections when not set",
+    )
+    extensions: tuple[Annotated[str, Field(pattern=r"^[a-z0-9_-]{1,63}$")], ...] = Field(
+        default=(), examples=[["vector", "postgis"]], description="extensions that the site installs and creates"
+    )
+    locale: str | None = Field(
+        default=None,
+        pattern=r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$",
+        examples=["en-US"],
+        description="ICU locale by which a new database sorts text; by code point when not set",
+    )
 
 
 class UploadsTable(Table):
@@ -263,6 +297,7 @@ class AppTable(Table):
     jobs: dict[Annotated[str, Field(pattern=APP_NAME)], JobTable] = Field(
         default_factory=dict, description="what runs at points in time, once for the site, by name"
     )
+    database: DatabaseTable = Field(default_factory=DatabaseTable, description="its database")
     cache: CacheTable = Field(default_factory=CacheTable, description="its Valkey, where it differs from [cache]")
     uploads: UploadsEntry | None = Field(
         default=None,
