@@ -105,6 +105,11 @@ AREAS = {
         "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance",
     ),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
+    "sessions": Area(
+        _in("lab/sessions", "sessions pools migrations"),
+        "release/migration onhost/migrate components/app/*migration components/endpoints/*login "
+        "components/shared/postgres_c components/patroni/diagnostics/pooling",
+    ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",

@@ -11,7 +11,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.check import as_document, as_text
 from colonnade.cli.output.findings import exit_code
-from colonnade.design.plan_notes import plan_notes
+from colonnade.design.plan_notes import connection_notes, plan_notes
 from colonnade.design.ports import require_distinct_ports
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
@@ -39,7 +39,7 @@ def check(
     require_distinct_ports(session.site)
     check_apps(session)
     findings = _inspect(session) if connect else None
-    notes = (*session.loaded.notes, *plan_notes(session.site, session.vault))
+    notes = (*session.loaded.notes, *plan_notes(session.site, session.vault), *connection_notes(session.layout()))
     if output == "json":
         print_json(as_document(session.site, notes, findings))
     else:

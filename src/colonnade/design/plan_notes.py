@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from colonnade.components import discover
 from colonnade.components.shared.backup_options import has_own_backups
+from colonnade.components.shared.postgres_connections import budgets, database_connections
 from colonnade.design.single_points_of_failure import single_points_of_failure
+from colonnade.model.app import App
 from colonnade.model.design import Note
-from colonnade.model.site import Site
+from colonnade.model.layout import Layout
+from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
 
 SHARED_CA = Note(
@@ -17,6 +20,19 @@ OWN_BACKUPS = Note(
     "info",
     "backups are on the site's own database servers, and are lost with them; [backups] bucket names a safer place",
 )
+
+
+def connection_notes(layout: Layout) -> tuple[Note, ...]:
+    """Each app's budget. It follows the servers' memory, which counts as 2 GB until `apply` has measured it."""
+    total, pools = database_connections(layout), 2 * len(layout.with_role(Role.APP))
+
+    def note(app: App) -> Note:
+        budget = budgets(layout)[app.name]
+        text = f"{app.name} may have {budget.limit} of {total} connections to the database"
+        pooled = "" if app.database.pool == "session" else f", up to {budget.pool * pools} of them in pools"
+        return Note("info", f"{text}{pooled}; connections in [apps.{app.name}.database] changes that")
+
+    return tuple(map(note, layout.site.apps))
 
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:

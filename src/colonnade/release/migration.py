@@ -2,21 +2,29 @@
 
 from __future__ import annotations
 
+import asyncio
+import math
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
 from colonnade.components.app.app_servers import release_command
+from colonnade.components.app.migration_guard import REPORTS, guard_unit
 from colonnade.components.app.sandbox import unit_properties
+from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.reconnect_socket import RECONNECT_SOCKET
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Server
 from colonnade.release.fleet_state import AppState, Intent
+from colonnade.release.migration_locks import blocked_by, how_to_unblock, last_cancel, pause_after
 from colonnade.release.server_steps import QUICK, AppServers, in_time, only_answer
 from colonnade.remote.agent import ask
 
 # systemd ends it at the limit; then come the stop and the answer.
 AFTER_LIMIT = 30.0
+# A PgBouncer that does not run has no connections to replace.
+RECONNECT = f"echo all | socat -t 10 - UNIX-CONNECT:{RECONNECT_SOCKET} || true"
 
 
 @dataclass(frozen=True)
@@ -32,7 +40,8 @@ class Migration:
         for state in app_state.all:
             if state.migrating and intent:
                 self.log(f"{state.server.name} is still migrating to {intent.target}: waiting for it")
-                await self._ask(state.server, intent.target, start=False)
+                await self._follow(state.server, intent.target, self.servers.app.migrate_limit, start=False)
+                await self._forget_plans()
 
     def _require_told(self, app_state: AppState, intent: Intent) -> None:
         away = intent.migrating_on not in {state.server.name for state in app_state.all}
@@ -56,17 +65,53 @@ class Migration:
         until = time.time() + app.migrate_limit + AFTER_LIMIT
         updated = replace(intent, migrating_on=server.name, migrating_until=until)
         await self.servers.run_on(self.servers.all, "intend", intent=updated.document())
-        answer = await self._ask(server, release, start=True)
-        if not answer["done"]:
-            raise UserError(server.name, f"migrate failed: {app.migrate}", detail=answer["printed"])
+        answer = await self._migrate(server, release)
         irreversible = bool(answer["irreversible"])
         await self.servers.run_on(self.servers.apps, "migrated", release=release, irreversible=irreversible)
         self.log(f"migrated on {server.name}{', with no way back' if irreversible else ''}")
         return irreversible
 
-    async def _ask(self, server: Server, release: str, *, start: bool) -> Any:
+    async def _migrate(self, server: Server, release: str) -> Any:
+        """Tries again after the guard has cancelled a transaction, which has then changed nothing."""
+        app, attempt = self.servers.app, 0
+        deadline = time.monotonic() + app.migrate_limit
+        while True:
+            attempt += 1
+            answer = await self._follow(server, release, max(1, math.ceil(deadline - time.monotonic())), start=True)
+            await self._forget_plans()
+            if answer["done"]:
+                return answer
+            if not (cancel := last_cancel(answer["reports"])):
+                raise UserError(server.name, f"migrate failed: {app.migrate}", detail=answer["printed"])
+            blocked, pause = blocked_by(cancel, time.time()), pause_after(attempt)
+            if not cancel["is_undone"]:
+                problem = f"migrate was cancelled outside a transaction, and may be half done: {blocked}"
+                raise UserError(server.name, problem, how_to_unblock(cancel), detail=answer["printed"])
+            if time.monotonic() + pause >= deadline:
+                problem = f"migrate got no lock within migrate_limit, {app.migrate_limit} s: {blocked}"
+                raise UserError(server.name, problem, how_to_unblock(cancel))
+            self.log(f"migrate held visitors up, and is tried again in {pause:.0f} s: {blocked}")
+            await asyncio.sleep(pause)
+
+    async def _forget_plans(self) -> None:
+        """The pools' connections have statements that were prepared for the tables as they were."""
+        names = [server.name for server in self.servers.apps]
+        await self.servers.fleet.require(RECONNECT, "PgBouncer could not be told to reconnect", names)
+
+    async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> Any:
+        """Until it has ended."""
+        seen = 0
+        while (answer := await self._ask(server, release, limit, start=start and not seen, seen=seen))["running"]:
+            for report in answer["reports"][seen:]:
+                if report["event"] == "waits":
+                    self.log(f"migrate: {blocked_by(report, time.time())}")
+            seen = len(answer["reports"])
+        return answer
+
+    async def _ask(self, server: Server, release: str, limit: int, *, start: bool, seen: int) -> Any:
         app = self.servers.app
-        within = app.migrate_limit + AFTER_LIMIT + QUICK
+        within = limit + AFTER_LIMIT + QUICK
+        unit = f"colonnade-{app.name}-migrate"
         answer = ask(
             self.servers.fleet.remotes[server.name],
             "migrate",
@@ -74,7 +119,10 @@ class Migration:
             release=release,
             start=start,
             command=list(release_command(app, str(app.migrate))),
-            limit=app.migrate_limit,
-            properties=list(unit_properties(app, f"colonnade-{app.name}-migrate", f"releases/{release}")),
+            limit=limit,
+            properties=list(unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)),
+            guard=guard_unit(app),
+            reports=REPORTS.format(app=app.name),
+            seen=seen,
         )
         return only_answer(server, await in_time(server, "the migration", within, answer))

@@ -15,7 +15,7 @@ from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
 from colonnade.spec import apps, servers
 from colonnade.spec import virtual_addresses as addresses
-from colonnade.spec.checks import caches, component_hosts, networks, postgres, uploads, wildcards
+from colonnade.spec.checks import caches, component_hosts, connections, networks, postgres, uploads, wildcards
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
@@ -121,6 +121,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
         component_hosts.problems,
         caches.problems,
         postgres.problems,
+        connections.problems,
         wildcards.problems,
         networks.nat_problems,
         networks.mover_problems,

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from colonnade.components.endpoints import PRIMARY_PORT, SOCKET
+from colonnade.components.endpoints import SOCKET
+from colonnade.components.shared.postgres_clients import PRIMARY_PORT
 from colonnade.components.shared.reconnect_socket import RECONNECT_SOCKET
 from tests.lab.browser import Browser
 from tests.lab.machines import on

@@ -10,9 +10,13 @@ from tests.lab.conftest import example
 from tests.lab.sites import LabSite
 
 
+def large_cache(site: LabSite) -> None:
+    site.spec.write_text(site.spec.read_text() + '\n[cache]\nmax_memory = "2gb"\n')
+
+
 @pytest.fixture(scope="package")
 def three_servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with example("trio", tmp_path_factory) as site:
+    with example("trio", tmp_path_factory, large_cache) as site:
         yield site
 
 

@@ -17,7 +17,7 @@ FILL = f"for i = 1, {KEYS} do redis.call('SET', ARGV[1] .. ':' .. i, string.rep(
 
 def test_a_killed_valkey_with_a_gigabyte_is_replaced_and_returns_as_a_replica(site: LabSite):
     former = site.primary("valkey")
-    on(site, former, f'for step in $(seq {STEPS}); do until {ASK} web EVAL "{FILL}" 0 $step; do sleep 1; done; done')
+    on(site, former, f'for step in $(seq {STEPS}); do {ASK} web EVAL "{FILL}" 0 $step || exit; done')
     site.await_verdict()
     assert site.primary("valkey") == former
     on(site, former, "systemctl kill --signal=KILL valkey-server@web")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from colonnade.components.app import background
+from colonnade.components.app import background, migration_guard
 from colonnade.components.app.app_servers import (
     FORWARDED,
     RUN_GRANIAN,
@@ -15,9 +15,17 @@ from colonnade.components.app.app_servers import (
     is_list,
 )
 from colonnade.components.app.ending import PROGRAM
-from colonnade.components.app.environment import FILE, environment
+from colonnade.components.app.environment import FILE, environment, overrides
 from colonnade.components.app.probes import probes
-from colonnade.components.app.sandbox import RELEASES, WORKERS, account, environment_path, restrict_code, root
+from colonnade.components.app.sandbox import (
+    RELEASES,
+    WORKERS,
+    account,
+    environment_path,
+    overrides_path,
+    restrict_code,
+    root,
+)
 from colonnade.components.app.unit_file import TRANSLATE_PORT, Program, unit_file
 from colonnade.components.app.workers import instances, link_workers, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
@@ -25,6 +33,7 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES, instance
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
+from colonnade.components.shared.postgres_clients import Client
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
@@ -62,6 +71,7 @@ def environment_file(layout: Layout, app: App) -> str:
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from _common_resources(layout)
+    yield from migration_guard.resources(layout, server)
     for app in layout.site.apps:
         yield from _app_resources(layout, app)
         yield from _workers(layout, server, app)
@@ -94,6 +104,9 @@ def _app_resources(layout: Layout, app: App) -> Iterable[Resource]:
     yield Directory(f"{root(app)}/{WORKERS}", mode=0o711)
     yield Task(f"permissions of {app.name}", f"cd {root(app)} && {restrict_code(account(app.name))}")
     yield File(environment_path(app), environment_file(layout, app), mode=0o600, secret=True)
+    for client in (Client.SESSIONS, Client.MIGRATIONS):
+        variables = render("app", FILE, variables=overrides(layout, app, client))
+        yield File(overrides_path(app, client), variables, mode=0o600, secret=True)
 
 
 def _workers(layout: Layout, server: Server, app: App) -> Iterable[Resource]:

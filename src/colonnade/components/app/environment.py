@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
+from colonnade.components.shared.postgres_clients import PORTS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 
 FILE = "/etc/colonnade/apps/app.env"
-# PgBouncer and the cache's endpoint, beside the application.
-DATABASE_HOST, DATABASE_PORT = "127.0.0.1", "6432"
-CACHE_HOST = "127.0.0.1"
+# Their endpoints are beside the application.
+DATABASE_HOST = CACHE_HOST = "127.0.0.1"
 REFERENCE = re.compile(r"\$(\$?)\{([A-Za-z_][A-Za-z0-9_]*)\}")
 
 REFERENCES = MappingProxyType(
@@ -22,6 +22,7 @@ REFERENCES = MappingProxyType(
         "SECRET_KEY": "a random key of the app's own",
         "SECRET_KEY_FALLBACKS": "former keys that are still accepted, with commas between them; mostly empty",
         "DATABASE_URL": "the primary",
+        "DATABASE_SESSION_URL": "the primary, through a connection that no other client shares",
         "DATABASE_REPLICA_URL": "replicas within the lag limit, else the primary",
         "DATABASE_HOST": "parts of DATABASE_URL, for programs that want them one by one",
         "DATABASE_PORT": "",
@@ -39,23 +40,30 @@ REFERENCES = MappingProxyType(
 """Names that a value of `env` may hold as `${NAME}`, besides the app's secrets."""
 
 FALLBACKS = "SECRET_KEY_FALLBACKS"
-SET = ("DATABASE_URL", "DATABASE_REPLICA_URL", "VALKEY_URL", "REDIS_URL", "SECRET_KEY")
+SET = ("DATABASE_URL", "DATABASE_SESSION_URL", "DATABASE_REPLICA_URL", "VALKEY_URL", "REDIS_URL", "SECRET_KEY")
 """Those that are variables of the application too."""
 
 
-def values(app: App, host: str, passwords: Mapping[str, str]) -> dict[str, str]:
+def workers_client(app: App) -> Client:
+    """How its workers and processes reach the database."""
+    return Client.SESSIONS if app.database.pool == "session" else Client.POOLS
+
+
+def values(app: App, host: str, passwords: Mapping[str, str], client: Client) -> dict[str, str]:
     """Every reference's value. `passwords` as `environment` has them."""
     name = app.name
-    database = f"{passwords['database_user']}:{passwords['database']}@{DATABASE_HOST}:{DATABASE_PORT}"
+    database = f"{passwords['database_user']}:{passwords['database']}@{DATABASE_HOST}"
+    port, session_port = PORTS[client], PORTS[Client.SESSIONS if client is Client.POOLS else client]
     cache = f"{name}:{passwords['cache']}@{CACHE_HOST}:{app.cache_port}/0"
     return {
         "DOMAIN": host,
         "SECRET_KEY": passwords["secret_key"],
         "SECRET_KEY_FALLBACKS": passwords["former_keys"],
-        "DATABASE_URL": f"postgresql://{database}/{name}",
-        "DATABASE_REPLICA_URL": f"postgresql://{database}/{name}_replica",
+        "DATABASE_URL": f"postgresql://{database}:{port}/{name}",
+        "DATABASE_SESSION_URL": f"postgresql://{database}:{session_port}/{name}",
+        "DATABASE_REPLICA_URL": f"postgresql://{database}:{port}/{name}_replica",
         "DATABASE_HOST": DATABASE_HOST,
-        "DATABASE_PORT": DATABASE_PORT,
+        "DATABASE_PORT": str(port),
         "DATABASE_NAME": name,
         "DATABASE_USER": passwords["database_user"],
         "DATABASE_PASSWORD": passwords["database"],
@@ -68,8 +76,8 @@ def values(app: App, host: str, passwords: Mapping[str, str]) -> dict[str, str]:
     }
 
 
-def environment(layout: Layout, app: App) -> list[tuple[str, str]]:
-    """What the app gets. Its own values come last and win."""
+def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:
+    """What its workers get, or what reaches the database as another client. Its own values come last and win."""
     vault, secret_key = layout.vault, f"app/{app.name}/secret_key"
     database = vault.login(app.name, f"postgres/app/{app.name}")
     passwords = {
@@ -79,10 +87,11 @@ def environment(layout: Layout, app: App) -> list[tuple[str, str]]:
         "secret_key": vault.password(secret_key),
         "former_keys": ",".join(vault.passwords(secret_key)[1:]),
     }
-    defaults = values(app, layout.site.host_of(app), passwords)
+    host = layout.site.host_of(app)
+    defaults = values(app, host, passwords, client or workers_client(app))
     secrets = {name: vault.value(name) or "" for name in app.secrets}
     # Where jobs of the site agree on who runs them, whatever database the application itself uses.
-    record = [("COLONNADE_RUNS_URL", defaults["DATABASE_URL"])] if app.jobs else []
+    record = [("COLONNADE_RUNS_URL", values(app, host, passwords, Client.POOLS)["DATABASE_URL"])] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.
     former = [(FALLBACKS, defaults[FALLBACKS])] if defaults[FALLBACKS] else []
     return [
@@ -94,11 +103,16 @@ def environment(layout: Layout, app: App) -> list[tuple[str, str]]:
     ]
 
 
+def overrides(layout: Layout, app: App, client: Client) -> list[tuple[str, str]]:
+    """The variables in which this client differs from the workers."""
+    return sorted(dict(environment(layout, app, client)).items() - dict(environment(layout, app)).items())
+
+
 def placeholders(app: App) -> str:
     """A file of the same variables for a command that needs their form and must not have their secrets."""
     passwords = dict.fromkeys(("database_user", "database", "cache", "secret_key"), "collect") | {"former_keys": ""}
     secrets = dict.fromkeys(app.secrets, "collect")
-    defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords)
+    defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords, workers_client(app))
     pairs = [(name, defaults[name]) for name in SET]
     return render("app", FILE, variables=[*pairs, *expanded(app, {**defaults, **secrets}), *secrets.items()])
 

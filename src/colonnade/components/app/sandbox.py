@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from colonnade.components.app.image_sandbox import image_properties
+from colonnade.components.shared.postgres_clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.components.shared.uploaded_files import uploads_folder
 from colonnade.model.app import App
@@ -59,9 +60,17 @@ def environment_path(app: App) -> str:
     return f"/etc/colonnade/apps/{app.name}.env"
 
 
-def unit_properties(app: App, unit: str, release: str, *, secrets: bool = True) -> tuple[str, ...]:
+def overrides_path(app: App, client: Client) -> str:
+    """The variables that lead a command to the database as this client. An earlier version's `apply` wrote none."""
+    return f"/etc/colonnade/apps/{app.name}.{client}.env"
+
+
+def unit_properties(
+    app: App, unit: str, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS
+) -> tuple[str, ...]:
     """Properties of a transient unit in the environment of a release, a path like `releases/4f0c…` or `current`."""
     folder = f"{root(app)}/{release}"
+    files = (environment_path(app), f"-{overrides_path(app, client)}") if secrets else ()
     return (
         f"User={account(app.name)}",
         f"Group={account(app.name)}",
@@ -69,7 +78,7 @@ def unit_properties(app: App, unit: str, release: str, *, secrets: bool = True) 
         *_surroundings(app, unit, folder),
         f"RuntimeDirectory={unit}",
         "RuntimeDirectoryMode=0700",
-        *((f"EnvironmentFile={environment_path(app)}",) if secrets else ()),
+        *(f"EnvironmentFile={file}" for file in files),
         f"EnvironmentFile=-{folder}/release.env",
         f"TimeoutStopSec={app.drain}",
         *SANDBOX,

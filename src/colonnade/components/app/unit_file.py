@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from colonnade.components.app.sandbox import PATH, RETIRED, WORKERS, apart, environment_path, root
+from colonnade.components.app.sandbox import PATH, RETIRED, WORKERS, apart, environment_path, overrides_path, root
+from colonnade.components.shared.postgres_clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.uploaded_files import uploads_unit
 from colonnade.model.app import App
@@ -44,6 +45,7 @@ def unit_file(app: App, program: Program) -> str:
         release=release,
         retired=RETIRED,
         shared=environment_path(app),
+        session=overrides_path(app, Client.SESSIONS),
         programs=PATH,
         translate_port=TRANSLATE_PORT,
         apart=apart(app, release),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 from functools import lru_cache
 
+from colonnade.components.databases.connections import connections_sql
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 
@@ -14,7 +15,7 @@ SQL = "/etc/colonnade/databases/roles.sql"
 @lru_cache(maxsize=16)
 def roles_sql(layout: Layout) -> str:
     """Idempotent; ends with its own fingerprint as a comment, which is replicated like the rest."""
-    body = render("databases", SQL, names=layout.site.databases)
+    body = render("databases", SQL, names=layout.site.databases) + connections_sql(layout)
     return body + f"COMMENT ON DATABASE postgres IS 'colonnade roles {fingerprint(body)}';\n"
 
 

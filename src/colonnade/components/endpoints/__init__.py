@@ -8,6 +8,7 @@ from functools import cache, lru_cache
 
 from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
+from colonnade.components.endpoints.session_logins import SessionLogin, session_logins
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
 from colonnade.components.shared import timeouts
@@ -17,6 +18,7 @@ from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
+from colonnade.components.shared.postgres_clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
 from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
@@ -39,7 +41,9 @@ CHECKS_LUA = f"{ROOT}/checks.lua"
 ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
 REPLICAS_LUA = f"{ROOT}/replicas.lua"
 SESSIONS_LUA = f"{ROOT}/sessions.lua"
-SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA)
+REPLACED_LUA = f"{ROOT}/replaced.lua"
+SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA, REPLACED_LUA)
+LOGIN_LUA = f"{ROOT}/login.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -50,8 +54,9 @@ SOCKET = "/run/colonnade-endpoints/admin.sock"
 DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
 GATE_HEADER = "X-Colonnade-Worker"
-PRIMARY_PORT = 15432
-REPLICA_PORT = 15433
+CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
+# PgBouncer has the third.
+CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
 METRICS_PORT = 9102
 READINESS_PORT = 8445
 # App servers that one of them asks whether they reach the primary.
@@ -81,6 +86,8 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         common_name=server.name,
         bundle=True,
     )
+    if server.has(Role.APP):
+        yield from (client_certificate(client, site, server, USER) for client in CLIENTS)
 
 
 def is_ready_checked(site: Site) -> bool:
@@ -128,7 +135,12 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         metrics_port=METRICS_PORT,
         monitors=trusted_path(*MONITORS),
         patience=QUEUE_SECONDS,
-        ports={"primary": PRIMARY_PORT, "replica": REPLICA_PORT},
+        ports={"primary": PRIMARY_PORT, "replica": REPLICA_PORT, **PORTS},
+        logins=session_logins(layout),
+        certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
+        cancel_sockets=CANCEL_SOCKETS,
+        login_lua=LOGIN_LUA,
+        replaced_lua=REPLACED_LUA,
         lag=site.option(EndpointsOptions).replica_lag,
         health_user=HEALTH,
         lua=LUA,
@@ -150,14 +162,18 @@ def unit() -> str:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    certificate = layout.certificate("endpoints", server)
+    names = ("endpoints", *(CLIENTS if server.has(Role.APP) else ()))
+    certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
+    logins = session_logins(layout) if server.has(Role.APP) else ()
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), number)
-    return common_resources(configuration, certificate.paths, has_regular_probes(layout))
+    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins)
 
 
 @cached_resources
-def common_resources(configuration: str, certificate_paths: tuple[str, ...], has_probes: bool) -> Iterable[Resource]:
+def common_resources(
+    configuration: str, certificate_paths: tuple[str, ...], has_probes: bool, logins: tuple[SessionLogin, ...]
+) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
     yield User(USER)
@@ -165,7 +181,9 @@ def common_resources(configuration: str, certificate_paths: tuple[str, ...], has
     yield Directory(FOLDER)
     settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
     for script in SCRIPTS:
-        yield File(script, render("endpoints", script, timeouts=timeouts, **settings))
+        yield File(script, render("endpoints", script, timeouts=timeouts, socket=SOCKET, **settings))
+    login_script = render("endpoints", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
+    yield File(LOGIN_LUA, login_script, group=USER, mode=0o640, secret=True)
     yield File(
         CONFIG,
         configuration,
@@ -178,7 +196,7 @@ def common_resources(configuration: str, certificate_paths: tuple[str, ...], has
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, *SCRIPTS, trusted_path(*MONITORS), *certificate_paths),
+        reload_on=(CONFIG, *SCRIPTS, LOGIN_LUA, trusted_path(*MONITORS), *certificate_paths),
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))

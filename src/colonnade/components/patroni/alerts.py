@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG
-from colonnade.components.shared.postgres_connections import database_connections
+from colonnade.components.shared.postgres_connections import budgets, database_connections
 from colonnade.components.shared.postgres_disk import reserve
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.layout import Layout
@@ -144,4 +144,22 @@ def _load(layout: Layout) -> Iterable[Rule]:
         "PostgreSQL on {{ $labels.server }} is near its connection limit",
         f"{{{{ $value | humanizePercentage }}}} of {limit} connections are in use.",
         for_="5m",
+    )
+    if layout.site.apps:
+        yield _app_connections(layout)
+
+
+def _app_connections(layout: Layout) -> AlertRule:
+    shares = (
+        f'sum by (server, usename) (pg_stat_activity_count{{usename="{app.name}"}}) / {budgets(layout)[app.name].limit}'
+        for app in layout.site.apps
+    )
+    return AlertRule(
+        "AppConnectionsFull",
+        f"({' or '.join(shares)}) >= 0.9",
+        WARNING,
+        "database",
+        "{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}",
+        "{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].",
+        for_="1m",
     )

@@ -9,11 +9,11 @@ from colonnade.components.patroni.programs.heal import WITHOUT_REPLICA
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
 from colonnade.components.shared.backup_options import PUSH_WAL, backup_servers
 from colonnade.components.shared.managed import MANAGED
+from colonnade.components.shared.postgres_clients import GUARD, Client, client_name
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
 from colonnade.components.shared.postgres_settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
-from colonnade.components.shared.server_certificate import pooler_name
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, host_port
@@ -212,7 +212,7 @@ def archiving(layout: Layout) -> dict[str, Any]:
 
 
 def pg_hba(layout: Layout) -> list[str]:
-    """Who may log in, by certificate: peers, and the PgBouncers of app servers as each app to its own database."""
+    """Who may log in, by certificate: peers, and app servers as each app to its own database."""
     # A replica asks its own server for its timeline over a replication connection.
     lines = ["local all postgres peer", "local postgres prometheus peer"]
     lines += ["local replication replicator peer map=own", "local all all reject"]
@@ -221,6 +221,7 @@ def pg_hba(layout: Layout) -> list[str]:
         lines.append(f"hostssl postgres rewind {_host(peer)} cert map=peers")
     for name in layout.site.databases:
         lines += [f"hostssl {name} {name} {_host(server)} cert map=apps" for server in layout.with_role(Role.APP)]
+    lines += [f"hostssl postgres {GUARD} {_host(server)} cert map=apps" for server in layout.with_role(Role.APP)]
     # On a server with every role the endpoint reaches its own PostgreSQL by the server's address, listed above.
     return lines
 
@@ -228,10 +229,15 @@ def pg_hba(layout: Layout) -> list[str]:
 def pg_ident(layout: Layout) -> list[str]:
     """Who a user of the system, or the server that a certificate names, may be in PostgreSQL."""
     peers = [f"peers {peer.name} {user}" for peer in layout.with_role(Role.DB) for user in ("replicator", "rewind")]
-    poolers = [
-        f"apps {pooler_name(server)} {name}" for server in layout.with_role(Role.APP) for name in layout.site.databases
+    apps = [app.name for app in layout.site.apps]
+    roles = {Client.POOLS: layout.site.databases, Client.SESSIONS: apps, Client.MIGRATIONS: (*apps, GUARD)}
+    clients = [
+        f"apps {client_name(client, server)} {role}"
+        for server in layout.with_role(Role.APP)
+        for client in Client
+        for role in roles[client]
     ]
-    return ["own postgres replicator", *peers, *poolers]
+    return ["own postgres replicator", *peers, *clients]
 
 
 def _host(server: Server) -> str:

@@ -41,8 +41,8 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
     tuned: Parameters = {
         "shared_buffers": f"{memory // 4 // MB}MB",
         "effective_cache_size": f"{memory * 3 // 4 // MB}MB",
-        # A query may use several times work_mem: a quarter of memory shared by all connections, twice over.
-        "work_mem": f"{max(2, memory // 4 // connections // 2 // MB)}MB",
+        # A query may use several times work_mem: a quarter of memory shared by all connections, most of them idle.
+        "work_mem": f"{max(2, memory // 4 // connections // MB)}MB",
         "maintenance_work_mem": f"{min(2048, max(32, memory // 16 // MB))}MB",
         "max_parallel_workers": facts.cpus,
         "max_parallel_workers_per_gather": workers,

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
 
 from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
-from colonnade.components.pgbouncer.pool_size import pool_size
 from colonnade.components.pgbouncer.programs import end_revoked
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
+from colonnade.components.shared.postgres_clients import Client, app_logins, client_certificate
+from colonnade.components.shared.postgres_connections import budgets
+from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.scram import scram_verifier
-from colonnade.components.shared.server_certificate import pooler_name, server_certificate
-from colonnade.model.authority import Authority
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Offer
@@ -37,13 +36,7 @@ END_REVOKED = "/etc/colonnade/pgbouncer/end-revoked"
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
     """Its certificate is its login at PostgreSQL."""
-    certificate = server_certificate("pgbouncer", site, server, USER, authority=Authority.POOLING)
-    yield replace(certificate, common_name=pooler_name(server))
-
-
-def logins(layout: Layout) -> dict[str, tuple[Login, ...]]:
-    """Of each app."""
-    return {app.name: layout.vault.logins(app.name, f"postgres/app/{app.name}") for app in layout.site.apps}
+    yield client_certificate(Client.POOLS, site, server, USER)
 
 
 def metrics(layout: Layout) -> tuple[Login, ...]:
@@ -59,11 +52,12 @@ def config(layout: Layout, path: str) -> str:
         path,
         site=site,
         db_name=site.role_name(Role.DB),
-        pool=pool_size(layout),
+        budgets=budgets(layout),
+        ends_idle_transactions="idle_in_transaction_session_timeout" not in site.option(PatroniOptions).settings,
         tls=layout.certificate("pgbouncer", layout.with_role(Role.APP)[0]),
         hba=HBA,
         sockets=SOCKETS,
-        logins={app: [login.user for login in app_logins] for app, app_logins in logins(layout).items()},
+        logins={app: [login.user for login in logins] for app, logins in app_logins(layout).items()},
         metrics=[login.user for login in metrics(layout)],
     )
 
@@ -76,7 +70,7 @@ def users(layout: Layout) -> str:
         salt = vault.derive(f"salt/pgbouncer/{login.user}", 16)
         return login.password if vault.shared_ca else scram_verifier(login.password, salt)
 
-    everybody = [login for group in (*logins(layout).values(), metrics(layout)) for login in group]
+    everybody = [login for group in (*app_logins(layout).values(), metrics(layout)) for login in group]
     mounts = any(app.uploads for app in layout.site.apps)
     return render("pgbouncer", USERS, logins=everybody, kept=kept, mounts=mounts)
 

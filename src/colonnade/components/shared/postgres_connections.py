@@ -1,30 +1,70 @@
-"""Connections to PostgreSQL, on which several components must agree."""
+"""How many connections PostgreSQL takes, and how many of them each database may have."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import dataclass
 from functools import lru_cache
 
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Site
 
 MB = 1 << 20
+RESERVED = 15
+"""For operators, monitors, backups and the site's own programs."""
 LEAST_POOL = 2
-"""Connections of one PgBouncer to one database."""
+"""Connections of one PgBouncer's pool."""
+
+
+@dataclass(frozen=True, slots=True)
+class Budget:
+    limit: int
+    """Of the database's role, on each database server."""
+    pool: int
+    """Of each of its two pools on each app server. Without a fresh replica both end at the primary."""
 
 
 @lru_cache(maxsize=16)
 def database_connections(layout: Layout) -> int:
-    """PostgreSQL's max_connections, unless the spec sets it: about 10 MB for each backend, a quarter of the smallest
-    server, 50 to 400. More where the smallest pools need more."""
-    if stated := layout.site.option(PatroniOptions).settings.get("max_connections"):
-        return int(stated)
+    """PostgreSQL's max_connections, unless the spec sets it: one for each 20 MB of the smallest server, 100 to 800.
+    More where the apps need more."""
     smallest = min((layout.size(server).memory for server in layout.with_role(Role.DB)), default=0)
-    # Pools may take 80 %, half of it for writing.
-    needed = LEAST_POOL * pools(layout) * 2 * 10 // 8
-    return max(50, needed, min(400, smallest // (40 * MB) // 10 * 10))
+    by_memory = min(800, smallest // (20 * MB) // 10 * 10)
+    return stated_connections(layout.site) or max(100, needed_connections(layout.site), by_memory)
 
 
-def pools(layout: Layout) -> int:
-    """One for each database on each app server."""
-    return len(layout.with_role(Role.APP)) * len(layout.site.databases)
+def stated_connections(site: Site) -> int | None:
+    stated = site.option(PatroniOptions).settings.get("max_connections")
+    return int(stated) if stated else None
+
+
+def least_limit(site: Site) -> int:
+    """With it the smallest pools take their two thirds."""
+    return 3 * LEAST_POOL * max(1, len(site.with_role(Role.APP)))
+
+
+def needed_connections(site: Site) -> int:
+    stated = _stated_limits(site)
+    return RESERVED + sum(stated.get(name, least_limit(site)) for name in site.databases)
+
+
+@lru_cache(maxsize=16)
+def budgets(layout: Layout) -> Mapping[str, Budget]:
+    """By database. What the stated limits leave is shared: an app's database gets twice as much as that of uploads."""
+    site = layout.site
+    stated, apps = _stated_limits(site), {app.name: app for app in site.apps}
+    weights = {name: 2 if name in apps else 1 for name in site.databases if name not in stated}
+    spare = max(0, database_connections(layout) - needed_connections(site))
+    shared = {name: least_limit(site) + spare * weight // sum(weights.values()) for name, weight in weights.items()}
+
+    def budget(name: str, limit: int) -> Budget:
+        # The rest is for sessions.
+        thirds = 1 if name in apps and apps[name].database.pool == "session" else 2
+        return Budget(limit, max(LEAST_POOL, limit * thirds // 3 // 2 // max(1, len(site.with_role(Role.APP)))))
+
+    return {name: budget(name, (stated | shared)[name]) for name in site.databases}
+
+
+def _stated_limits(site: Site) -> dict[str, int]:
+    return {app.name: app.database.connections for app in site.apps if app.database.connections}

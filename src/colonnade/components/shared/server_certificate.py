@@ -36,11 +36,6 @@ def server_certificate(
     )
 
 
-def pooler_name(server: Server) -> str:
-    """The name in the certificate of a server's PgBouncer: not the server's own, which may be that of a replica too."""
-    return f"pgbouncer@{server.name}"
-
-
 def ask_monitor(layout: Layout, server: Server, port: int, path: str) -> str:
     """A shell command on a monitor that asks one of its daemons, which answers only monitors."""
     tls = layout.certificate("monitor", server)

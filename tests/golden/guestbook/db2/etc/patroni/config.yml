@@ -43,7 +43,7 @@ bootstrap:
       use_pg_rewind: true
       use_slots: true
       parameters:
-        max_connections: 100
+        max_connections: 200
         max_worker_processes: 8
         max_wal_senders: 10
         max_replication_slots: 10
@@ -141,6 +141,8 @@ postgresql:
   - hostssl postgres rewind 10.0.0.43/32 cert map=peers
   - hostssl web web 10.0.0.31/32 cert map=apps
   - hostssl web web 10.0.0.32/32 cert map=apps
+  - hostssl postgres migration-guard 10.0.0.31/32 cert map=apps
+  - hostssl postgres migration-guard 10.0.0.32/32 cert map=apps
   pg_ident:
   - own postgres replicator
   - peers db1 replicator
@@ -150,7 +152,13 @@ postgresql:
   - peers db3 replicator
   - peers db3 rewind
   - apps pgbouncer@app1 web
+  - apps sessions@app1 web
+  - apps migrations@app1 web
+  - apps migrations@app1 migration-guard
   - apps pgbouncer@app2 web
+  - apps sessions@app2 web
+  - apps migrations@app2 web
+  - apps migrations@app2 migration-guard
 log:
   level: INFO
 tags: {}

@@ -8,8 +8,17 @@ GRANT pg_monitor TO prometheus;
 -- Apps log in at PgBouncer, which shows PostgreSQL a certificate.
 SELECT 'CREATE ROLE "web"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'web') \gexec
 ALTER ROLE "web" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL;
--- A transaction left open holds locks and a pooled connection; a web application has no use for one of a minute.
-ALTER ROLE "web" SET idle_in_transaction_session_timeout = '60s';
 SELECT 'CREATE DATABASE "web" OWNER "web"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
 REVOKE ALL ON DATABASE "web" FROM PUBLIC;
-COMMENT ON DATABASE postgres IS 'colonnade roles 82d0966bb589b0c4';
+-- Cancels a migration that makes visitors wait. It reads no table, and cannot signal a superuser.
+SELECT 'CREATE ROLE "migration-guard"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'migration-guard') \gexec
+ALTER ROLE "migration-guard" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL CONNECTION LIMIT 4;
+GRANT pg_read_all_stats, pg_signal_backend TO "migration-guard";
+ALTER ROLE "web" CONNECTION LIMIT 185;
+-- Earlier versions set it for sessions too. Now PgBouncer sets it.
+ALTER ROLE "web" RESET idle_in_transaction_session_timeout;
+-- Only PgBouncer's connections track these, by which `doctor` tells their statements from those of sessions.
+ALTER DATABASE "web" SET pg_stat_statements.track_utility = off;
+ALTER DATABASE "web" SET pg_stat_statements.track_planning = off;
+GRANT SET ON PARAMETER pg_stat_statements.track_utility, pg_stat_statements.track_planning TO "web";
+COMMENT ON DATABASE postgres IS 'colonnade roles 5476cdc76322336b';

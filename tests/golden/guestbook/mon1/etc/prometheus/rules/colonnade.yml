@@ -736,6 +736,28 @@ groups:
         - End that query, or wait for it.
 
         - If a bulk load causes the lag, slow it down or let it finish.'
+  - alert: AppConnectionsFull
+    expr: (sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}'
+      description: '{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].'
+      runbook_url: docs/runbooks/AppConnectionsFull.md
+      steps: 'Look at:
+
+        - `colonnade check` prints the limit.
+
+        - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
+        2, 3;`
+
+        Do:
+
+        - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
+
+        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
 - name: cache
   rules:
   - alert: NoCachePrimary
@@ -1018,14 +1040,14 @@ groups:
         - If the setting was changed by hand, take one server at a time, replicas first: `colonnade drain SERVER`, `patronictl
         -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
   - alert: DatabaseConnectionsFull
-    expr: sum by (server) (pg_stat_activity_count) / 100 > 0.8
+    expr: sum by (server) (pg_stat_activity_count) / 200 > 0.8
     for: 4m
     labels:
       severity: warning
       tier: database
     annotations:
       summary: PostgreSQL on {{ $labels.server }} is near its connection limit
-      description: '{{ $value | humanizePercentage }} of 100 connections are in use.'
+      description: '{{ $value | humanizePercentage }} of 200 connections are in use.'
       runbook_url: docs/runbooks/DatabaseConnectionsFull.md
       steps: "Look at:\n- In `colonnade psql --admin`: `SELECT usename, state, count(*) FROM pg_stat_activity GROUP BY 1,
         2 ORDER BY 3 DESC;`\nDo:\n- End sessions that are idle in a transaction: `SELECT pg_terminate_backend(pid) \u2026`.\n-

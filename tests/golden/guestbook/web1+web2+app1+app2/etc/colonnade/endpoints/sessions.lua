@@ -64,9 +64,14 @@ local function watch(backend, server)
     end)
 end
 
+-- replaced.lua calls it too.
+function leads_to_primary(backend)
+    return backend == "primary" or backend:find("^cache%-") or backend:find("^sessions%-") or backend:find("^migrations%-")
+end
+
 core.register_init(function()
     for name, backend in pairs(core.backends) do
-        if name == "primary" or name:find("^cache%-") then
+        if leads_to_primary(name) then
             for _, server in pairs(backend.servers) do
                 watch(name, server)
             end

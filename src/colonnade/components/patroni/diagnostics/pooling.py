@@ -1,0 +1,46 @@
+"""Apps on a transaction pool that use what only a session has."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from colonnade.components.patroni.diagnostics.query import rows
+from colonnade.model.diagnostic import Answer, Problem
+
+# PgBouncer gives each client its own value of the first six. It sets the others itself, or drivers do to no effect.
+HARMLESS = (
+    r"client_encoding|datestyle|intervalstyle|time\s*zone|standard_conforming_strings|application_name|names"
+    r"|extra_float_digits|client_min_messages|idle_in_transaction_session_timeout|pg_stat_statements"
+)
+# What is shown of a statement ends before its values, which may be secret.
+KINDS = {
+    "takes locks that neither exclude nor unlock": r".*pg_(try_)?advisory_lock(_shared)?\s*\([^)]*\)",
+    "listens and receives nothing": r"listen\s+\S+",
+    "changes settings that other clients then get": (
+        rf"set\s+(session\s+)?+(?!local\b|transaction\b|constraints\b|({HARMLESS})\b)[\w.\"]+"
+        r"|select set_config\(.*false\)"
+    ),
+    "makes tables or cursors that are gone in the next transaction": (
+        r"create\s+(local\s+)?temp(orary)?\s+table\s+(?!.*on\s+commit\s+drop)[^(]+|declare\s.*?\swith\s+hold"
+    ),
+}
+
+
+def read_session_state(pooled_apps: tuple[str, ...], answer: Answer) -> Iterable[Problem]:
+    """One problem for each app and kind, with the first statement of it."""
+    for app in pooled_apps:
+        statements = [_plain(row["statement"]) for row in rows(answer.text) if row["app"] == app]
+        for effect, pattern in KINDS.items():
+            matches = (re.match(pattern, statement, re.IGNORECASE) for statement in statements)
+            if match := next(filter(None, matches), None):
+                yield Problem(
+                    f"{app} {effect}, because its connections are pooled by transaction: {match[0].strip()[:200]}",
+                    f'pool = "session" in [apps.{app}.database]; or use DATABASE_SESSION_URL for this, and then: '
+                    "colonnade psql --admin -- -c 'SELECT pg_stat_statements_reset()'",
+                    0,
+                )
+
+
+def _plain(statement: str) -> str:
+    return " ".join(re.sub(r"/\*.*?\*/", " ", statement, flags=re.DOTALL).split())

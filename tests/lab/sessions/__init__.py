@@ -1,0 +1,1 @@
+"""Session connections, the budget of connections, and migrations beside visitors."""
