@@ -100,7 +100,7 @@ def _require_port(url: SplitResult) -> None:
 
 
 def export_command(app: str) -> str:
-    return f"{AS_POSTGRES} pg_dump -h {SOCKETS} -Fc {AS_SQL} {app}"
+    return f"{AS_POSTGRES} pg_dump -h {SOCKETS} -Fc {AS_SQL} --exclude-extension=pg_stat_statements {app}"
 
 
 def import_script(app: str, source: Source) -> str:

@@ -14,7 +14,7 @@ SQL = "/etc/colonnade/databases/roles.sql"
 @lru_cache(maxsize=16)
 def roles_sql(layout: Layout) -> str:
     """Idempotent; ends with its own fingerprint as a comment, which is replicated like the rest."""
-    body = render("databases", SQL, names=layout.site.databases)
+    body = render("databases", SQL, names=layout.site.databases, apps=layout.site.apps)
     return body + f"COMMENT ON DATABASE postgres IS 'colonnade roles {fingerprint(body)}';\n"
 
 

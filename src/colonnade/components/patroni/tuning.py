@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.shared.postgres_connections import database_connections
 from colonnade.components.shared.postgres_disk import checkpoint_distance, reserve
+from colonnade.components.shared.postgres_extensions import with_preloading
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
@@ -60,4 +61,5 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
         "wal_compression": "lz4",
         "jit": "off",
     }
-    return tuned | {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
+    own = {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
+    return tuned | with_preloading(layout.site, own)

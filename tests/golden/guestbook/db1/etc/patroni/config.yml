@@ -128,6 +128,7 @@ postgresql:
     checkpoint_completion_target: 0.9
     wal_compression: lz4
     jit: 'off'
+    shared_preload_libraries: pg_stat_statements
   pg_hba:
   - local all postgres peer
   - local postgres prometheus peer
