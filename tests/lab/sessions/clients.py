@@ -47,16 +47,3 @@ def running(
     finally:
         print(name, client.lines[-20:])
         on(site, server, f"systemctl stop {name} || true")
-
-
-@contextmanager
-def database_keys(site: LabSite, keys: str) -> Iterator[None]:
-    """Applied, and taken back afterwards."""
-    spec = site.spec.read_text()
-    site.spec.write_text(f"{spec}\n[apps.web.database]\n{keys}\n")
-    try:
-        site.run("apply", "-e", "lab", "--yes")
-        yield
-    finally:
-        site.spec.write_text(spec)
-        site.run("apply", "-e", "lab", "--yes")

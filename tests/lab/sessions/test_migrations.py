@@ -10,6 +10,7 @@ import pytest
 
 from tests.lab.database import roles, sql
 from tests.lab.machines import on
+from tests.lab.releases import rewritten
 from tests.lab.sessions.clients import as_worker, running
 from tests.lab.traffic import traffic
 
@@ -43,17 +44,16 @@ STALLED = 15
 @contextmanager
 def deploying(site, statement, *, autocommit=False, extended=False) -> Iterator[subprocess.Popen]:
     file = site.spec.parent.parent / "guestbook/guestbook/migrate.py"
-    before = file.read_text()
-    file.write_text(MIGRATION.format(statement=statement, autocommit=autocommit, extended=extended))
+    text = MIGRATION.format(statement=statement, autocommit=autocommit, extended=extended)
     command = [site.command, "deploy", "-e", "lab"]
-    try:
-        with subprocess.Popen(command, cwd=site.spec.parent, text=True, stderr=subprocess.PIPE) as deploy:
-            try:
-                yield deploy
-            finally:
-                deploy.terminate()
-    finally:
-        file.write_text(before)
+    with (
+        rewritten(file, text),
+        subprocess.Popen(command, cwd=site.spec.parent, text=True, stderr=subprocess.PIPE) as deploy,
+    ):
+        try:
+            yield deploy
+        finally:
+            deploy.terminate()
 
 
 def line_with(deploy, text):
@@ -98,11 +98,14 @@ def test_a_statement_outside_a_transaction_is_not_repeated(site, extended):
 def test_an_index_that_is_built_concurrently_may_wait(site):
     writer = BLOCKS.format(statement="UPDATE entries SET name = name WHERE false")
     statement = "CREATE INDEX CONCURRENTLY ON entries (name)"
-    with traffic(site) as visitors, running(site, "b", "writer", writer):
-        with deploying(site, statement, autocommit=True) as deploy:
-            assert "UPDATE entries" in line_with(deploy, "waits for process")
-            visitors.await_writes(40)
-            on(site, "b", "systemctl stop writer")
-            assert deploy.wait() == 0
+    with (
+        traffic(site) as visitors,
+        running(site, "b", "writer", writer),
+        deploying(site, statement, autocommit=True) as deploy,
+    ):
+        assert "UPDATE entries" in line_with(deploy, "waits for process")
+        visitors.await_writes(40)
+        on(site, "b", "systemctl stop writer")
+        assert deploy.wait() == 0
     assert visitors.seen.failures == []
     assert sql(site, roles(site)[0], "\\c web", "SELECT count(*) FROM pg_index WHERE NOT indisvalid") == "0"

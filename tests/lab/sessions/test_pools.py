@@ -8,7 +8,8 @@ import pytest
 
 from tests.lab.database import roles, sql
 from tests.lab.machines import on
-from tests.lab.sessions.clients import as_worker, database_keys, running
+from tests.lab.releases import applied
+from tests.lab.sessions.clients import as_worker, running
 from tests.lab.traffic import traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
@@ -66,7 +67,7 @@ def test_doctor_names_session_state_on_the_pool_and_nowhere_else(site):
 
 def test_workers_change_to_sessions_unnoticed_and_stay_within_their_budget(site):
     primary = roles(site)[0]
-    with database_keys(site, 'pool = "session"\nconnections = 70'):
+    with applied(site, '[apps.web.database]\npool = "session"\nconnections = 70'):
         assert "web may have 70 of 100 connections" in site.run("check", "-e", "lab").stdout
         with traffic(site) as visitors:
             visitors.await_writes(10)

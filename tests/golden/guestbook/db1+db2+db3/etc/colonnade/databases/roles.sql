@@ -10,6 +10,11 @@ SELECT 'CREATE ROLE "web"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname 
 ALTER ROLE "web" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL;
 SELECT 'CREATE DATABASE "web" OWNER "web"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
 REVOKE ALL ON DATABASE "web" FROM PUBLIC;
+\connect "postgres"
+CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
+\connect "web"
+CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
+\connect postgres
 -- Cancels a migration that makes visitors wait. It reads no table, and cannot signal a superuser.
 SELECT 'CREATE ROLE "migration-guard"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'migration-guard') \gexec
 ALTER ROLE "migration-guard" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL CONNECTION LIMIT 4;
@@ -21,4 +26,4 @@ ALTER ROLE "web" RESET idle_in_transaction_session_timeout;
 ALTER DATABASE "web" SET pg_stat_statements.track_utility = off;
 ALTER DATABASE "web" SET pg_stat_statements.track_planning = off;
 GRANT SET ON PARAMETER pg_stat_statements.track_utility, pg_stat_statements.track_planning TO "web";
-COMMENT ON DATABASE postgres IS 'colonnade roles 5476cdc76322336b';
+COMMENT ON DATABASE postgres IS 'colonnade roles a04d1258cc624ead';
