@@ -20,7 +20,7 @@ CREATE TABLE IF NOT EXISTS entries (
 
 
 def migrate(url: str) -> None:
-    """In one transaction: a lock of the session would stay behind in PgBouncer's connection."""
+    """In one transaction, which a deploy can try again when it gets no lock."""
     with psycopg.connect(url, prepare_threshold=None, connect_timeout=40) as connection:
         connection.execute("SELECT pg_advisory_xact_lock(%s)", (LOCK,))
         connection.execute(ENTRIES)
