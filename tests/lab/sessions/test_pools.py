@@ -16,14 +16,14 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 SESSION_STATE = """
 for statement in (
-    "SELECT pg_advisory_lock(7), pg_advisory_unlock(7)", "LISTEN jobs", "SET app.tenant = 'secret'",
+    "SELECT pg_advisory_lock(8), pg_advisory_unlock(8)", "LISTEN jobs", "SET app.tenant = 'secret'",
     "CREATE TEMP TABLE mine (n int); DROP TABLE mine",
 ):
     assert not isinstance(ask(new(), statement), str)
 """
 HARMLESS = """
 for statement in (
-    "SELECT pg_advisory_xact_lock(7)", "BEGIN; SET LOCAL work_mem = '8MB'; COMMIT", "SET TIME ZONE 'UTC'",
+    "SELECT pg_advisory_xact_lock(8)", "BEGIN; SET LOCAL work_mem = '8MB'; COMMIT", "SET TIME ZONE 'UTC'",
     "BEGIN; CREATE TEMP TABLE mine (n int) ON COMMIT DROP; COMMIT", "SELECT set_config('app.tenant', 'a', true)",
 ):
     assert not isinstance(ask(new(), statement), str)

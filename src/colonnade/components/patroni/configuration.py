@@ -221,7 +221,10 @@ def pg_hba(layout: Layout) -> list[str]:
         lines.append(f"hostssl postgres rewind {_host(peer)} cert map=peers")
     for name in layout.site.databases:
         lines += [f"hostssl {name} {name} {_host(server)} cert map=apps" for server in layout.with_role(Role.APP)]
-    lines += [f"hostssl postgres {GUARD} {_host(server)} cert map=apps" for server in layout.with_role(Role.APP)]
+    for server in layout.with_role(Role.APP):
+        lines.append(f"hostssl postgres {GUARD} {_host(server)} cert map=apps")
+        # No such role exists. wait.lua hangs up when it is asked for a password, which PostgreSQL does not log.
+        lines.append(f"hostnossl postgres endpoint-check {_host(server)} scram-sha-256")
     # On a server with every role the endpoint reaches its own PostgreSQL by the server's address, listed above.
     return lines
 

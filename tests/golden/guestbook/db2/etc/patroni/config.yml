@@ -143,7 +143,9 @@ postgresql:
   - hostssl web web 10.0.0.31/32 cert map=apps
   - hostssl web web 10.0.0.32/32 cert map=apps
   - hostssl postgres migration-guard 10.0.0.31/32 cert map=apps
+  - hostnossl postgres endpoint-check 10.0.0.31/32 scram-sha-256
   - hostssl postgres migration-guard 10.0.0.32/32 cert map=apps
+  - hostnossl postgres endpoint-check 10.0.0.32/32 scram-sha-256
   pg_ident:
   - own postgres replicator
   - peers db1 replicator

@@ -20,15 +20,21 @@ local function fatal(code, text)
     return message("E", "SFATAL\0VFATAL\0C" .. code .. "\0M" .. text .. "\0\0")
 end
 
+-- HAProxy waits for the bytes. What it returns from a channel that has closed without them is not to be trusted.
+local function bytes(channel, offset, count)
+    local data = channel:data(offset, count)
+    return channel:input() >= offset + count and data or nil
+end
+
 -- Waits for a whole message, whose length follows `skip` bytes. Returns its body and its size; nil if none comes.
 local function peek(channel, offset, skip)
-    local head = channel:data(offset, skip + 4)
-    local length = head and #head == skip + 4 and string.unpack(">I4", head, skip + 1)
+    local head = bytes(channel, offset, skip + 4)
+    local length = head and string.unpack(">I4", head, skip + 1)
     if not length or length < 4 or length > LONGEST then
         return nil
     end
-    local whole = channel:data(offset, skip + length)
-    if whole and #whole == skip + length then
+    local whole = bytes(channel, offset, skip + length)
+    if whole then
         return whole:sub(skip + 5), #whole, head:sub(1, skip)
     end
 end

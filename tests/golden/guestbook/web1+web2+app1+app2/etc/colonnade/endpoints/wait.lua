@@ -10,9 +10,9 @@ local REST = 25
 -- Seconds for a server that is said to be well to accept: a lost one says nothing at all.
 local PATIENCE = 1
 
--- PostgreSQL's startup message, version 3.0, without TLS: a server that takes logins turns it down for that (28000), one
--- that starts or stops says so (57P03). PgBouncer would pass the latter on to every client that waits.
-local STARTUP = string.pack(">I4", 196608) .. "user\0endpoint_check\0database\0postgres\0\0"
+-- PostgreSQL's startup message, version 3.0, without TLS: a server that takes logins asks for a password, one that starts
+-- or stops says so (57P03). PgBouncer would pass the latter on to every client that waits.
+local STARTUP = string.pack(">I4", 196608) .. "user\0endpoint-check\0database\0postgres\0\0"
 
 -- A health check is up to half a second old; the server itself is asked before the client's connection is risked.
 local function connected(server)
