@@ -27,7 +27,7 @@ from colonnade.onhost import collect, layers, migrate, release
 from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.release import health_gate as gate
-from colonnade.release import server_update, worker_rotation
+from colonnade.release import migration, server_update, worker_rotation
 from colonnade.remote import agent
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -115,6 +115,11 @@ class FakeRemote:
         done = subprocess.run(command.split(), capture_output=True, check=False)  # noqa: ASYNC221 - a test
         return done.returncode, done.stdout, done.stderr
 
+    async def require(self, words: str, problem: str, stdin: bytes, hint: str) -> bytes:
+        assert words == migration.RECONNECT
+        self.world.step(f"{self.server.name}: reconnect")
+        return b""
+
     async def feed(
         self, words: str, head: bytes, source: Path, sent: Callable[[int], None]
     ) -> tuple[int, bytes, bytes]:
@@ -140,6 +145,7 @@ class FakeRemote:
             patch.setattr(release, "LOCK", str(self.machine.folder / "lock"))
             patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
             patch.setattr(survey, "text", self._text)
+            patch.setattr(migrate, "reports", lambda request: self.machine.reports)
             patch.setattr(survey, "PYTHON", self.machine.python)
             patch.setattr(survey, "MACHINE", "x86_64")
             patch.setattr(collect, "give", lambda folder, user: None)

@@ -24,6 +24,9 @@ class Machine:
     asked: int = 0
     """Of a release that tires: each of its two workers answers once."""
     migrations: int = 0
+    cancels: list[dict[str, Any]] = field(default_factory=list)
+    """What the guard reports of the next migrations, which fail."""
+    reports: list[dict[str, Any]] = field(default_factory=list)
     collections: int = 0
     ended: list[str] = field(default_factory=list)
     """First workers of generations that were asked to end."""
@@ -114,7 +117,8 @@ class Machine:
         here = log.parent / "app"
         self.migrations += 1
         log.write_text((here / "says").read_text() if (here / "says").exists() else "done\n")
-        if not (here / "migrate-fails").exists():
+        self.reports = [self.cancels.pop(0)] if self.cancels else []
+        if not (here / "migrate-fails").exists() and not self.reports:
             Path(properties["ExecStartPost"].split()[-1]).touch()
 
     def text(self, path: str) -> str:

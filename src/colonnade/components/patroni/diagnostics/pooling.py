@@ -22,7 +22,8 @@ KINDS = {
         r"|select set_config\(.*false\)"
     ),
     "makes tables or cursors that are gone in the next transaction": (
-        r"create\s+(local\s+)?temp(orary)?\s+table\s+(?!.*on\s+commit\s+drop)[^(]+|declare\s.*?\swith\s+hold"
+        r"create\s+(local\s+)?temp(orary)?\s+table\s+(?!.*on\s+commit\s+drop)(if not exists )?[^\s(]+"
+        r"|declare\s.*?\swith\s+hold"
     ),
 }
 

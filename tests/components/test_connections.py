@@ -1,0 +1,64 @@
+"""The budget of connections, and which variables lead to a session."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from colonnade.components.app.environment import environment, overrides
+from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.postgres_connections import RESERVED, budgets, database_connections
+from colonnade.design import lay_out
+from colonnade.errors import UserError
+from colonnade.model.app import Database
+from colonnade.model.layout import Facts
+from colonnade.spec import load
+from tests.sites import VAULT, example, with_uploads
+from tests.spec.conftest import ALL, APP, HEAD
+
+
+def laid_out(gigabytes=2, apps=1, env=(), **database):
+    site = with_uploads(example("trio"))
+    first = replace(site.apps[0], database=Database(**database), env=env)
+    others = [replace(site.apps[0], name=f"other{i}", position=i) for i in range(1, apps)]
+    facts = {server.name: Facts(gigabytes << 30, 2) for server in site.servers}
+    return lay_out(replace(site, apps=(first, *others)), VAULT, facts)
+
+
+@pytest.mark.parametrize("gigabytes", [1, 8, 256])
+@pytest.mark.parametrize("apps", [1, 7])
+@pytest.mark.parametrize("database", [{}, {"pool": "session"}, {"connections": 900}])
+def test_all_limits_fit_and_pools_leave_room_for_sessions(gigabytes, apps, database):
+    layout = laid_out(gigabytes, apps, **database)
+    assert sum(budget.limit for budget in budgets(layout).values()) <= database_connections(layout) - RESERVED
+    for budget in budgets(layout).values():
+        assert 2 <= budget.pool <= budget.limit * 2 / 3 / 6
+    assert budgets(layout)["web"].limit == database.get("connections", budgets(layout)["web"].limit)
+
+
+@pytest.mark.parametrize(
+    ("more", "says"),
+    [
+        ("connections = 10", "at least 18"),
+        ("connections = 95\n[postgres]\nsettings = { max_connections = 100 }", "need 110 connections"),
+    ],
+)
+def test_a_limit_that_cannot_be_kept_is_refused(tmp_path, more, says):
+    (tmp_path / "colonnade.toml").write_text(f"{HEAD}{ALL}{APP}[apps.web.database]\n{more}\n")
+    with pytest.raises(UserError, match=says):
+        load(tmp_path / "colonnade.toml")
+
+
+def test_commands_get_sessions_also_in_variables_that_the_spec_derives():
+    layout = laid_out(env=(("DB_PORT", "${DATABASE_PORT}"), ("OTHER", "x")))
+    (app,) = layout.site.apps
+    workers = dict(environment(layout, app))
+    command = workers | dict(overrides(layout, app, Client.SESSIONS))
+    assert (workers["DB_PORT"], command["DB_PORT"]) == ("6432", "6433")
+    assert command["DATABASE_URL"] == workers["DATABASE_SESSION_URL"] != workers["DATABASE_URL"]
+
+
+def test_a_database_of_the_specs_own_stays_for_commands():
+    layout = laid_out(env=(("DATABASE_URL", "postgresql://elsewhere/db"),))
+    assert "DATABASE_URL" not in dict(overrides(layout, layout.site.apps[0], Client.MIGRATIONS))

@@ -1,0 +1,48 @@
+"""Which statements of a pool are reported."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from colonnade.components.patroni.diagnostics.pooling import read_session_state
+from colonnade.model.diagnostic import Answer
+
+
+def shown(statement, app="web"):
+    answer = Answer(0, json.dumps({"app": app, "statement": statement}))
+    return [problem.text.partition("transaction: ")[2] for problem in read_session_state(("web",), answer)]
+
+
+@pytest.mark.parametrize(
+    ("statement", "words"),
+    [
+        ("SELECT pg_try_advisory_lock($1, $2) AS got", "SELECT pg_try_advisory_lock($1, $2)"),
+        ('/* app */ listen "jobs"', 'listen "jobs"'),
+        ("SET SESSION search_path TO tenant", "SET SESSION search_path"),
+        ("SET app.token = 'secret'", "SET app.token"),
+        ("SELECT set_config('role', …, false)", "SELECT set_config('role', …, false)"),
+        ("CREATE TEMPORARY TABLE t AS SELECT 'secret'", "CREATE TEMPORARY TABLE t"),
+        ("DECLARE c NO SCROLL CURSOR\nWITH HOLD FOR SELECT 'secret'", "DECLARE c NO SCROLL CURSOR WITH HOLD"),
+    ],
+)
+def test_session_state_is_shown_without_its_values(statement, words):
+    assert shown(statement) == [words]
+    assert shown(statement, "on_sessions") == []
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "SELECT pg_advisory_xact_lock($1)",
+        "SET SESSION timezone TO 'UTC'",
+        "SET SESSION TIME ZONE 'UTC'",
+        "SET LOCAL work_mem = '8MB'",
+        "SELECT set_config($1, $2, $3)",
+        "CREATE TEMP TABLE t (n int) ON COMMIT DROP",
+        "DECLARE c CURSOR FOR SELECT 1",
+    ],
+)
+def test_what_a_pool_can_do_is_not(statement):
+    assert shown(statement) == []
