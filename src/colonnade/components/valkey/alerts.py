@@ -29,7 +29,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "cache",
         f"Valkey{of} on {{{{ $labels.server }}}} is nearly full",
-        "{{ $value | humanizePercentage }} of the memory that it may have is used; what has an expiry is dropped next.",
+        "{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.",
         for_="10m",
     )
 

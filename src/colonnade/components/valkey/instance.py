@@ -52,7 +52,7 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         "hashes": lambda user: hashes(layout, cache.purpose(app, user)),
         "replication_password": layout.vault.password(cache.purpose(app, cache.REPLICATION)),
         "memory": text(memory(layout, server)[app.name]),
-        "policy": app.cache.policy or layout.site.option(ValkeyOptions).policy,
+        "policy": "noeviction" if app.cache.queue else app.cache.policy or layout.site.option(ValkeyOptions).policy,
     }
     write = partial(File, group=account, mode=0o640)
     yield write(f"{folder}/{CONFIG}", render("valkey", f"{TEMPLATES}/{CONFIG}", **context))

@@ -14,6 +14,17 @@ from colonnade.spec.checks.problems import Problem
 def problems(site: Site) -> Iterator[Problem]:
     yield from _ports(site)
     yield from _memory(site)
+    for app in site.apps:
+        if app.cache.queue and app.cache.policy not in (None, "noeviction"):
+            text = f"{app.cache.policy} drops keys, and queue = true promises that none is dropped"
+            yield Problem(("apps", app.name, "cache", "policy"), text, "remove one of the two")
+        if app.cache.notifications and not (
+            set("KE") & set(app.cache.notifications) and app.cache.notifications.strip("KE")
+        ):
+            text = "expected K or E, and a class of events: otherwise Valkey sends nothing"
+            yield Problem(
+                ("apps", app.name, "cache", "notifications"), text, '"Ex" for keys that expire, "KEA" for all'
+            )
 
 
 def _ports(site: Site) -> Iterator[Problem]:
