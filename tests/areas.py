@@ -44,7 +44,7 @@ AREAS = {
     ),
     "backups": Area(
         _in("lab/backups", "beside damage dumps restore"),
-        "components/pgbackrest restore operations/backup operations/restore "
+        "components/pgbackrest components/databases/programs/read_dump restore operations/backup operations/restore "
         "operations/import_export operations/database_servers",
     ),
     "balancing": Area(
@@ -64,6 +64,10 @@ AREAS = {
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
     ),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
+    "extensions": Area(
+        _in("lab/extensions", "extensions valkey"),
+        "components/databases components/shared/postgres_extensions components/valkey/files patch/extensions",
+    ),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",

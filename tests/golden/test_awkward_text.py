@@ -55,6 +55,7 @@ CONTEXTS = {
     "apps.web.asgi": "apps.web.command = false",
     "apps.web.wsgi": "apps.web.command = false",
     **{f"apps.web.{key}": IMAGE for key in ("target", "build_args", "build_secrets", "entrypoint", "writable")},
+    "apps.web.database": 'apps.web.database = { extensions = ["vector"], locale = "en-US" }',
     "apps.web.drill": 'apps.web.drill = { write = "/new", body = "{\\"key\\": \\"{key}\\"}" }',
     "apps.web.jobs": 'apps.web.jobs.web = { command = "tidy", at = "Mon..Fri *-*-1/2 03:00 Europe/Berlin" }',
     "apps.web.uploads": f'apps.web.uploads = {{ path = "media", bucket = "https://s3.example.com/b", {BUCKET} }}',

@@ -2,24 +2,30 @@
 
 from __future__ import annotations
 
-import asyncio
 import bz2
 import gzip
+import io
 import lzma
 import random
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator
+import tarfile
+from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.remote.connection import Remote
-from colonnade.restore.dumps import COMMIT, LOADED, import_dump, import_script, source_of
+from colonnade.model.app import App, Database
+from colonnade.restore.dump_files import unpacked
+from colonnade.restore.dump_import import read_command
+from colonnade.restore.dump_needs import require_extensions, sort_order_warnings
+from colonnade.restore.dumps import source_of
 
+WEB = App("web", Path())
 URL = "postgresql://shop:p%40ss@old.example.com/shop_db?sslmode=require"
 
 
@@ -34,15 +40,15 @@ def test_a_url_becomes_variables_and_its_password_is_in_no_command() -> None:
         "PGSSLMODE": "require",
     }
     assert source.url == "postgresql://shop@old.example.com/shop_db?sslmode=require"
-    assert "p@ss" not in source.name + import_script("web", source)
+    assert "p@ss" not in source.name + read_command(WEB, source, "load")
 
 
 def test_a_file_is_read_by_what_its_first_bytes_say(tmp_path: Path) -> None:
     custom, plain = tmp_path / "custom", tmp_path / "plain.sql"
     custom.write_bytes(b"PGDMP\x01\x0e")
     plain.write_text("CREATE TABLE a ();")
-    assert source_of(str(custom)).command.startswith("pg_restore ")
-    assert source_of(str(plain)).command == "cat"
+    assert source_of(str(custom)).kind == "custom"
+    assert source_of(str(plain)).kind == "plain"
 
 
 def test_a_password_that_ends_the_host_is_explained_and_not_repeated() -> None:
@@ -55,20 +61,6 @@ def test_a_password_that_ends_the_host_is_explained_and_not_repeated() -> None:
 def test_anything_else_is_refused_with_what_is_expected(text: str) -> None:
     with pytest.raises(UserError, match="there is no such file"):
         source_of(text)
-
-
-class Primary:
-    """Keeps what arrives on standard input of the import."""
-
-    received = b""
-
-    async def feed(
-        self, words: str, head: bytes, source: Iterator[bytes], sent: Callable[[int], None], tail: bytes
-    ) -> tuple[int, bytes, bytes]:
-        for piece in source:
-            self.received += piece
-        self.received += tail
-        return 0, LOADED.encode(), b""
 
 
 def zstd(data: bytes) -> bytes:
@@ -90,24 +82,58 @@ SQL = random.Random(1).randbytes(600_000).hex().encode()
     ],
     ids=["gz", "xz", "bz2", "zst"],
 )
-def test_a_compressed_dump_is_unpacked_on_the_way_and_committed_only_when_it_is_whole(
+def test_a_compressed_dump_is_unpacked_on_the_way_and_damage_is_an_error(
     tmp_path: Path, compress: Callable[[bytes], Any]
 ) -> None:
     dump, data = tmp_path / "dump", compress(SQL)
     dump.write_bytes(data)
-    primary = Primary()
-    asyncio.run(import_dump(cast(Remote, primary), "web", source_of(str(dump))))
-    assert primary.received == SQL + COMMIT.encode()
+    assert b"".join(unpacked(dump)) == SQL
     middle = len(data) - 9000
     for damaged in (data[:-9], data[:middle] + bytes(2000) + data[middle + 2000 :]):
         dump.write_bytes(damaged)
-        half = Primary()
         with pytest.raises(UserError, match="damaged or ends early"):
-            asyncio.run(import_dump(cast(Remote, half), "web", source_of(str(dump))))
-        assert half.received and COMMIT.encode() not in half.received
+            list(unpacked(dump))
 
 
-def test_a_compressed_dump_that_pg_restore_reads_is_refused(tmp_path: Path) -> None:
-    (tmp_path / "dump.gz").write_bytes(gzip.compress(b"PGDMP\x01\x0e"))
-    with pytest.raises(UserError, match="in the custom format"):
-        source_of(str(tmp_path / "dump.gz"))
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_dump_from_windows_is_sent_as_utf_8(tmp_path: Path, encoding: str) -> None:
+    (tmp_path / "dump").write_text("SELECT 'é';", encoding)
+    assert b"".join(unpacked(tmp_path / "dump")).decode() == "SELECT 'é';"
+
+
+def test_a_folder_is_sent_as_an_archive_with_its_contents_first(tmp_path: Path) -> None:
+    with pytest.raises(UserError, match=r"has no toc\.dat"):
+        source_of(str(tmp_path))
+    files = {"toc.dat": b"PGDMP", "3401.dat.gz": gzip.compress(SQL)}
+    for name, content in files.items():
+        (tmp_path / name).write_bytes(content)
+    assert source_of(str(tmp_path)).kind == "directory"
+    with tarfile.open(fileobj=io.BytesIO(b"".join(unpacked(tmp_path)))) as archive:
+        assert [(member.name, archive.extractfile(member).read()) for member in archive] == list(files.items())
+
+
+def test_missing_extensions_are_named_with_the_line_to_write() -> None:
+    app = replace(WEB, database=Database(extensions=("postgis_raster",)))
+    require_extensions(app, "a.dump", ["citext", "plpgsql", "pg_stat_statements", "postgis"])
+    with pytest.raises(UserError, match="does not have: vector, timescaledb;") as refused:
+        require_extensions(app, "a.dump", ["citext", "vector", "timescaledb"])
+    assert 'extensions = ["postgis_raster", "vector", "timescaledb"] in [apps.web.database]' in refused.value.hint
+    with pytest.raises(UserError, match="Debian does not have: aiven_extras"):
+        require_extensions(app, "a.dump", ["aiven_extras"])
+
+
+@pytest.mark.parametrize(
+    ("theirs", "ours", "advice"),
+    [
+        ("en_US.UTF-8", "en-US", None),
+        ("C.UTF-8", "", None),
+        (None, "de", None),
+        (None, "", "en-US"),
+        ("de_DE.utf8", "en-US", "de-DE"),
+        ("English_United States.1252", "", "en-US"),
+        ("C", "en-US", "en-US-u-va-posix"),
+    ],
+)
+def test_another_sort_order_is_reported(theirs: str | None, ours: str, advice: str | None) -> None:
+    warnings = "".join(sort_order_warnings(WEB, "a.dump", theirs, ours))
+    assert f'locale = "{advice}"' in warnings if advice else not warnings

@@ -10,8 +10,9 @@ import pytest
 
 from colonnade.components.shared.psql import with_values
 from colonnade.errors import UserError
-from colonnade.remote.connection import Remote
-from colonnade.restore.dumps import LOADED, source_of
+from colonnade.remote.connection import Remote, Result
+from colonnade.restore.dump_import import Import
+from colonnade.restore.dumps import source_of
 from colonnade.restore.follow import TABLES, follow
 from tests.sites import example
 
@@ -31,8 +32,8 @@ class Primary:
     server = SERVER
     statements: list[str] = field(default_factory=list)
 
-    async def run(self, words: str, stdin: bytes) -> tuple[int, bytes, bytes]:
-        statement = "import" if "pg_dump" in words else stdin.decode().partition("\n\n")[2]
+    async def run(self, words: str, stdin: bytes) -> Result:
+        statement = stdin.decode().partition("\n\n")[2]
         self.statements.append(statement)
         refused = {
             "IDENTIFY_SYSTEM": not self.replicates,
@@ -40,13 +41,21 @@ class Primary:
             "FOR TABLE a, b": not self.owns,
         }
         if any(words in statement and no for words, no in refused.items()):
-            return 3, b"", b"ERROR:  permission denied"
-        answers = {"import": LOADED, "SHOW wal_level": self.wal_level, ALL: "a, b", WITHOUT_KEY: self.without_key}
-        return 0, answers.get(statement, "").encode(), b""
+            return Result(3, b"", b"ERROR:  permission denied")
+        answers = {"SHOW wal_level": self.wal_level, ALL: "a, b", WITHOUT_KEY: self.without_key}
+        return Result(0, answers.get(statement, "").encode(), b"")
+
+    async def feed(self, words: str, *input_and_progress: object) -> Result:
+        self.statements.append("import")
+        return Result(0, b"", b"")
+
+    async def require(self, words: str, problem: str, hint: str) -> bytes:
+        return b""
 
 
 def followed(primary: Primary) -> None:
-    asyncio.run(follow(cast(Remote, primary), "web", source_of("postgresql://old:x@old.example.com/shop")))
+    planned = Import(example("trio").apps[0], source_of("postgresql://old:x@old.example.com/shop"), {}, "")
+    asyncio.run(follow(cast(Remote, primary), planned, print))
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,10 @@ from colonnade.operations import import_export as operation
 from colonnade.restore.dumps import source_of
 
 SourceArgument = Annotated[
-    str, typer.Argument(metavar="DUMP_OR_URL", help="a file of pg_dump, or postgresql://USER:PASSWORD@HOST/DATABASE")
+    str,
+    typer.Argument(
+        metavar="DUMP_OR_URL", help="a file or folder of pg_dump, or postgresql://USER:PASSWORD@HOST/DATABASE"
+    ),
 ]
 UrlArgument = Annotated[str, typer.Argument(metavar="URL", help="postgresql://USER:PASSWORD@HOST/DATABASE")]
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
@@ -33,7 +36,7 @@ def import_database(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Replace an app's database by a dump or by a running database, in one transaction."""
+    """Replace an app's database by a dump or by a running database, all at once."""
     origin = source_of(source)
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)

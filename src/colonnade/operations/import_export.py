@@ -15,20 +15,22 @@ from colonnade.operations.session import Session
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.restore.dumps import Source, export_command, import_dump
+from colonnade.restore.dump_import import Import, plan_import
+from colonnade.restore.dumps import Source, export_command
 from colonnade.restore.follow import copied, finish, follow
 
 
 async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
-    """Replaces the app's database in one transaction, and migrates it. Returns the seconds that it took."""
+    """Replaces the app's database all at once, and migrates it. Returns the seconds that it took."""
+    planned = await _plan(session, app, source)
     if not yes:
-        session.log(f"Everything in the database of {app.name} is replaced by {source.name}, in one transaction.")
+        session.log(f"Everything in the database of {app.name} is replaced by {source.name}, all at once.")
         if source.variables:
             session.log("Stop the writes to it first: what is written there from now on stays there.")
         session.operator.confirm("Go on?")
     started = perf_counter()
     async with open_operation(session, "db import") as fleet:
-        await import_dump(await find_primary(session, fleet), app.name, source)
+        await planned.run(await find_primary(session, fleet), session.log)
         session.log(f"loaded, {perf_counter() - started:.0f} s")
         await _migrate(session, fleet, app)
     return perf_counter() - started
@@ -36,12 +38,13 @@ async def import_database(session: Session, app: App, source: Source, *, yes: bo
 
 async def follow_database(session: Session, app: App, source: Source, *, yes: bool = False) -> str:
     """Begins to copy a running database. Returns how many tables are complete, like `3 of 12`."""
+    planned = await _plan(session, app, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
         session.operator.confirm("Go on?")
     async with open_operation(session, "db follow") as fleet:
         primary = await find_primary(session, fleet)
-        await follow(primary, app.name, source)
+        await follow(primary, planned, session.log)
         return await copied(primary, app.name)
 
 
@@ -67,6 +70,15 @@ async def export_database(session: Session, app: App, target: Path) -> None:
             half.replace(target)
         finally:
             half.unlink(missing_ok=True)
+
+
+async def _plan(session: Session, app: App, source: Source) -> Import:
+    """Changes nothing."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        planned = await plan_import(await find_primary(session, fleet), app, source)
+    for warning in planned.warnings:
+        session.log(f"warning: {warning}")
+    return planned
 
 
 async def _migrate(session: Session, fleet: Fleet, app: App) -> None:

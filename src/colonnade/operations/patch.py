@@ -14,10 +14,12 @@ from colonnade.model.progress import server_lines, silent
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SiteStatus
+from colonnade.operations.database_servers import find_primary
 from colonnade.operations.session import Session
 from colonnade.operations.status import read_site_status
 from colonnade.patch.alerts import critical_alerts
 from colonnade.patch.connections import Connections
+from colonnade.patch.extensions import update_extensions
 from colonnade.patch.health import Health
 from colonnade.patch.marks import mark_patched
 from colonnade.patch.order import next_server, tier_of
@@ -96,6 +98,7 @@ async def patch(
             on_end(turns, outcome)
             if outcome.stopped:
                 raise stop_message(outcome)
+            await update_extensions(site, connections.fleet, await find_primary(session, connections.fleet), report)
     except UserError as error:
         await _report(session, design, STOPPED, str(error))
         raise

@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 
+from colonnade.apply.database_notes import database_notes
 from colonnade.apply.decommission.plan import (
     Removal,
     plan_additions,
@@ -47,6 +48,8 @@ class SiteState:
     removals: tuple[Removal, ...]
     spec: str
     """Digest of what the spec says."""
+    notes: tuple[str, ...] = ()
+    """Where the databases differ from the spec, and stay so."""
 
     def plan(self) -> Plan:
         """Everything that an apply will do, with removals."""
@@ -62,7 +65,7 @@ def log_warnings(session: Session, state: SiteState) -> None:
     """Certificates that browsers refuse, apps that do not serve meanwhile, and defaults that change."""
     for problem in doubtful_certificates(session.loaded, session.vault):
         session.log(f"warning: {problem.error(session.loaded.positions)}")
-    for text in moved_workers(state.design.layout, state.actual):
+    for text in (*moved_workers(state.design.layout, state.actual), *state.notes):
         session.log(f"warning: {text}")
     if change := failover_default_change(session.site, state.actual):
         session.log(f"warning: {change}")
@@ -92,6 +95,7 @@ async def read_site_state(session: Session) -> AsyncIterator[SiteState]:
             transition,
             plan_removals(transition, target, actual),
             session.loaded.digest,
+            await database_notes(target.layout, fleet, actual),
         )
 
 

@@ -1,20 +1,25 @@
-"""Files with dumps, also those that gzip, xz, bzip2 or zstd have compressed: read as they are on the way."""
+"""Files and folders with dumps as a stream of bytes. Files may be compressed by gzip, xz, bzip2 or zstd."""
 
 from __future__ import annotations
 
 import bz2
+import codecs
 import gzip
 import lzma
 import subprocess
+import tarfile
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from itertools import chain
 from pathlib import Path
 from typing import IO, Any
 
 from colonnade.errors import UserError
 
 PIECE = 256 << 10
+CONTENTS = "toc.dat"
+"""Every dump in the directory format has it."""
 
 
 @contextmanager
@@ -41,8 +46,15 @@ OPENERS: dict[bytes, Callable[[Path], AbstractContextManager[Any]]] = {
 """By the first bytes of a file."""
 
 
-def is_compressed(path: Path) -> bool:
-    return _opener(path) is not None
+def kind_of(path: Path) -> str:
+    """pg_dump's name for the format of what `unpacked` gives. `directory` is one in a tar archive."""
+    head = next(unpacked(path), b"")
+    if head.startswith(b"PGDMP"):
+        return "custom"
+    # pg_dump writes POSIX headers, and tar and `_as_tar` write GNU's.
+    if head.startswith(f"{CONTENTS}\0".encode()) and head[257:263] == b"ustar\0":
+        return "tar"
+    return "directory" if head[257:262] == b"ustar" and b"\0" in head[:257] else "plain"
 
 
 def _opener(path: Path) -> Callable[[Path], AbstractContextManager[Any]] | None:
@@ -52,12 +64,36 @@ def _opener(path: Path) -> Callable[[Path], AbstractContextManager[Any]] | None:
 
 
 def unpacked(path: Path) -> Iterator[bytes]:
-    """The dump, piece by piece. UserError where the file ends early."""
-    opener = _opener(path) or (lambda path: path.open("rb"))
+    """The dump, piece by piece; a folder as a tar archive. UserError where the file ends early."""
     try:
-        with opener(path) as file:
-            while piece := file.read(PIECE):
-                yield piece
-    except (EOFError, OSError, zlib.error, lzma.LZMAError) as error:
+        yield from _as_tar(path) if path.is_dir() else _without_byte_order_mark(_pieces(path, _opener(path)))
+    except PermissionError as error:
+        raise UserError(str(error.filename), "you may not read it; nothing was changed") from error
+    except (EOFError, OSError, UnicodeError, zlib.error, lzma.LZMAError) as error:
         hint = "copy it here again, or run pg_dump again"
         raise UserError(str(path), "is damaged or ends early; nothing was changed", hint) from error
+
+
+def _pieces(path: Path, opener: Callable[[Path], AbstractContextManager[Any]] | None = None) -> Iterator[bytes]:
+    with opener(path) if opener else path.open("rb") as file:
+        while piece := file.read(PIECE):
+            yield piece
+
+
+def _without_byte_order_mark(pieces: Iterator[bytes]) -> Iterator[bytes]:
+    """Windows PowerShell writes UTF-16 for `pg_dump > FILE`."""
+    first = next(pieces, b"")
+    if first.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return (text.encode() for text in codecs.iterdecode(chain((first,), pieces), "utf-16"))
+    return chain((first.removeprefix(codecs.BOM_UTF8),), pieces)
+
+
+def _as_tar(folder: Path) -> Iterator[bytes]:
+    """CONTENTS comes first: it is all that the check before an import reads."""
+    for path in sorted(filter(Path.is_file, folder.iterdir()), key=lambda path: path.name != CONTENTS):
+        member = tarfile.TarInfo(path.name)
+        member.size = path.stat().st_size
+        yield member.tobuf(tarfile.GNU_FORMAT)
+        yield from _pieces(path)
+        yield bytes(-member.size % tarfile.BLOCKSIZE)
+    yield bytes(tarfile.RECORDSIZE)

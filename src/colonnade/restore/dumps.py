@@ -1,23 +1,17 @@
-"""An app's data from a dump or from another running database."""
+"""Where an app's data may come from: a dump or another running database."""
 
 from __future__ import annotations
 
 import os
-import shlex
 from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
+from colonnade.components.shared.postgres_extensions import STATISTICS
 from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import Exit, UserError
-from colonnade.remote.connection import Remote
-from colonnade.remote.login import unreachable
-from colonnade.restore.dump_files import is_compressed, unpacked
+from colonnade.restore.dump_files import CONTENTS, kind_of
 
-# Every dump but a plain one begins with it.
-CUSTOM_FORMAT = b"PGDMP"
-LOADED = "loaded"
-COMMIT = f"\nCOMMIT;\n\\echo {LOADED}\n"
 AS_SQL = "--no-owner --no-acl --no-publications --no-subscriptions"
 PORTS = {"postgres": 5432, "postgresql": 5432}
 
@@ -44,16 +38,9 @@ class Source:
         return replace(self, parts="--schema-only")
 
     @property
-    def is_plain(self) -> bool:
-        """A file with SQL. A truncated one looks complete to its reader."""
-        return self.path is not None and not next(unpacked(self.path), b"").startswith(CUSTOM_FORMAT)
-
-    @property
-    def command(self) -> str:
-        """Prints it as SQL; a file is on standard input."""
-        if self.path is None:
-            return f"pg_dump {AS_SQL} {self.parts}"
-        return "cat" if self.is_plain else f"pg_restore {AS_SQL} -f -"
+    def kind(self) -> str:
+        """As read-dump.sh names it."""
+        return kind_of(self.path) if self.path else "url"
 
 
 def source_of(text: str) -> Source:
@@ -75,19 +62,12 @@ def source_of(text: str) -> Source:
         host = f"[{url.hostname}]" if ":" in url.hostname else url.hostname
         plain = url._replace(netloc=f"{user}{host}{port}").geturl()
         return Source(f"{url.hostname}{url.path}", variables=variables, url=plain)
-    if Path(text).is_file():
-        return _file(text, Path(text))
+    if Path(text).is_file() or (Path(text) / CONTENTS).is_file():
+        return Source(text, Path(text))
+    if Path(text).is_dir():
+        raise UserError(text, f"has no {CONTENTS}", "a folder that pg_dump -Fd has written", exit_code=Exit.USAGE)
     hint = "a file that pg_dump has written, or postgresql://USER:PASSWORD@HOST/DATABASE"
     raise UserError(text, "there is no such file", hint, exit_code=Exit.USAGE)
-
-
-def _file(name: str, path: Path) -> Source:
-    source = Source(name, path)
-    if is_compressed(path) and not source.is_plain:
-        # pg_restore may have all it needs, and the data be committed, before the end turns out to be missing.
-        problem = "is a compressed dump in the custom format of pg_dump"
-        raise UserError(name, problem, "unpack it first, as with gunzip", exit_code=Exit.USAGE)
-    return source
 
 
 def _require_port(url: SplitResult) -> None:
@@ -100,42 +80,9 @@ def _require_port(url: SplitResult) -> None:
 
 
 def export_command(app: str) -> str:
-    return f"{AS_POSTGRES} pg_dump -h {SOCKETS} -Fc {AS_SQL} --exclude-extension=pg_stat_statements {app}"
-
-
-def import_script(app: str, source: Source) -> str:
-    """For a shell. All or nothing: a failure leaves the database as it was."""
-    begin = f"""
-BEGIN;
-SET client_min_messages = warning;
-DROP SCHEMA public CASCADE;
-CREATE SCHEMA public AUTHORIZATION "{app}";
-SET ROLE "{app}";"""
-    # When the source fails midway the commit is missing. For a plain file the operator's computer sends it, at the end.
-    print_line = "printf '%s\\n'"
-    end = "" if source.is_plain else f" && {print_line} {shlex.quote(COMMIT)}"
-    sql = f"{{ {print_line} {shlex.quote(begin)} && {source.command}{end}; }}"
-    load = f"env -u PGHOST -u PGPORT -u PGUSER -u PGPASSWORD -u PGDATABASE psql -h {SOCKETS} -d {app}"
-    return with_variables(f"{sql} | {load} -qX -v ON_ERROR_STOP=1 -o /dev/null")
+    return f"{AS_POSTGRES} pg_dump -h {SOCKETS} -Fc {AS_SQL} --exclude-extension={STATISTICS} {app}"
 
 
 def with_variables(command: str) -> str:
     """Reads them from standard input: everybody on the server can read a command line, and one is a password."""
     return f'while IFS= read -r line && [ -n "$line" ]; do export "$line"; done; {command}'
-
-
-async def import_dump(primary: Remote, app: str, source: Source) -> None:
-    """Raises UserError with what PostgreSQL says; then nothing has changed."""
-    words = f"{AS_POSTGRES} /bin/sh -c {shlex.quote(import_script(app, source))}"
-    if source.path:
-        tail = COMMIT.encode() if source.is_plain else b""
-        status, output, errors = await primary.feed(words, source.head, unpacked(source.path), lambda size: None, tail)
-    else:
-        status, output, errors = await primary.run(words, source.head)
-    if status < 0:
-        problem = "the connection was lost; the import may still end, with all of the data or none"
-        raise unreachable(primary.server, problem, "look at the data, then run the command again")
-    if output.decode().strip() != LOADED:
-        detail = errors.decode(errors="replace")[-2000:]
-        hint = "create the dump again: pg_dump -Fc --no-owner --no-acl"
-        raise UserError(source.name, "could not be loaded; nothing was changed", hint, detail=detail)

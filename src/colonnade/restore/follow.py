@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import shlex
+from dataclasses import replace
 
 from colonnade.components.shared.postgres_paths import AS_POSTGRES
 from colonnade.components.shared.psql import PSQL, psql, with_values
 from colonnade.errors import UserError
+from colonnade.model.progress import Log
 from colonnade.model.scripts import sql_script
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import Wait
-from colonnade.restore.dumps import Source, import_dump, with_variables
+from colonnade.restore.dump_import import Import, subscription
+from colonnade.restore.dumps import Source, with_variables
 
 # Also in subscribe.sql.
 PUBLICATION = "colonnade"
@@ -22,16 +25,15 @@ INSTEAD = "or stop the writes: colonnade db import"
 COPIED = "SELECT count(*) FILTER (WHERE srsubstate = 'r') || ' of ' || count(*) FROM pg_subscription_rel"
 
 
-async def follow(primary: Remote, app: str, source: Source) -> None:
+async def follow(primary: Remote, planned: Import, log: Log) -> None:
     """Copies the schema, then begins to copy the rows."""
+    app, source = planned.app.name, planned.source
     await _require_replication(primary, source)
     await _require_keys(primary, source)
     tables = await published_tables(primary, source)
-    await import_dump(primary, app, source.of_schema())
+    await replace(planned, source=source.of_schema()).run(primary, log)
     await _old(primary, source, f"DROP PUBLICATION IF EXISTS {PUBLICATION}")
     await _old(primary, source, f"CREATE PUBLICATION {PUBLICATION} {tables}")
-    # Of a copy that was begun before. Its tables are gone by now.
-    await _run_on_primary(primary, app, 'DROP SUBSCRIPTION IF EXISTS :"name"', name=subscription(app))
     names = {"PGDATABASE": "dbname"}
     options = {names.get(key, key.removeprefix("PG").lower()): value for key, value in source.variables}
     connection = " ".join(f"{key}={_quoted(value)}" for key, value in options.items())
@@ -104,10 +106,6 @@ def _quoted(value: str) -> str:
     """As libpq reads it in a connection string."""
     escaped = value.replace("\\", "\\\\").replace("'", "\\'")
     return f"'{escaped}'"
-
-
-def subscription(app: str) -> str:
-    return f"colonnade_{app}"
 
 
 async def _old(primary: Remote, source: Source, statement: str, options: str = "", /, **values: str) -> str:

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import asyncio
+import base64
 import shlex
+import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES
-from colonnade.restore.dumps import import_script, source_of
 from tests.lab.backups.queries import COUNT, ask
-from tests.lab.machines import connected, on
+from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
@@ -27,6 +27,10 @@ options="-p 5599 -k /tmp -c wal_level=logical -c listen_addresses=127.0.0.1"
 as pg_ctl -D /tmp/old -w -l /tmp/old/log -o "$options" start >/dev/null
 """
 CUSTOMERS = "CREATE TABLE customers (id serial PRIMARY KEY, name text); INSERT INTO customers (name) VALUES ('Ada')"
+OF_OTHERS = """
+CREATE ROLE reader; GRANT SELECT ON customers TO reader; CREATE EXTENSION pg_stat_statements; CREATE EXTENSION citext;
+CREATE SCHEMA audit AUTHORIZATION reader; CREATE TABLE audit.log AS SELECT lo_from_bytea(4711, 'picture'), ''::citext"""
+HEROKU = Path(__file__).parents[2] / "restore" / "heroku.sql"
 LATER = "INSERT INTO customers (name) VALUES ('Grace')"
 
 
@@ -52,20 +56,33 @@ def test_a_broken_dump_changes_nothing(site: LabSite) -> None:
     assert ask(site, COUNT) == count
 
 
-def test_an_upload_that_ends_early_changes_nothing(site: LabSite) -> None:
-    """What arrived is correct SQL, and only the operator's computer knows that more was to come."""
+@pytest.mark.parametrize(
+    ("sql", "message"),
+    [
+        ("--\n-- PostgreSQL database dump\n--\nCREATE TABLE half (id int);\n", "ends early"),
+        ("CREATE EXTENSION IF NOT EXISTS vector WITH SCHEMA public;\n", 'extensions = ["vector"]'),
+        ("RESET ROLE; RESET SESSION AUTHORIZATION; SELECT count(*) FROM pg_authid;\n", "permission denied"),
+        ("\\i more.sql\n", "has the psql command"),
+    ],
+    ids=["truncated", "extension", "superuser", "meta-command"],
+)
+def test_what_is_refused_changes_nothing(site: LabSite, sql: str, message: str) -> None:
     count = ask(site, COUNT)
-    dump = site.spec.parent / "half.sql"
-    dump.write_text("CREATE TABLE half (id int);\n")
-    source = source_of(str(dump))
-    words = f"{AS_POSTGRES} /bin/sh -c {shlex.quote(import_script('web', source))}"
-
-    async def cut() -> None:
-        async with connected(site, site.primary("patroni")) as primary:
-            await primary.feed(words, source.head, dump, lambda size: None)
-
-    asyncio.run(cut())
+    (site.spec.parent / "refused.sql").write_text(sql)
+    refused = site.run("db", "import", "refused.sql", "-e", "lab", "--yes", check=False)
+    assert refused.returncode == 1 and message in refused.stderr and "nothing was changed" in refused.stderr
     assert ask(site, COUNT) == count
+    assert ask(site, "SELECT count(*) FROM pg_database WHERE datname LIKE 'colonnade-%'") == "0"
+
+
+def test_a_dump_from_heroku_loads(site: LabSite) -> None:
+    ask(site, "ALTER DATABASE web SET timezone = 'Asia/Tokyo'")
+    loaded = site.run("db", "import", str(HEROKU), "-e", "lab", "--yes").stderr
+    assert "sorted text by en_US.UTF-8" in loaded and 'locale = "en-US"' in loaded and "event triggers" in loaded
+    assert ask(site, "SELECT note FROM users WHERE email = 'ADA@example.com'") == "GRANT ALL ON users TO u8f2k;"
+    assert "OWNER TO u8f2k" in ask(site, "SELECT prosrc FROM pg_proc WHERE proname = 'hand_over'")
+    assert ask(site, "SHOW timezone") == "Asia/Tokyo"
+    ask(site, "ALTER DATABASE web RESET ALL")
 
 
 def ask_old(site: LabSite, server: str, statement: str) -> None:
@@ -80,6 +97,25 @@ def old_server(site: LabSite) -> Iterator[str]:
     ask_old(site, primary, CUSTOMERS)
     yield primary
     on(site, primary, "/bin/sh -c 'kill $(head -n 1 /tmp/old/postmaster.pid); rm -rf /tmp/old'")
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "pg_dump --clean --create | gzip >dump",
+        "pg_dump -Fc | gzip >dump",
+        "pg_dump -Ft -f dump",
+        "pg_dump -Fd -f dump",
+        "pg_dump -Fd -f 2026 && tar -czf dump 2026",
+    ],
+)
+def test_each_format_loads_with_owners_and_grants(site: LabSite, old_server: str, tmp_path: Path, command: str) -> None:
+    ask_old(site, old_server, OF_OTHERS)
+    packed = on(site, old_server, f"{CONNECTION}; mkdir /tmp/old/out && cd $_ && {command} && tar -c dump | base64")
+    subprocess.run(("tar", "-x"), input=base64.b64decode(packed), cwd=tmp_path, check=True)
+    ask(site, "DROP TABLE IF EXISTS customers")
+    site.run("db", "import", str(tmp_path / "dump"), "-e", "lab", "--yes")
+    assert ask(site, "SELECT name, encode(lo_get(4711), 'escape') FROM customers, audit.log") == "Ada|picture"
 
 
 def test_a_running_database_is_copied_by_its_url(site: LabSite, old_server: str) -> None:

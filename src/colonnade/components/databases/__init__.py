@@ -1,4 +1,4 @@
-"""Each app's role and database in PostgreSQL.
+"""Each app's role, database and extensions in PostgreSQL.
 
 Apart from `patroni`, because all servers do this at once: the primary runs the SQL while replicas wait for its result.
 Within a component whose servers take turns, a replica whose turn comes first would wait for a primary that waits for
@@ -9,21 +9,26 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.databases.roles import SQL, roles_sql
+from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
+from colonnade.components.shared.postgres_extensions import extensions, extensions_of
 from colonnade.components.shared.postgres_paths import SOCKETS
-from colonnade.components.shared.programs import shell_programs
+from colonnade.components.shared.programs import program, shell_programs
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
-from colonnade.model.resources import Directory, File, Resource, Task
+from colonnade.model.resources import Directory, File, Package, Resource, Task
 from colonnade.model.site import Role, Server
 
 FOLDER = "/etc/colonnade/databases"
 APPLY = f"{FOLDER}/apply-roles"
+READ_DUMP = f"{FOLDER}/read-dump"
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield from map(Package, sorted({extensions()[name].package for name in extensions_of(*layout.site.apps)}))
     yield Directory(FOLDER)
+    yield File(EXTENSIONS, program("databases", "extensions.sql"))
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
+    yield File(READ_DUMP, program("databases", "read_dump.py"), mode=0o755)
     yield from shell_programs("databases", FOLDER, "apply-roles", ROLES=SQL, SOCKETS=SOCKETS)
     yield Task("roles and databases", APPLY, on=(SQL, APPLY))
 

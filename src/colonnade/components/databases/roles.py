@@ -1,22 +1,35 @@
-"""SQL that makes each app's role and database, and nothing more; run by whichever server is the primary."""
+"""SQL that makes each app's role, database and extensions; run by whichever server is the primary."""
 
 from __future__ import annotations
 
 import hashlib
+import json
 from functools import lru_cache
 
+from colonnade.components.shared.postgres_extensions import extensions_of
+from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 
 SQL = "/etc/colonnade/databases/roles.sql"
+EXTENSIONS = "/etc/colonnade/databases/extensions.sql"
 
 
 @lru_cache(maxsize=16)
 def roles_sql(layout: Layout) -> str:
     """Idempotent; ends with its own fingerprint as a comment, which is replicated like the rest."""
-    body = render("databases", SQL, names=layout.site.databases, apps=layout.site.apps)
+    apps = layout.site.apps
+    body = render(
+        "databases",
+        SQL,
+        names=layout.site.databases,
+        locales={app.name: app.database.locale for app in apps},
+        extensions={app.name: json.dumps(dict.fromkeys(extensions_of(app), "public")) for app in apps},
+        extensions_sql=EXTENSIONS,
+    )
     return body + f"COMMENT ON DATABASE postgres IS 'colonnade roles {fingerprint(body)}';\n"
 
 
 def fingerprint(body: str) -> str:
-    return hashlib.sha256(body.encode()).hexdigest()[:16]
+    """Also of the file that it includes."""
+    return hashlib.sha256((body + program("databases", "extensions.sql")).encode()).hexdigest()[:16]

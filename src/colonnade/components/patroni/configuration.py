@@ -10,7 +10,7 @@ from colonnade.components.patroni.tuning import cluster_parameters, server_param
 from colonnade.components.shared.backup_options import PUSH_WAL, backup_servers
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres_paths import BIN, DATA, IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.postgres_settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.components.shared.server_certificate import pooler_name
@@ -214,7 +214,11 @@ def archiving(layout: Layout) -> dict[str, Any]:
 def pg_hba(layout: Layout) -> list[str]:
     """Who may log in, by certificate: peers, and the PgBouncers of app servers as each app to its own database."""
     # A replica asks its own server for its timeline over a replication connection.
-    lines = ["local all postgres peer", "local postgres prometheus peer"]
+    lines = [
+        "local all postgres peer",
+        "local postgres prometheus peer",
+        f"local {IMPORT_DATABASE} all peer map=import",
+    ]
     lines += ["local replication replicator peer map=own", "local all all reject"]
     for peer in layout.with_role(Role.DB):
         lines.append(f"hostssl replication replicator {_host(peer)} cert map=peers")
@@ -231,7 +235,8 @@ def pg_ident(layout: Layout) -> list[str]:
     poolers = [
         f"apps {pooler_name(server)} {name}" for server in layout.with_role(Role.APP) for name in layout.site.databases
     ]
-    return ["own postgres replicator", *peers, *poolers]
+    importers = [f"import postgres {app.name}" for app in layout.site.apps]
+    return ["own postgres replicator", *importers, *peers, *poolers]
 
 
 def _host(server: Server) -> str:

@@ -21,6 +21,8 @@ from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.backup_options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.postgres_disk import reserve
+from colonnade.components.shared.postgres_extensions import PRELOAD, with_preloading
+from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program, shell_programs
 from colonnade.components.shared.rendering import render
@@ -80,6 +82,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         SHARED=int(bool(options.bucket)),
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
+        # Not the backup's own: this server may lack the library of an extension that was removed since.
+        PRELOAD=str(with_preloading(layout.site, layout.site.option(PatroniOptions).settings)[PRELOAD]),
         METRICS=VERIFICATION,
         SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
         CHOICE=f"{SPOOL}/repositories",

@@ -1,4 +1,4 @@
-"""Values of `[postgres] settings` that PostgreSQL would refuse, or that Patroni would ignore."""
+"""Values of `[postgres] settings` that PostgreSQL would refuse, or that Patroni would ignore; the apps' extensions."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 from difflib import get_close_matches
 
+from colonnade.components.shared.postgres_extensions import CRON, OTHER_NAMES, extensions
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.postgres_paths import VERSION
 from colonnade.components.shared.postgres_settings import settings
@@ -18,9 +19,34 @@ OWNED = ("listen_addresses", "port", "cluster_name", "hot_standby", "primary_con
          "restore_command", "recovery_min_apply_delay", "archive_cleanup_command", "recovery_end_command")  # fmt: skip
 LEAST = {"max_connections": 25, "max_wal_senders": 3, "wal_keep_size": 16, "max_locks_per_transaction": 32,
          "max_replication_slots": 4, "max_worker_processes": 2}  # fmt: skip
+UNUSABLE = dict.fromkeys(("pgautofailover", "repmgr"), "manages failovers, which Patroni does here")
 
 
 def problems(site: Site) -> Iterator[Problem]:
+    yield from _settings(site)
+    yield from _extensions(site)
+
+
+def _extensions(site: Site) -> Iterator[Problem]:
+    with_cron = [app.name for app in site.apps if CRON in app.database.extensions]
+    for app in site.apps:
+        for index, name in enumerate(app.database.extensions):
+            keys = ("apps", app.name, "database", "extensions", index)
+            if name not in extensions():
+                yield Problem(keys, f'Debian has no extension "{name}" for PostgreSQL {VERSION}', _instead_of(name))
+            elif name in UNUSABLE:
+                yield Problem(keys, f"{name} {UNUSABLE[name]}", "remove it")
+            elif name == CRON and app.name != with_cron[0]:
+                text = f"{CRON} works in one database, and {with_cron[0]} has it"
+                yield Problem(keys, text, f"run the statements from [apps.{app.name}.jobs]")
+
+
+def _instead_of(name: str) -> str:
+    close = [OTHER_NAMES[name]] if name in OTHER_NAMES else get_close_matches(name, extensions(), n=1)
+    return f'did you mean "{close[0]}"?' if close else "the name that CREATE EXTENSION takes, such as vector or postgis"
+
+
+def _settings(site: Site) -> Iterator[Problem]:
     for name, value in site.option(PatroniOptions).settings.items():
         keys = ("postgres", "settings", name)
         # An extension defines it.

@@ -1,6 +1,7 @@
 #!/bin/sh
 # managed by colonnade: change colonnade.toml and apply, not this file
 # The primary runs roles.sql. A replica waits until it has replicated the result. This holds if the primary changes meanwhile.
+# `apply-roles again` runs it even if it has run before.
 set -eu
 . "${0%/*}/settings"
 wanted=$(sed -n "s/^COMMENT ON DATABASE postgres IS 'colonnade roles \(.*\)';$/\1/p" "$ROLES")
@@ -9,7 +10,7 @@ current() { sql -c "SELECT shobj_description(oid, 'pg_database') FROM pg_databas
 is_done() { [ "$(current)" = "colonnade roles $wanted" ]; }
 for _ in $(seq 120); do
     case $(sql -c 'SELECT pg_is_in_recovery()' 2>&1) in
-    f) is_done || sql -f - <"$ROLES"; exit 0 ;;
+    f) { [ "${1-}" != again ] && is_done; } || sql -f - <"$ROLES"; exit 0 ;;
     t) ! is_done || exit 0 ;;
     esac
     sleep 0.5

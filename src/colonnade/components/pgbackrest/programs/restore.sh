@@ -17,7 +17,7 @@ rm -f "$DATA/patroni.dynamic.json"
 # with a lost server that takes minutes.
 setpriv --reuid=postgres --regid=postgres --init-groups "$BIN/postgres" -D "$DATA" -c listen_addresses= \
     -c unix_socket_directories="$DATA" -c hba_file="$HBA" -c hot_standby=off -c ssl=off -c archive_command= \
-    -c synchronous_standby_names= &
+    -c synchronous_standby_names= -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off &
 # The state alone says nothing before recovery has ended: it is that of the backup.
 until { [ ! -e "$DATA/recovery.signal" ] && [ "$(control "Database cluster state")" = "in production" ]; } || ! kill -0 $! 2>/dev/null; do
     sleep 0.2

@@ -31,6 +31,7 @@ start_copy() {
         -p RuntimeDirectory="${SOCKET#/run/}" -p KillSignal=SIGINT "$BIN/postgres" -D "$FOLDER" -c listen_addresses= \
         -c unix_socket_directories="$SOCKET" -c hba_file="$HBA" -c ssl=off -c archive_mode=off \
         -c shared_buffers=64MB -c primary_conninfo= -c primary_slot_name= -c synchronous_standby_names= -c fsync=off \
+        -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off \
         -c max_connections="$(control max_connections)" -c max_worker_processes="$(control max_worker_processes)" \
         -c max_wal_senders="$(control max_wal_senders)" -c max_prepared_transactions="$(control max_prepared_xacts)" \
         -c max_locks_per_transaction="$(control max_locks_per_xact)"

@@ -132,6 +132,7 @@ postgresql:
   pg_hba:
   - local all postgres peer
   - local postgres prometheus peer
+  - local colonnade-import all peer map=import
   - local replication replicator peer map=own
   - local all all reject
   - hostssl replication replicator 10.0.0.41/32 cert map=peers
@@ -144,6 +145,7 @@ postgresql:
   - hostssl web web 10.0.0.32/32 cert map=apps
   pg_ident:
   - own postgres replicator
+  - import postgres web
   - peers db1 replicator
   - peers db1 rewind
   - peers db2 replicator

@@ -12,9 +12,9 @@ ALTER ROLE "web" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWOR
 ALTER ROLE "web" SET idle_in_transaction_session_timeout = '60s';
 SELECT 'CREATE DATABASE "web" OWNER "web"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
 REVOKE ALL ON DATABASE "web" FROM PUBLIC;
-\connect "postgres"
 CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
 \connect "web"
-CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
+\set extensions '{"pg_stat_statements": "public"}'
+\include /etc/colonnade/databases/extensions.sql
 \connect postgres
-COMMENT ON DATABASE postgres IS 'colonnade roles 4516b89680b1b38b';
+COMMENT ON DATABASE postgres IS 'colonnade roles c87ef4aa56a19f83';

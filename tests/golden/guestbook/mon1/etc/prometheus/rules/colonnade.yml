@@ -1322,8 +1322,7 @@ groups:
       tier: cache
     annotations:
       summary: Valkey on {{ $labels.server }} is nearly full
-      description: '{{ $value | humanizePercentage }} of the memory that it may have is used; what has an expiry is dropped
-        next.'
+      description: '{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.'
       runbook_url: docs/runbooks/CacheFull.md
       steps: 'Look at:
 

@@ -1,0 +1,54 @@
+"""An app's Valkey, compared with a plain one."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.lab.machines import on
+from tests.lab.releases import applied
+from tests.lab.sites import LabSite
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+BEHAVIOURS = Path(__file__).with_name("valkey_behaviours.py").read_text()
+PLAIN = "valkey-server --bind 127.0.0.1 --port 7399 --dir /tmp --notify-keyspace-events Ex"
+FILL = """
+import os, valkey
+client, written = valkey.from_url(os.environ["VALKEY_URL"]), 0
+try:
+    while written < 400:
+        written += client.set(f"job:{written}", "x" * 100_000, ex=3600)
+except valkey.exceptions.OutOfMemoryError:
+    print("refused", written == len(client.keys("job:*")) > 0)
+client.flushdb()
+"""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def queue(site: LabSite) -> Iterator[None]:
+    with applied(site, '[apps.web.cache]\nqueue = true\nnotifications = "Ex"\nmax_memory = "16mb"'):
+        yield
+
+
+def python(site: LabSite, program: str, *words: str) -> str:
+    return site.run("exec", "-e", "lab", "--on", "a", "--", "python", "-", *words, stdin=program).stdout
+
+
+def test_libraries_get_the_same_answers_but_nothing_of_the_server(site: LabSite) -> None:
+    on(site, "a", f"systemd-run --unit=plain-valkey -p Type=notify -p PrivateTmp=yes {PLAIN} --supervised systemd")
+    try:
+        plain: dict[str, Any] = json.loads(python(site, BEHAVIOURS, "valkey://127.0.0.1:7399"))
+    finally:
+        on(site, "a", "systemctl stop plain-valkey")
+    own = json.loads(python(site, BEHAVIOURS))
+    assert own["alike"] == plain["alike"]
+    assert all(plain["alike"].values()) and plain["alike"]["notifications"] == "short"
+    assert (set(plain["refused"].values()), set(own["refused"].values())) == ({"allowed"}, {"NoPermissionError"})
+
+
+def test_a_full_queue_refuses_writes_and_drops_no_key(site: LabSite) -> None:
+    assert python(site, FILL).strip() == "refused True"
