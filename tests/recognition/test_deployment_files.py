@@ -9,6 +9,8 @@ import pytest
 from colonnade.errors import UserError
 from tests.recognition.projects import FLASK, NODE, compose, django, initialised
 
+DATABASE = {"database": {"pool": "session", "locale": "en-US"}}
+
 STAGES = "FROM node:24 AS dev\nFROM dev AS prod\nEXPOSE 3000\nFROM dev AS debug\nEXPOSE 9229\n"
 
 
@@ -69,7 +71,7 @@ def test_an_entry_point_replaces_the_command_of_the_image(tmp_path: Path) -> Non
 def test_a_compose_file_for_development(tmp_path: Path) -> None:
     web = {"build": {"target": "dev"}, "command": "nodemon", "volumes": ["n:/a/node_modules", "./src:/a/src"]}
     result = initialised(tmp_path, compose(web) | {"Dockerfile": STAGES})
-    assert result.app == {"path": ".", "dockerfile": "Dockerfile", "target": "prod", "port": 3000}
+    assert result.app == {"path": ".", "dockerfile": "Dockerfile", "target": "prod", "port": 3000, **DATABASE}
     assert "it is for development" in result.text
 
 
@@ -134,7 +136,7 @@ COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
 )
 def test_other_platforms(tmp_path: Path, files: dict[str, str], keys: dict[str, object]) -> None:
     common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node mail.js"}}
-    assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys
+    assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys | DATABASE
 
 
 def test_a_file_that_cannot_be_read_is_open(tmp_path: Path) -> None:

@@ -39,8 +39,7 @@ def test_uploads_are_public_only_if_the_project_leaves_them_to_a_web_server(
         (django("CELERY_BROKER_URL = 'redis://localhost'"), "CELERY_BROKER_URL"),
         (django() | {"pyproject.toml": "project.requires-python = '>=3.15'"}, "requires-python"),
         (django() | {"pyproject.toml": "dependency-groups = {run = [], dev = []}"}, "[dependency-groups] run"),
-        (django() | {"wiki/locks.py": "run('SELECT pg_advisory_lock(1)')"}, "pg_advisory_lock"),
-        (django() | {"wiki/migrations/a.py": "CreateExtension('citext'), 'create extension vector'"}, "vector"),
+        (django() | {"wiki/migrations/a.py": "CreateExtension('citext'), 'create extension zombodb'"}, "zombodb"),
         (django() | {"package.json": '{"scripts": {"build:css": "x"}}'}, "build:css"),
     ],
 )

@@ -11,6 +11,7 @@ from colonnade.recognition import health
 from colonnade.recognition.django_files import Settings, add_media, review_settings
 from colonnade.recognition.django_settings import DATABASE, site_settings
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.services import add_extension
 from colonnade.recognition.settings_modules import (
     SETTINGS,
     settings_chain,
@@ -81,6 +82,8 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     values = own.values
     texts = {text for module in own.chain for text in texts_in(module.tree)}
     spatial = any("postgis" in text or "spatialite" in text for text in texts)
+    if spatial:
+        add_extension(app, "postgis", app.framework)
     url = add_media(app, own, modules) if "MEDIA_ROOT" in values and not _stores_elsewhere(values) else None
     text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
     if "node_modules" in texts:

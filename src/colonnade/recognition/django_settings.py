@@ -28,7 +28,7 @@ DATABASES = {{
         "NAME": os.environ["DATABASE_NAME"],
         "USER": os.environ["DATABASE_USER"],
         "PASSWORD": os.environ["DATABASE_PASSWORD"],
-        # PgBouncer gives each transaction another connection.
+        # With pool = "transaction" each transaction gets another connection.
         "DISABLE_SERVER_SIDE_CURSORS": True,
     }}
 }}

@@ -32,6 +32,8 @@ class FoundApp:
     processes: dict[str, str] = field(default_factory=dict)
     jobs: dict[str, str] = field(default_factory=dict)
     """Commands that run as one process for the site."""
+    database: dict[str, Any] = field(default_factory=lambda: {"pool": "session", "locale": "en-US"})
+    cache: dict[str, bool] = field(default_factory=dict)
     egress: list[str] = field(default_factory=list)
     """Of `[firewall]`."""
     hosts: dict[str, str] = field(default_factory=dict)

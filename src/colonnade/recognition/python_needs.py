@@ -15,10 +15,11 @@ from colonnade.errors import UserError
 from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import as_table, as_text, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.services import add_extension, add_session_feature
+from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.recognition.sources import MOST, SKIPPED, Module, name_of, python_files, texts_in
 from colonnade.recognition.variables import platform_switches
 from colonnade.recognition.volumes import ask_about_sqlite
+from colonnade.release.build.app_servers import SITE_SETTINGS
 from colonnade.release.build.wheels import DEBIAN_13
 
 SESSION_FEATURE = re.compile(
@@ -29,6 +30,7 @@ EXTENSION = re.compile(
     r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
     r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\.db\b"
 )
+POOLER_SETTING = re.compile(r"""(?m)^[^#\n]*DISABLE_SERVER_SIDE_CURSORS["']\]?\s*[:=]\s*True\b""")
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
 
@@ -37,15 +39,20 @@ def add_needs(app: FoundApp, root: Path) -> None:
     for folder in dict.fromkeys((root / app.path, root)):
         _add_project_file(app, root, folder / "pyproject.toml")
         _add_front_end(app, root, folder / "package.json")
-    seen = set[str]()
+    seen, behind_pooler = set[str](), list[str]()
     for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
         text, source = read_text(path), path.relative_to(root).as_posix()
         features = dict.fromkeys(SESSION_FEATURE.findall(text), add_session_feature)
         extensions = ("".join(groups).lower() for groups in EXTENSION.findall(text))
-        features |= {"postgis" if name == "gis" else name: add_extension for name in extensions}
+        features |= dict.fromkeys(extensions, add_extension)
         for name in sorted(features.keys() - seen):
             features[name](app, name, source)
         seen |= features.keys()
+        # init writes the setting into its own file for every project.
+        if POOLER_SETTING.search(text) and path.name != SITE_SETTINGS:
+            behind_pooler.append(source)
+    if behind_pooler:
+        add_pooler_setting(app, "DISABLE_SERVER_SIDE_CURSORS", behind_pooler[0])
 
 
 def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:

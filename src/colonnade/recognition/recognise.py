@@ -16,6 +16,7 @@ from colonnade.recognition.environment import add_variables, ask_for_missing_par
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.python_needs import add_needs, add_outside_settings, add_sqlite
+from colonnade.recognition.services import add_queue
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.recognition.stacks import add_conventions, ask_about_database
@@ -34,6 +35,7 @@ def recognise(root: Path) -> FoundApp | None:
     if app is None or _is_tool(app, root):
         app = _image_app(root, files)
     if app:
+        add_queue(app, root)
         ask_for_missing_parts(app)
         list_unread(app, files)
         if app.secrets:

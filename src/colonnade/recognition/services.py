@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path, PurePosixPath
 
+from colonnade.components.shared.postgres_extensions import OTHER_NAMES, STATISTICS, extensions
 from colonnade.recognition.account import Risk
+from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 
 ROLES = {
@@ -22,6 +25,10 @@ REPLACED = {
     "cache": "the site's Valkey",
     "proxy": "the site's load balancers and web servers",
 }
+QUEUE_WORKER = re.compile(
+    r"\b(celery|rq|rqworker|(run)?dramatiq|(run_)?huey(_consumer)?|qcluster|arq|sidekiq|resque|horizon|queue:work)\b"
+)
+QUEUE_PACKAGE = re.compile(r'"(bull|bullmq|bee-queue)"\s*:')
 ELSEWHERE = "run it elsewhere, name its address in env, and open its port in [firewall] egress"
 
 
@@ -49,26 +56,39 @@ def add_service(app: FoundApp, name: str, image: str, source: str) -> None:
         add_extension(app, extension[0], source)
 
 
-# Those of PostgreSQL 17 whose control file says `trusted = true`.
-TRUSTED = re.compile(
-    r"btree_gi(n|st)|citext|cube|dict_int|fuzzystrmatch|hstore|intarray|isn|lo|ltree|pg_trgm|pgcrypto|plpgsql|seg"
-    r"|tablefunc|tcn|tsm_system_(rows|time)|unaccent|uuid-ossp"
-)
-
-
 def add_extension(app: FoundApp, name: str, source: str) -> None:
+    name = OTHER_NAMES.get(name, name)
     entry = app.account.declare("extension", name, source)
-    if TRUSTED.fullmatch(name):
+    if name not in extensions():
+        entry.ask("Debian has no package of it for this PostgreSQL. Can the app run without it?", Risk.FAILURE)
+    elif extensions()[name].needs_no_key:
         entry.leave_out("PostgreSQL trusts it, so the app's migration can create it")
+    elif name == STATISTICS:
+        entry.leave_out("every site has it")
     else:
-        entry.ask(
-            "an app can create only extensions that PostgreSQL trusts. Can it run without this one?", Risk.FAILURE
-        )
+        app.database["extensions"] = sorted({*app.database.get("extensions", ()), name})
+        entry.use("database.extensions")
 
 
 def add_session_feature(app: FoundApp, name: str, source: str) -> None:
-    question = (
-        "it needs a database session of its own, for locks or LISTEN, and PgBouncer gives each transaction another "
-        "connection. Can the app do without it, or lock by transaction?"
-    )
-    app.account.declare("database", name, source).ask(question, Risk.FAILURE)
+    """It needs a database session of its own, for locks or LISTEN."""
+    app.account.declare("database", name, source).use("database.pool")
+
+
+def add_pooler_setting(app: FoundApp, name: str, source: str) -> None:
+    """A setting that only a project behind a transaction pool has. Call it after all session features."""
+    if not app.account.used_for("database.pool"):
+        app.database["pool"] = "transaction"
+        app.account.declare("setting", name, source).use("database.pool")
+
+
+def add_queue(app: FoundApp, root: Path) -> None:
+    """By the commands of its workers. Those of Node.js are the app's own scripts."""
+    for name, command in app.processes.items():
+        if QUEUE_WORKER.search(command):
+            app.cache["queue"] = True
+            app.account.declare("setting", f"queue of {name}", "its processes").use("cache.queue")
+    file = PurePosixPath(app.path, "package.json")
+    if package := QUEUE_PACKAGE.search(read_text(root / file)):
+        app.cache["queue"] = True
+        app.account.declare("setting", package[1], str(file)).use("cache.queue")

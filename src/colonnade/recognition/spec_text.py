@@ -21,8 +21,15 @@ TABLES = {
     "env": "",
     "processes": "",
     "jobs": "  # one process for the site: started each minute unless it runs, ended after an hour",
+    "database": "",
+    "cache": "",
 }
 """With their comments."""
+DEFAULTS = {
+    "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
+    "database.locale": "# sorts text as hosted databases do; only a new database gets it",
+}
+"""Comments of keys that every app gets."""
 
 
 def spec_text(starter: str, folder: str, app: FoundApp) -> str:
@@ -46,6 +53,8 @@ def app_table(app: FoundApp) -> dict[str, Any]:
         "env": dict(app.env),
         "processes": dict(app.processes),
         "jobs": {name: {"command": command, "at": "minutely", "limit": 3600} for name, command in app.jobs.items()},
+        "database": dict(app.database),
+        "cache": dict(app.cache),
     }
     return {
         "path": app.path,
@@ -72,6 +81,8 @@ def _lines(app: FoundApp) -> Iterator[str]:
 def _origin(app: FoundApp, key: str) -> str:
     if sources := dict.fromkeys(entry.source for entry in app.account.used_for(key)):
         return _comment(f"from {', '.join(sources)}")
+    if key in DEFAULTS:
+        return DEFAULTS[key]
     return "# see the open questions" if app.image or key.removeprefix("env.") in _open(app) else "# from the source"
 
 

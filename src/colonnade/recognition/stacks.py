@@ -10,7 +10,7 @@ from colonnade.recognition.dockerfile import MANIFESTS
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import add_process
-from colonnade.recognition.services import add_extension, add_session_feature
+from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.recognition.volumes import add_writable, ask_about_sqlite, keep_folder
 
 RAILS_WORKERS = {
@@ -20,6 +20,7 @@ RAILS_WORKERS = {
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
 DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)""")
+CREATE_EXTENSION = re.compile(r'(?im)^\s*CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?"?([\w-]+)')
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
 
@@ -115,11 +116,10 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
     pattern = r"adapter:\s*(\w+)"
     adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
     project.add_database(adapters, "config/database.yml")
-    if not re.search(r"advisory_locks:\s*false", databases):
-        question = "Rails' migrations take a session lock, which fails behind PgBouncer. Is advisory_locks: false set?"
-        project.declare("setting", "advisory_locks", "config/database.yml").ask(question, Risk.FAILURE)
     for gem in (gem for gem in gems if gem in ("good_job", "que", "with_advisory_lock")):
         add_session_feature(app, gem, project.source(file))
+    if all(re.search(rf"{name}:\s*false", databases) for name in ("advisory_locks", "prepared_statements")):
+        add_pooler_setting(app, "advisory_locks", project.source("config/database.yml"))
     for name in re.findall(r"""enable_extension\s+["'](?:\w+\.)?([\w-]+)""", project.text("db/schema.rb")):
         add_extension(app, name, project.source("db/schema.rb"))
 
@@ -164,9 +164,11 @@ def _add_phoenix(project: _Project) -> None:
 def _add_prisma(project: _Project, schema: str) -> None:
     file = "prisma/schema.prisma"
     project.add_database(re.findall(r'datasource[^}]*?provider\s*=\s*"(\w+)"', schema), file)
+    for path in sorted(project.folder.glob("prisma/migrations/*/migration.sql")):
+        for name in CREATE_EXTENSION.findall(read_text(path)):
+            add_extension(project.app, name.lower(), project.source(path.relative_to(project.folder).as_posix()))
     if (project.folder / "prisma/migrations").is_dir():
         project.suggest("build step", "migrate", "npx prisma migrate deploy", file)
-        add_session_feature(project.app, "prisma migrate", project.source(file))
     elif "migrate" not in project.app.keys:
         question = "there is no prisma/migrations. Which command creates the tables? Name it in migrate"
         project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
