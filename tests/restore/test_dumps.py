@@ -115,9 +115,11 @@ def test_a_folder_is_sent_as_an_archive_with_its_contents_first(tmp_path: Path) 
 def test_missing_extensions_are_named_with_the_line_to_write() -> None:
     app = replace(WEB, database=Database(extensions=("postgis_raster",)))
     require_extensions(app, "a.dump", ["citext", "plpgsql", "pg_stat_statements", "postgis"])
-    with pytest.raises(UserError, match="does not have: vector, timescaledb;") as refused:
-        require_extensions(app, "a.dump", ["citext", "vector", "timescaledb"])
-    assert 'extensions = ["postgis_raster", "vector", "timescaledb"] in [apps.web.database]' in refused.value.hint
+    with pytest.raises(UserError, match="does not have: vector, plperl;") as refused:
+        require_extensions(app, "a.dump", ["citext", "vector", "plperl"])
+    assert 'extensions = ["postgis_raster", "vector", "plperl"] in [apps.web.database]' in refused.value.hint
+    with pytest.raises(UserError, match="only a superuser can load"):
+        require_extensions(app, "a.dump", ["timescaledb"])
     with pytest.raises(UserError, match="Debian does not have: aiven_extras"):
         require_extensions(app, "a.dump", ["aiven_extras"])
 

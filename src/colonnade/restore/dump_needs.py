@@ -15,6 +15,9 @@ BY_CODE_POINT = re.compile(r"C|POSIX|C\.utf-?8|PG_UNICODE_FAST|en-US-u-va-posix|
 
 def require_extensions(app: App, dump: str, names: Collection[str]) -> None:
     """UserError unless the site or the app can create each of them."""
+    if "timescaledb" in names:
+        problem = "has timescaledb, whose dumps only a superuser can load; nothing was changed"
+        raise UserError(dump, problem, "create the tables by your migration, and move their rows with \\copy in psql")
     if unknown := [name for name in names if name not in extensions()]:
         options = " ".join(f"--exclude-extension={name}" for name in unknown)
         problem = f"needs extensions that Debian does not have: {', '.join(unknown)}; nothing was changed"

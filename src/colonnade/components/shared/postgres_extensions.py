@@ -18,13 +18,13 @@ STATISTICS = "pg_stat_statements"
 CRON = "pg_cron"
 """It works in one database of a cluster."""
 PRELOAD = "shared_preload_libraries"
-# No control file says so: from each extension's manual.
+# No control file says so: from each extension's manual. Not age: its library fails in databases without it.
 PRELOADED = (
-    "age", "credcheck", "pg_cron", "pg_hint_plan", "pg_qualstats", "pg_show_plans", "pg_squeeze", "pg_stat_kcache",
+    "credcheck", "pg_cron", "pg_hint_plan", "pg_qualstats", "pg_show_plans", "pg_squeeze", "pg_stat_kcache",
     "pg_stat_statements", "pg_wait_sampling", "pgaudit", "pgauditlogtofile", "pglogical", "pgnodemx", "plprofiler",
     "set_user", "timescaledb",
 )  # fmt: skip
-LIBRARIES = {name: name for name in PRELOADED} | {"pldbgapi": "plugin_debugger", "pg_proctab": "pgnodemx"}
+LIBRARIES = {name: name for name in PRELOADED} | {"pldbgapi": "plugin_debugger"}
 OTHER_NAMES = {"pgvector": "vector", "timescale": "timescaledb", "cron": CRON, "gis": "postgis"}
 """What projects, images and packages call them."""
 

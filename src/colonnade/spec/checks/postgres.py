@@ -1,8 +1,9 @@
-"""Values of `[postgres] settings` that PostgreSQL would refuse, or that Patroni would ignore; the apps' extensions."""
+"""Values of `[postgres] settings` that PostgreSQL would refuse, or that Patroni would ignore; the apps' databases."""
 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from difflib import get_close_matches
 
@@ -19,12 +20,24 @@ OWNED = ("listen_addresses", "port", "cluster_name", "hot_standby", "primary_con
          "restore_command", "recovery_min_apply_delay", "archive_cleanup_command", "recovery_end_command")  # fmt: skip
 LEAST = {"max_connections": 25, "max_wal_senders": 3, "wal_keep_size": 16, "max_locks_per_transaction": 32,
          "max_replication_slots": 4, "max_worker_processes": 2}  # fmt: skip
-UNUSABLE = dict.fromkeys(("pgautofailover", "repmgr"), "manages failovers, which Patroni does here")
+# ICU refuses options that it does not know. In this form and order PostgreSQL stores a name as it is written.
+LOCALE = re.compile(
+    r"[a-z]{2,3}(-[A-Za-z]{4})?(-[A-Za-z]{2}|-\d{3})?(-u(?=-)(-co-[a-z]{3,8})?(-ka-(shifted|noignore))?"
+    r"(-kf-(upper|lower))?(-kn)?(-ks-(level[1-4]|identic))?(-va-posix)?)?"
+)
+UNUSABLE = {
+    **dict.fromkeys(("pgautofailover", "repmgr"), "manages failovers, which Patroni does here"),
+    **dict.fromkeys(("decoderbufs", "pg_proctab"), "has no default version that CREATE EXTENSION can install"),
+}
 
 
 def problems(site: Site) -> Iterator[Problem]:
     yield from _settings(site)
     yield from _extensions(site)
+    for app in site.apps:
+        if app.database.locale and not LOCALE.fullmatch(app.database.locale):
+            text = f'expected a language, then perhaps a region and options in order, got "{app.database.locale}"'
+            yield Problem(("apps", app.name, "database", "locale"), text, '"en-US", "de-u-co-phonebk" or "und-u-kn"')
 
 
 def _extensions(site: Site) -> Iterator[Problem]:
