@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 
+from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.design import lay_out
-from colonnade.drill.applicable import is_applicable, keeps_quorum, spares_the_others
+from colonnade.drill.applicable import is_applicable, is_promised, keeps_quorum, spares_the_others
 from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed, recovered
@@ -19,7 +21,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.probe import Status
 from colonnade.model.site import Role, Site
 from tests.readings import all_well, spoiled
-from tests.sites import VAULT, example, measured, with_uploads
+from tests.sites import VAULT, example, measured, with_options, with_uploads
 
 DRILLS = {drill.name: drill for drill in CATALOGUE}
 GUESTBOOK, TRIO = (with_uploads(example(name)) for name in ("guestbook", "trio"))
@@ -149,4 +151,19 @@ def test_in_production_one_server_at_a_time() -> None:
         "replica-away",
         "power-cut",
         "two-lost",
+        "consistent-reads",
     }
+
+
+@pytest.mark.parametrize("held", [None, 60])
+def test_faults_in_turn_never_meet_and_may_take_the_same_server(held: int | None) -> None:
+    drill = DRILLS["consistent-reads"].held(held) if held else DRILLS["consistent-reads"]
+    first, second, *later = schedule(drill, TRIO, faults(TRIO), all_well(TRIO), 1)
+    assert first.at == second.at and len(later) == 3
+    assert all(earlier.at + earlier.hold < step.at for earlier, step in pairwise([second, *later]))
+    assert later[-1].fault.server not in servers((first, second))
+
+
+def test_only_a_site_with_the_key_is_meant_to_pass_consistent_reads() -> None:
+    assert [drill.name for drill in CATALOGUE if not is_promised(drill, TRIO)] == ["consistent-reads"]
+    assert is_promised(DRILLS["consistent-reads"], with_options(TRIO, PatroniOptions(reads="consistent")))

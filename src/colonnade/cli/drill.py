@@ -17,7 +17,7 @@ import typer
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
-from colonnade.drill.applicable import is_applicable, spares_the_others
+from colonnade.drill.applicable import is_applicable, is_promised, spares_the_others
 from colonnade.drill.campaign import Run, faults_of, run_all
 from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.error_budget import USUAL
@@ -125,10 +125,10 @@ def drill_target(session: Session) -> DrillTarget:
 
 
 def selected_drills(names: list[str], target: DrillTarget) -> list[Drill]:
-    """The drills of these names; `all` are those that apply."""
+    """The drills of these names; `all` are those that apply, and that the site is meant to pass."""
     faults = faults_of(target)
     if names == ["all"]:
-        return [drill for drill in CATALOGUE if _applies(drill, faults, target)]
+        return [drill for drill in CATALOGUE if _applies(drill, faults, target) and is_promised(drill, target.site)]
     drills = {drill.name: drill for drill in CATALOGUE}
     for name in names:
         if name not in drills:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from colonnade.components import discover
+from colonnade.components.shared.postgres_options import has_consistent_reads
 from colonnade.drill.catalogue import Drill, FaultStep, TargetRule
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role, Server, Site
@@ -13,6 +14,11 @@ from colonnade.model.site import Role, Server, Site
 def is_applicable(drill: Drill, faults: Iterable[Fault], site: Site) -> bool:
     names = {(fault.component, fault.name) for fault in faults}
     return all((step.component, step.fault) in names for step in drill.steps) and _can_be_lost(drill, site)
+
+
+def is_promised(drill: Drill, site: Site) -> bool:
+    """Whether the site is meant to pass it."""
+    return has_consistent_reads(site) or not drill.needs_consistent_reads
 
 
 def spares_the_others(drill: Drill) -> bool:
@@ -39,7 +45,8 @@ def _can_be_lost(drill: Drill, site: Site) -> bool:
             fitting = [name for name in able if keeps_quorum(site, [*lost, name])]
             if not fitting:
                 return False
-            lost.append(fitting[0])
+            if not drill.in_turn:
+                lost.append(fitting[0])
     return True
 
 

@@ -15,6 +15,8 @@ DETECTED = 15.0
 BEHIND = 5.0
 # `recover` waits for a lease and for an election before it acts.
 RECOVERY = 150.0
+# A replica is back in rotation 10 s after it has caught up. A lost server has to boot first.
+BACK_IN_ROTATION, BOOTED = 14.0, 40.0
 
 
 # Faults of these components are a whole server's: its power, its network, its disk, its clock.
@@ -51,7 +53,7 @@ class FaultStep:
     of: str = ""
     """The component whose primary or holder is meant; `component` itself when empty."""
     after: float = 0.0
-    """Seconds since the drill's first fault."""
+    """Seconds since the drill's first fault; in a drill `in_turn`, since the fault before it was undone."""
 
     @property
     def subject(self) -> str:
@@ -83,6 +85,10 @@ class Drill:
     """Bytes with which the database is filled. With any, a bulk writer runs beside the usual load."""
     ends_quorum: bool = False
     """It takes more servers than a site can lose, and the site has to come back from that."""
+    in_turn: bool = False
+    """Each step is undone before the next begins, so two may take the same server."""
+    needs_consistent_reads: bool = False
+    """It shows stale reads on a site without `reads = "consistent"`, and fails there."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""
@@ -150,6 +156,19 @@ CATALOGUE = (
             FaultStep("patroni", "remove-wal", TargetRule.PRIMARY, 40, after=2),
         ),
         "replica-away",
+    ),
+    Drill(
+        "consistent-reads",
+        "rows are read back at once, through delayed replicas, a frozen one, a lost one and a failover",
+        (
+            FaultStep("wal_position", "delay-replay", TargetRule.STANDBYS, DETECTED, "patroni"),
+            FaultStep("patroni", "freeze", TargetRule.STANDBY, WHILE, after=BACK_IN_ROTATION),
+            replace(lose("patroni", TargetRule.STANDBY), after=BACK_IN_ROTATION),
+            replace(lose("patroni", TargetRule.PRIMARY, FAILOVER), after=BOOTED),
+        ),
+        "primary-lost",
+        in_turn=True,
+        needs_consistent_reads=True,
     ),
     Drill("worker-killed", "one process of the application is killed", (kill("app"),), "process-killed"),
     Drill("app-lost", "an app server is lost", (lose("app", TargetRule.ONE),), "server-lost"),

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
+from colonnade.components.shared.postgres_options import has_read_barrier
 from colonnade.drill.catalogue import Drill
 from colonnade.drill.error_budget import within_budget
 from colonnade.drill.fault.inject import FaultRun, Injector, injected_fault
@@ -29,7 +30,7 @@ from colonnade.drill.sql.routes import Routes, open_routes
 from colonnade.drill.status_watch import fully_redundant, has_recovered
 from colonnade.drill.streams.connections import held, open_connections
 from colonnade.drill.target import DrillTarget
-from colonnade.drill.workload import WORKLOADS, bulk
+from colonnade.drill.workload import READ_BACK, WORKLOADS, Workload, bulk
 from colonnade.drill.workload.context import Context
 from colonnade.drill.workload.copies import read_copies
 from colonnade.drill.workload.files import written_files
@@ -100,7 +101,7 @@ class DrillRun:
         site, clock = self.target.site, self.recorder.clock
         async with open_routes(self.target.layout, self.target.app) as routes:
             self.log("preparing the load")
-            await prepare(routes, [bulk.TABLES, *(workload.tables for workload in WORKLOADS.values())])
+            await prepare(routes, [bulk.TABLES, *(workload.tables for workload in self._chosen_workloads())])
             try:
                 await bulk.fill(routes, self.drill.data, self.log)
                 visitors = load(site, self._loaded_app(), self.target.ca_cert, clock.origin, self.seed)
@@ -128,12 +129,17 @@ class DrillRun:
             return app
         return replace(app, drill=replace(app.drill, rate=min(app.drill.rate, OUTAGE_RATE)))
 
+    def _chosen_workloads(self) -> tuple[Workload, ...]:
+        """A site that promises consistent reads has to keep that in every drill."""
+        reads_back = self.drill.needs_consistent_reads or has_read_barrier(self.target.site)
+        return (*WORKLOADS.values(), READ_BACK) if reads_back else tuple(WORKLOADS.values())
+
     @asynccontextmanager
     async def _workloads(self, routes: Routes) -> AsyncIterator[None]:
         """All SQL workloads, until the block ends."""
         until = asyncio.Event()
         async with asyncio.TaskGroup() as group:
-            for workload in WORKLOADS.values():
+            for workload in self._chosen_workloads():
                 context = Context(routes, self.recorder.clock, self.recorder.operation, self.seed, CLIENTS, RATE)
                 group.create_task(workload.run(context, until))
             if self.drill.data:

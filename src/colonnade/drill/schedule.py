@@ -40,14 +40,14 @@ def schedule(drill: Drill, site: Site, offered: Iterable[Fault], readings: Readi
     rng, offered_faults = Random(f"{drill.name}/{seed}"), tuple(offered)  # noqa: S311  no secret follows from it
     planned: list[Planned] = []
     for step in drill.steps:
+        in_force = [] if drill.in_turn else [planned_fault.fault for planned_fault in planned]
         # The operator's commands run on no server.
-        taken = {planned_fault.fault.server for planned_fault in planned if step.component != "operator"}
-        lost = {
-            planned_fault.fault.server for planned_fault in planned if planned_fault.fault.component in WHOLE_SERVER
-        }
+        taken = {fault.server for fault in in_force if step.component != "operator"}
+        lost = {fault.server for fault in in_force if fault.component in WHOLE_SERVER}
         faults = _chosen(drill, step, site, offered_faults, readings, rng, taken, lost)
         apart = APART + step.duration if step.where is TargetRule.TIERS else 0.0
-        first = drill.before + step.after
+        start = planned[-1].at + planned[-1].hold if drill.in_turn and planned else drill.before
+        first = start + step.after
         planned += [Planned(first + apart * rank, fault, step.duration) for rank, fault in enumerate(faults)]
     return tuple(planned)
 

@@ -13,6 +13,8 @@ Durability = Literal["none", "sync", "quorum"]
 
 FAST_FAILOVER_MEMBERS = 3
 """Database servers that fast failover needs: two replicas have to agree that the primary is lost."""
+UNCONFIRMED_COMMITS = ("local", "off", "false", "no", "0")
+"""Values of synchronous_commit with which no replica confirms a commit."""
 
 
 class PatroniOptions(Table):
@@ -33,6 +35,13 @@ class PatroniOptions(Table):
         le=3600,
         description="seconds without a commit after which a hung primary is replaced",
     )
+    reads: Literal["eventual", "consistent"] = Field(
+        default="eventual",
+        description=(
+            "eventual: DATABASE_REPLICA_URL can miss the latest commits; "
+            "consistent: a read there waits until it sees every commit that was acknowledged before it began"
+        ),
+    )
     settings: dict[str, str | int | float | bool] = Field(
         default_factory=dict, description="postgresql.conf parameters that replace the tuned ones"
     )
@@ -43,6 +52,16 @@ class PatroniOptions(Table):
             raise ValueError('fast_failover needs durability "quorum" or "sync"')
         return self
 
+    @model_validator(mode="after")
+    def _reads_need_copies(self) -> Self:
+        if self.reads != "consistent":
+            return self
+        if self.durability == "none":
+            raise ValueError('reads = "consistent" needs durability "quorum" or "sync"')
+        if str(self.settings.get("synchronous_commit", "on")).lower() in UNCONFIRMED_COMMITS:
+            raise ValueError('reads = "consistent" needs commits that wait for a replica: remove synchronous_commit')
+        return self
+
 
 def has_fast_failover(site: Site) -> bool:
     """As the spec says; otherwise wherever it is safe: docs/design/fast-failover.md."""
@@ -50,3 +69,20 @@ def has_fast_failover(site: Site) -> bool:
     if options.fast_failover is not None:
         return options.fast_failover
     return len(site.with_role(Role.DB)) >= FAST_FAILOVER_MEMBERS and options.durability != "none"
+
+
+def has_consistent_reads(site: Site) -> bool:
+    return site.option(PatroniOptions).reads == "consistent"
+
+
+def has_read_barrier(site: Site) -> bool:
+    """Without a replica every read goes to the primary."""
+    return has_consistent_reads(site) and len(site.with_role(Role.DB)) > 1
+
+
+def confirming_servers(members: int) -> int:
+    """Database servers that must be on a primary's timeline to prove that no newer primary has acknowledged a commit.
+
+    From three servers on a commit needs a primary and a replica, so one server alone has acknowledged none.
+    """
+    return members - 1 if members >= 3 else members

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 
-from colonnade.drill.checker import append, http, ledger, primaries, session
+from colonnade.drill.checker import append, http, ledger, primaries, reads, session
 from colonnade.drill.history import History
 from colonnade.drill.judgement.budget import Budget, measures
 from colonnade.drill.judgement.measure import numbers
@@ -36,6 +36,7 @@ def _findings(history: History, final: Final, budget: Budget) -> Iterator[Findin
         "append": lambda: append.check(history),
         "session": lambda: session.check(history, CACHE_GRACE, CACHE_DETECTION_SECONDS),
         "primaries": lambda: primaries.check(history),
+        "reads": lambda: reads.check(history),
     }
     for name, check in checks.items():
         # An application without a session page, a drill without SQL: nothing was asked, so nothing is missing.

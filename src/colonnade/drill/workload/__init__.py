@@ -10,7 +10,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 
-from colonnade.drill.workload import append, ledger, primaries
+from colonnade.drill.workload import append, ledger, primaries, reads
 from colonnade.drill.workload.context import Context
 
 
@@ -28,3 +28,5 @@ WORKLOADS: Mapping[str, Workload] = MappingProxyType(
         "primaries": Workload(primaries.TABLES, primaries.run),
     }
 )
+READ_BACK = Workload(reads.TABLES, reads.run)
+"""Only where reads from replicas are to be checked: by default they may be stale."""

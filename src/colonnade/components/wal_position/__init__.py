@@ -1,0 +1,73 @@
+"""For `reads = "consistent"`: each database server tells the local proxies its role, timeline and WAL position."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
+from colonnade.components.shared.journals import restarts_journal
+from colonnade.components.shared.postgres_options import has_read_barrier
+from colonnade.components.shared.postgres_paths import SOCKETS
+from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.rendering import render
+from colonnade.components.wal_position.faults import delayed_replay
+from colonnade.model.component import Component
+from colonnade.model.fault import Fault
+from colonnade.model.layout import Layout, Listener, Offer
+from colonnade.model.probe import Probe, unit_probe
+from colonnade.model.resources import Directory, File, Package, Resource, Unit
+from colonnade.model.site import Role, Server, Site
+
+FOLDER = "/etc/colonnade/wal-position"
+PROGRAM = f"{FOLDER}/position"
+NAME = "colonnade-wal-position.service"
+SERVICE = f"/etc/systemd/system/{NAME}"
+PORT = 8433
+
+
+def listen(site: Site, server: Server) -> Iterable[Offer]:
+    if has_read_barrier(site):
+        yield Listener("wal_position", "position", server.name, PORT, allow=(Role.APP,))
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    if not has_read_barrier(layout.site):
+        return
+    tls = layout.certificate("postgres", server)
+    settings = json_settings(
+        address=server.address, port=PORT, sockets=SOCKETS, certificate=tls.certificate_path, key=tls.key_path
+    )
+    files = (
+        File(PROGRAM, program("wal_position", "position.py"), mode=0o755),
+        File(f"{PROGRAM}.sql", program("wal_position", "position.sql")),
+        File(f"{PROGRAM}.json", settings),
+        File(SERVICE, render("wal_position", SERVICE, program=PROGRAM)),
+    )
+    yield Package("python3-psycopg2")
+    yield Directory(FOLDER)
+    yield from files
+    yield Unit(NAME, restart_on=(*(file.path for file in files), *tls.paths), interrupts=False)
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    if has_read_barrier(layout.site):
+        yield unit_probe("wal_position", NAME)
+
+
+def faults(layout: Layout, server: Server) -> Iterable[Fault]:
+    if len(layout.with_role(Role.DB)) > 1:
+        yield delayed_replay(server)
+    if has_read_barrier(layout.site):
+        yield from daemon_faults(Daemon("wal_position", NAME, server.name))
+
+
+COMPONENT = Component(
+    name="wal_position",
+    roles=frozenset({Role.DB}),
+    after=("tls",),
+    listen=listen,
+    resources=resources,
+    probes=probes,
+    faults=faults,
+    journals=(restarts_journal(NAME),),
+)

@@ -1,0 +1,109 @@
+#!/usr/bin/python3 -I
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""Tells app servers how far this server's PostgreSQL is: docs/design/consistent-reads.md.
+
+Each byte from a client is a question. The answer is a line: `primary TIMELINE FLUSHED_LSN`,
+`replica TIMELINE REPLAYED_LSN` or `unknown`. It is never older than its question.
+"""
+
+from __future__ import annotations
+
+import json
+import socket
+import ssl
+import threading
+from contextlib import suppress
+from typing import Any
+
+SETTINGS, QUERY = f"{__file__}.json", f"{__file__}.sql"
+UNKNOWN = b"unknown\n"
+# A PostgreSQL that hangs holds one thread, not one for each client that comes back.
+BUSY_SECONDS = 1
+# Clients ask four times a second.
+IDLE_SECONDS = 10
+
+# Bytes of the WAL.
+PAGE, PAGE_HEADER, SEGMENT, SEGMENT_HEADER = 8192, 24, 16 << 20, 40
+FLUSH = "SELECT pg_logical_emit_message(false, 'colonnade', '', flush => true)"
+
+
+def main() -> None:
+    with open(SETTINGS) as file:
+        settings = json.load(file)
+    with open(QUERY) as file:
+        database = Database(settings["sockets"], file.read())
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.minimum_version = ssl.TLSVersion.TLSv1_3
+    tls.load_cert_chain(settings["certificate"], settings["key"])
+    family = socket.AF_INET6 if ":" in settings["address"] else socket.AF_INET
+    with socket.create_server((settings["address"], settings["port"]), family=family) as listener:
+        while True:
+            threading.Thread(target=serve, args=(listener.accept()[0], tls, database), daemon=True).start()
+
+
+def serve(client: socket.socket, tls: ssl.SSLContext, database: Database) -> None:
+    with suppress(OSError), client:
+        client.settimeout(IDLE_SECONDS)
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        with tls.wrap_socket(client, server_side=True) as connection:
+            while connection.recv(1):
+                connection.sendall(database.position())
+
+
+def may_end_inside_record(flushed: int, inserted: int) -> bool:
+    """The WAL writer flushes whole pages. A replica cannot replay the last record until its rest is flushed too."""
+    header = PAGE_HEADER if flushed % SEGMENT else SEGMENT_HEADER
+    return flushed % PAGE == 0 and inserted - flushed > header
+
+
+class Database:
+    """One connection for all clients. Those that wait together share the next query."""
+
+    def __init__(self, sockets: str, query: str) -> None:
+        self._sockets, self._query = sockets, query
+        self._lock = threading.Lock()
+        self._cursor: Any = None
+        self._started = 0
+        """Queries so far."""
+        self._answer = UNKNOWN
+
+    def position(self) -> bytes:
+        started_before = self._started
+        if not self._lock.acquire(timeout=BUSY_SECONDS):
+            return UNKNOWN
+        try:
+            if self._started == started_before:
+                self._started += 1
+                self._answer = UNKNOWN
+                self._answer = self._ask()
+            return self._answer
+        finally:
+            self._lock.release()
+
+    def _ask(self) -> bytes:
+        import psycopg2  # Only servers have it.
+
+        try:
+            if self._cursor is None:
+                connection = psycopg2.connect(host=self._sockets, application_name="colonnade-wal-position")
+                connection.autocommit = True
+                self._cursor = connection.cursor()
+                self._cursor.execute(self._query)
+            return self._read()
+        except psycopg2.Error:
+            # PostgreSQL is down, and its own log says why. The connection closes with its last reference.
+            self._cursor = None
+            return UNKNOWN
+
+    def _read(self) -> bytes:
+        self._cursor.execute("EXECUTE wal_position")
+        if self._cursor.rowcount != 1:
+            return UNKNOWN
+        role, timeline, lsn, inserted = self._cursor.fetchone()
+        if role == "primary" and may_end_inside_record(int(lsn), int(inserted)):
+            self._cursor.execute(FLUSH)
+        return f"{role} {timeline} {lsn}\n".encode()
+
+
+if __name__ == "__main__":
+    main()
