@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.shared.postgres_connections import database_connections
 from colonnade.components.shared.postgres_disk import checkpoint_distance, reserve
+from colonnade.components.shared.postgres_extensions import with_preloading
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
@@ -41,8 +42,8 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
     tuned: Parameters = {
         "shared_buffers": f"{memory // 4 // MB}MB",
         "effective_cache_size": f"{memory * 3 // 4 // MB}MB",
-        # A query may use several times work_mem: a quarter of memory shared by all connections, twice over.
-        "work_mem": f"{max(2, memory // 4 // connections // 2 // MB)}MB",
+        # A query may use several times work_mem: a quarter of memory shared by all connections, most of them idle.
+        "work_mem": f"{max(2, memory // 4 // connections // MB)}MB",
         "maintenance_work_mem": f"{min(2048, max(32, memory // 16 // MB))}MB",
         "max_parallel_workers": facts.cpus,
         "max_parallel_workers_per_gather": workers,
@@ -60,4 +61,5 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
         "wal_compression": "lz4",
         "jit": "off",
     }
-    return tuned | {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
+    own = {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
+    return tuned | with_preloading(layout.site, own)
