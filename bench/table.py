@@ -13,6 +13,7 @@ from bench import (
     backup,
     bad_releases,
     bulk,
+    consistent_reads,
     dashboard_page,
     deploy,
     edge,
@@ -68,6 +69,7 @@ PARTS: dict[str, Part] = {
     "path": path.asked,
     "uploads": uploads.uploaded,
     "bulk": bulk.failover_with_data,
+    "reads": consistent_reads.compared,
 }
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {

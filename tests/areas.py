@@ -82,7 +82,7 @@ AREAS = {
         "lab/ components/nftables components/base design",
     ),
     "model": Area(
-        _in("failover_model", "every_order") + _in("components", "mover"),
+        _in("failover_model", "every_order reads") + _in("components", "mover"),
         "components/patroni/programs/failover.py",
     ),
     "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
@@ -95,6 +95,10 @@ AREAS = {
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
         "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
+    ),
+    "reads": Area(
+        "lab/reads",
+        "components/wal_position components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
     ),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),

@@ -19,6 +19,7 @@ from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, 
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.postgres_clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
+from colonnade.components.shared.postgres_options import confirming_servers
 from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
@@ -44,6 +45,7 @@ SESSIONS_LUA = f"{ROOT}/sessions.lua"
 REPLACED_LUA = f"{ROOT}/replaced.lua"
 SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA, REPLACED_LUA)
 LOGIN_LUA = f"{ROOT}/login.lua"
+BARRIER_LUA = f"{ROOT}/barrier.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -55,6 +57,7 @@ DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
 GATE_HEADER = "X-Colonnade-Worker"
 CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
+POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
 # PgBouncer has the third.
 CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
 METRICS_PORT = 9102
@@ -100,6 +103,11 @@ def has_regular_probes(layout: Layout) -> bool:
     return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
 
 
+def positions(layout: Layout) -> tuple[Listener, ...]:
+    """Where the read barrier asks the database servers; none on a site without it."""
+    return layout.listeners_of("wal_position", "position")
+
+
 def gate_password(layout: Layout) -> str:
     """With it a request may choose its worker, also one that gets no others."""
     return layout.vault.password("gate")
@@ -141,6 +149,9 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         cancel_sockets=CANCEL_SOCKETS,
         login_lua=LOGIN_LUA,
         replaced_lua=REPLACED_LUA,
+        barrier_lua=BARRIER_LUA,
+        positions=positions(layout) if app_role else (),
+        position_sockets=POSITION_SOCKETS,
         lag=site.option(EndpointsOptions).replica_lag,
         health_user=HEALTH,
         lua=LUA,
@@ -167,12 +178,29 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     logins = session_logins(layout) if server.has(Role.APP) else ()
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), number)
-    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins)
+    barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
+    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier)
+
+
+@cache
+def barrier_script(databases: int) -> str:
+    return render(
+        "endpoints",
+        BARRIER_LUA,
+        confirmations=confirming_servers(databases),
+        position_sockets=POSITION_SOCKETS,
+        patience=QUEUE_SECONDS,
+        timeouts=timeouts,
+    )
 
 
 @cached_resources
 def common_resources(
-    configuration: str, certificate_paths: tuple[str, ...], has_probes: bool, logins: tuple[SessionLogin, ...]
+    configuration: str,
+    certificate_paths: tuple[str, ...],
+    has_probes: bool,
+    logins: tuple[SessionLogin, ...],
+    barrier: str,
 ) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
@@ -181,7 +209,11 @@ def common_resources(
     yield Directory(FOLDER)
     settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
     for script in SCRIPTS:
-        yield File(script, render("endpoints", script, timeouts=timeouts, socket=SOCKET, **settings))
+        yield File(
+            script, render("endpoints", script, timeouts=timeouts, socket=SOCKET, has_barrier=bool(barrier), **settings)
+        )
+    if barrier:
+        yield File(BARRIER_LUA, barrier)
     login_script = render("endpoints", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
     yield File(LOGIN_LUA, login_script, group=USER, mode=0o640, secret=True)
     yield File(
@@ -193,10 +225,11 @@ def common_resources(
         check="haproxy -c -f {path}",
     )
     yield File(UNIT, unit())
+    scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()))
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, *SCRIPTS, LOGIN_LUA, trusted_path(*MONITORS), *certificate_paths),
+        reload_on=(CONFIG, *scripts, trusted_path(*MONITORS), *certificate_paths),
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
