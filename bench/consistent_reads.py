@@ -1,6 +1,6 @@
 """What `reads = "consistent"` adds to a commit and to a read. On a lab that runs without the key.
 
-It adds the key to the spec for a while. The site is measured without it before and after, since the computer's speed drifts.
+It adds the key to the spec for a while, and measures without it before and after: the computer's speed drifts.
 """
 
 from __future__ import annotations

@@ -1,1 +1,1 @@
-"""Programs that colonnade installs on app servers byte for byte."""
+"""Programs that colonnade installs on database servers byte for byte."""
