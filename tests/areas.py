@@ -98,7 +98,7 @@ AREAS = {
     ),
     "reads": Area(
         "lab/reads",
-        "components/wal_position components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
+        "components/positions components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
     ),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),

@@ -161,7 +161,7 @@ CATALOGUE = (
         "consistent-reads",
         "rows are read back at once, through delayed replicas, a frozen one, a lost one and a failover",
         (
-            FaultStep("wal_position", "delay-replay", TargetRule.STANDBYS, DETECTED, "patroni"),
+            FaultStep("positions", "delay-replay", TargetRule.STANDBYS, DETECTED, "patroni"),
             FaultStep("patroni", "freeze", TargetRule.STANDBY, WHILE, after=BACK_IN_ROTATION),
             replace(lose("patroni", TargetRule.STANDBY), after=BACK_IN_ROTATION),
             replace(lose("patroni", TargetRule.PRIMARY, FAILOVER), after=BOOTED),

@@ -14,9 +14,9 @@ import pytest
 from bench.consistent_reads import with_key
 
 from colonnade.cli.drill import drill_target, selected_drills
+from colonnade.components.positions import NAME as POSITIONS
+from colonnade.components.positions.faults import REPLAY
 from colonnade.components.shared.postgres_clients import PORTS, Client
-from colonnade.components.wal_position import NAME as POSITIONS
-from colonnade.components.wal_position.faults import REPLAY
 from colonnade.drill import campaign
 from colonnade.drill.judgement.verdict import Verdict
 from colonnade.drill.preconditions import require_healthy_site
@@ -92,6 +92,15 @@ def test_without_the_key_the_drill_finds_stale_reads_on_delayed_replicas(trio: L
     assert finding.verdict is Verdict.FAIL and finding.counts["stale"] > 0
 
 
+def test_no_read_is_stale_through_delayed_frozen_and_lost_replicas_and_a_failover(
+    consistent: LabSite, tmp_path: Path
+) -> None:
+    consistent.await_verdict()
+    primary = consistent.primary("patroni")
+    assert reads_of(recovered_run(consistent, tmp_path, "consistent-reads"))["verdict"] == "pass"
+    assert consistent.primary("patroni") != primary
+
+
 def test_a_read_that_its_replica_cannot_answer_fails_and_later_ones_go_to_the_primary(consistent: LabSite) -> None:
     """An open transaction keeps its connection, whatever becomes of the rotation."""
     write = f"\\! {psql(consistent, 'web')} -c 'INSERT INTO written DEFAULT VALUES'"
@@ -127,16 +136,14 @@ def test_a_proxy_that_a_reload_has_replaced_ends(consistent: LabSite) -> None:
     until(lambda: old not in on(consistent, "a", f"pgrep -P {main}").split(), "the old process stays", 120)
 
 
-def test_no_read_is_stale_through_delayed_frozen_and_lost_replicas_and_a_failover(
-    consistent: LabSite, tmp_path: Path
-) -> None:
-    consistent.await_verdict()
-    primary = consistent.primary("patroni")
-    assert reads_of(recovered_run(consistent, tmp_path, "consistent-reads"))["verdict"] == "pass"
-    assert consistent.primary("patroni") != primary
-
-
 def test_no_read_is_stale_when_a_paused_primary_resumes(consistent: LabSite, tmp_path: Path) -> None:
     consistent.await_verdict()
     finding = reads_of(recovered_run(consistent, tmp_path, "primary-paused", "--hold", "15"))
     assert finding["counts"]["checked"] > 0 and finding["counts"]["stale"] == 0
+
+
+def test_without_the_key_again_the_position_service_is_gone(consistent: LabSite) -> None:
+    consistent.spec.write_text(consistent.spec.read_text().replace('reads = "consistent"', ""))
+    consistent.run("apply", "-e", "lab", "--yes")
+    assert on(consistent, "a", f"systemctl is-active {POSITIONS} || true").strip() == "inactive"
+    until(lambda: is_read_by_replica(consistent), "no replica answers reads", 90)

@@ -105,7 +105,7 @@ def has_regular_probes(layout: Layout) -> bool:
 
 def positions(layout: Layout) -> tuple[Listener, ...]:
     """Where the read barrier asks the database servers; none on a site without it."""
-    return layout.listeners_of("wal_position", "position")
+    return layout.listeners_of("positions", "position")
 
 
 def gate_password(layout: Layout) -> str:

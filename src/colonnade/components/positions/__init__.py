@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.positions.faults import delayed_replay
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres_options import has_read_barrier
 from colonnade.components.shared.postgres_paths import SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
-from colonnade.components.wal_position.faults import delayed_replay
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
@@ -27,7 +27,7 @@ PORT = 8433
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
     if has_read_barrier(site):
-        yield Listener("wal_position", "position", server.name, PORT, allow=(Role.APP,))
+        yield Listener("positions", "position", server.name, PORT, allow=(Role.APP,))
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -38,10 +38,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         address=server.address, port=PORT, sockets=SOCKETS, certificate=tls.certificate_path, key=tls.key_path
     )
     files = (
-        File(PROGRAM, program("wal_position", "position.py"), mode=0o755),
-        File(f"{PROGRAM}.sql", program("wal_position", "position.sql")),
+        File(PROGRAM, program("positions", "position.py"), mode=0o755),
+        File(f"{PROGRAM}.sql", program("positions", "position.sql")),
         File(f"{PROGRAM}.json", settings),
-        File(SERVICE, render("wal_position", SERVICE, program=PROGRAM)),
+        File(SERVICE, render("positions", SERVICE, program=PROGRAM)),
     )
     yield Package("python3-psycopg2")
     yield Directory(FOLDER)
@@ -51,18 +51,18 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     if has_read_barrier(layout.site):
-        yield unit_probe("wal_position", NAME)
+        yield unit_probe("positions", NAME)
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     if len(layout.with_role(Role.DB)) > 1:
         yield delayed_replay(server)
     if has_read_barrier(layout.site):
-        yield from daemon_faults(Daemon("wal_position", NAME, server.name))
+        yield from daemon_faults(Daemon("positions", NAME, server.name))
 
 
 COMPONENT = Component(
-    name="wal_position",
+    name="positions",
     roles=frozenset({Role.DB}),
     after=("tls",),
     listen=listen,

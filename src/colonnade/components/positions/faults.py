@@ -17,7 +17,7 @@ PAUSES = "for pause in $$(seq 0.05 0.01 9); do kill -STOP $0; sleep $$pause; kil
 def delayed_replay(server: Server) -> Fault:
     """Too little for `replica_lag`, which counts bytes: the replica stays healthy, and confirms commits."""
     return Fault(
-        "wal_position",
+        "positions",
         "delay-replay",
         server.name,
         "it replays WAL later and later, from 50 ms on",
