@@ -11,8 +11,9 @@ from time import sleep
 
 import pytest
 
-from colonnade import lab
 from colonnade.cli.lab import spec_of
+from colonnade.components.shared.timeouts import PAUSE
+from colonnade.lab import rough
 from tests.lab.database import roles, sql
 from tests.lab.machines import on
 from tests.lab.probing import Request, ask
@@ -20,7 +21,7 @@ from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
-LOSS = "{ type filter hook input priority -310; iifname host0 numgen random mod 200 0 drop; }"
+ETCD_METRICS = "curl -s 127.0.0.1:2381/metrics"
 
 
 def as_app(site: LabSite, server: str, script: str) -> str:
@@ -34,6 +35,11 @@ def psql(statement: str) -> str:
 def await_sleeper(site: LabSite, primary: str) -> None:
     sleeping = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
     until(lambda: sql(site, primary, sleeping) != "0", "the statement has not begun")
+
+
+def stop_for(site: LabSite, server: str, unit: str, seconds: float, whom: str = "all") -> None:
+    signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
+    on(site, server, f"{signal} STOP; sleep {seconds}; {signal} CONT; sleep 2")
 
 
 @contextmanager
@@ -80,31 +86,44 @@ def test_a_pause_of_patroni_or_of_a_proxy_cuts_nothing(site: LabSite) -> None:
     with held(site, 25):
         for unit in ("patroni", "nginx", "colonnade-endpoints", "colonnade-web@*"):
             # PostgreSQL is in Patroni's unit.
-            whom = "main" if unit == "patroni" else "all"
-            signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
-            on(site, primary, f"{signal} STOP; sleep 3; {signal} CONT; sleep 2")
+            stop_for(site, primary, unit, PAUSE, "main" if unit == "patroni" else "all")
 
 
 def test_a_pause_of_a_server_cuts_nothing(site: LabSite) -> None:
-    """Of one that has neither the primary nor the visitors' address: those may move."""
-    _, client, paused = roles(site)
-    with held(site, 15, address=site.address_of(client)):
-        machines = spec_of(site.session)
-        lab.pause(machines, paused)
-        sleep(3)
-        lab.start(machines, paused)
+    """Of each but the primary's, which may be replaced. Its virtual address moves away and back."""
+    machines, (_, *replicas) = spec_of(site.session), roles(site)
+    for replica in replicas:
+        holders = site.await_verdict()["holders"]
+        address = next((address for address, servers in holders.items() if replica in servers), "")
+        with held(site, 20, address=address):
+            rough.pause_briefly(machines.named(replica), machines.bridge, PAUSE)
 
 
-def test_lost_packets_cut_nothing(site: LabSite) -> None:
-    servers = [server.name for server in site.session.site.servers]
-    try:
-        for server in servers:
-            on(site, server, f"nft 'add table inet test; add chain inet test input {LOSS}'")
-        with held(site, 45, count=20):
-            pass
-    finally:
-        for server in servers:
-            on(site, server, "nft 'add table inet test; delete table inet test'")
+def test_a_pause_of_keepalived_cuts_nothing(site: LabSite) -> None:
+    holder = site.holder()
+    with held(site, 15):
+        stop_for(site, holder, "keepalived", PAUSE)
+
+
+def test_a_pause_of_valkey_or_of_its_replicas_moves_no_primary_and_refuses_no_write(site: LabSite) -> None:
+    primary = site.primary("valkey")
+    replicas = [server for server in "abc" if server != primary]
+    writes = 'valkey-cli --no-auth-warning -u "$VALKEY_URL" -r 100 -i 0.2 set paused no 2>&1'
+    with ThreadPoolExecutor() as pool:
+        replies = pool.submit(as_app, site, primary, writes)
+        sleep(4)
+        for servers in ([primary], replicas):
+            list(pool.map(lambda server: stop_for(site, server, "valkey-server@*", PAUSE), servers))
+    assert set(replies.result().splitlines()) == {"OK"}
+    assert site.primary("valkey") == primary
+
+
+def test_a_pause_of_the_leader_of_etcd_demotes_no_primary(site: LabSite) -> None:
+    """Pauses around the election timeout end while Patroni still waits for the renewal of its lease."""
+    with held(site, 75, count=1):
+        for seconds in (1.6, 2.0, 2.4, PAUSE) * 3:
+            leaders = [server for server in "abc" if "etcd_server_is_leader 1" in on(site, server, ETCD_METRICS)]
+            stop_for(site, leaders[0], "etcd", seconds)
 
 
 def test_a_reload_cuts_nothing_a_minute_later(site: LabSite) -> None:

@@ -15,7 +15,6 @@ from colonnade.components.haproxy.probes import probes
 from colonnade.components.haproxy.proxy_headers import LOOKALIKES
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
 from colonnade.components.shared import latency_buckets as latency
-from colonnade.components.shared import timeouts
 from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
 from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.bought_certificates import chain_and_key
@@ -145,7 +144,6 @@ def config(layout: Layout) -> str:
         proxy_headers=PROXY_HEADERS,
         lookalikes=LOOKALIKES,
         web=site.option(NginxOptions),
-        timeouts=timeouts,
         crt_list=CRT_LIST if has_public(site) else None,
         thumbprint=thumbprint(layout.vault, site.option(CertificateOptions)) if ordered_names(site) else None,
     )

@@ -7,6 +7,7 @@ from typing import Any
 
 from colonnade.components.patroni.programs.heal import WITHOUT_REPLICA
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
+from colonnade.components.shared import timeouts
 from colonnade.components.shared.backup_options import PUSH_WAL, backup_servers
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres_clients import GUARD, Client, client_name
@@ -184,15 +185,15 @@ def _parameters(certificate: Certificate) -> dict[str, Any]:
         "password_encryption": "scram-sha-256",
         "synchronous_commit": "on",
         # A dead peer is noticed in seconds, not in the kernel's two hours.
-        "wal_sender_timeout": "5s",
-        "wal_receiver_timeout": "5s",
+        "wal_sender_timeout": f"{timeouts.REPLICATION_SILENCE}s",
+        "wal_receiver_timeout": f"{timeouts.REPLICATION_SILENCE}s",
         "wal_receiver_status_interval": "1s",
         # At a promotion the stream ends, and begins anew on the next timeline after this pause, 5 s unless set: until
         # then no standby acknowledges a commit.
         "wal_retrieve_retry_interval": "100ms",
-        "tcp_keepalives_idle": 5,
-        "tcp_keepalives_interval": 1,
-        "tcp_keepalives_count": 3,
+        "tcp_keepalives_idle": timeouts.KEEPALIVE_IDLE,
+        "tcp_keepalives_interval": timeouts.KEEPALIVE_INTERVAL,
+        "tcp_keepalives_count": timeouts.KEEPALIVE_PROBES,
         "hot_standby_feedback": "on",
         "log_checkpoints": "off",
         "log_line_prefix": "[%p] %q%u@%d ",

@@ -1,7 +1,16 @@
-"""When the proxies end a connection, in seconds. Health checks move new requests much sooner, and end nothing."""
+"""When daemons end a connection or replace a peer, in seconds. Templates have this module as `timeouts`.
 
-UNANSWERED = 5
-"""A server whose kernel acknowledges nothing for so long is gone. A pause of 3 s and four lost packets in a row pass.
+Health checks move new requests much sooner, and end nothing.
+"""
+
+PAUSE = 3
+"""Of one process or server, as for a snapshot or a live migration. No connection may end for it."""
+
+# The proxies
+
+UNANSWERED = 7
+"""A server whose kernel acknowledges nothing for so long is gone. TCP sends a packet again after 3.1 s and 6.3 s, so
+the first of these may fall into a pause or get lost.
 
 Linux also applies this limit (`tcp-ut`) to a healthy peer that does not read. So connections that may carry more than
 `SMALL_BODY` do not have it.
@@ -27,3 +36,46 @@ LONGEST_STATEMENT = 25 * 3600
 """Above the largest `migrate_limit`. A process that a reload has replaced keeps its connections for as long."""
 REPLACED_PROCESSES = 20
 """Reloads that such a process outlives. Each holds its memory until its last connection ends."""
+
+UPLOADED_FILE = PAUSE + 2
+"""For each part of a file from its storage. Then nginx answers from its cache, so this is no longer than it must be."""
+
+# Virtual addresses
+
+ADVERTISEMENT = 0.1
+"""Of VRRP. An address moves after three are missed, also in a pause: new clients need not wait for its end."""
+FORMER_HOLDER = PAUSE + 0.5
+"""After a load balancer's last advertisement, the new holder passes on packets of its connections instead of resetting
+them. If it has crashed, their clients learn that so much later."""
+
+# PostgreSQL and PgBouncer
+
+KEEPALIVE_IDLE, KEEPALIVE_INTERVAL, KEEPALIVE_PROBES = 5, 1, UNANSWERED
+"""A lost client's locks are released after 12 s, instead of the kernel's two hours. The probes outlast a pause."""
+REPLICATION_SILENCE = 2 * PAUSE + 1
+"""`wal_sender_timeout` and `wal_receiver_timeout`. Each side asks for an answer only after half of it."""
+
+# etcd
+
+ETCD_ELECTION = 1
+"""etcd's default, and shorter than a pause: an election ends no connection.
+
+One can begin after twice this time. Longer ones would outlast Patroni's `retry_timeout` of 5 s when the leader's server
+is lost, and Patroni would demote a healthy primary.
+"""
+ETCD_HEARTBEAT = ETCD_ELECTION / 5
+"""Heartbeats are most of what an idle etcd does, and it allows no fewer."""
+
+# Valkey and Sentinel
+
+CACHE_PRIMARY_DOWN = PAUSE + 1
+"""Sentinel replaces a primary that leaves a ping unanswered for so long. That can lose writes, so a pause must pass."""
+CACHE_REPLICA_LAG = PAUSE + 1
+"""A primary refuses writes when no replica has reported for so long. They report once a second.
+
+No longer than `CACHE_PRIMARY_DOWN`: a partitioned primary must refuse writes by the time that another one takes them.
+"""
+CACHE_REPLICATION_SILENCE = 10
+"""Then a replica connects again. The primary pings it once a second."""
+CACHE_KEEPALIVE = 10
+"""Of a quiet client. Valkey then sends three probes, a third of this apart."""

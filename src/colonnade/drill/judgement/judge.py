@@ -14,8 +14,8 @@ from colonnade.drill.judgement.verdict import Finding, Measure, Verdict
 # asynchronous (docs/drills.md).
 CACHE_GRACE = 1.0
 # Cut off from its replicas alone, it is still asked until it refuses writes itself: it hears of them once a second, and
-# misses them after 2 whole ones (min-replicas-max-lag). An application on its own server reaches it in any cut.
-CACHE_DETECTION_SECONDS = {"cut-databases": 4.0, "cut-peers": 4.0}
+# misses them after 4 whole ones (min-replicas-max-lag). An application on its own server reaches it in any cut.
+CACHE_DETECTION_SECONDS = {"cut-databases": 6.0, "cut-peers": 6.0}
 
 Final = Mapping[str, Mapping[str, frozenset[str]]]
 

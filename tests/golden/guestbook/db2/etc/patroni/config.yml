@@ -95,13 +95,13 @@ postgresql:
     ssl_min_protocol_version: TLSv1.3
     password_encryption: scram-sha-256
     synchronous_commit: 'on'
-    wal_sender_timeout: 5s
-    wal_receiver_timeout: 5s
+    wal_sender_timeout: 7s
+    wal_receiver_timeout: 7s
     wal_receiver_status_interval: 1s
     wal_retrieve_retry_interval: 100ms
     tcp_keepalives_idle: 5
     tcp_keepalives_interval: 1
-    tcp_keepalives_count: 3
+    tcp_keepalives_count: 7
     hot_standby_feedback: 'on'
     log_checkpoints: 'off'
     log_line_prefix: '[%p] %q%u@%d '
