@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
+from colonnade.components.shared.timeouts import UNANSWERED
 from tests.lab.probing import Request
 
 METHODS = ("GET", "GET", "GET", "HEAD", "OPTIONS", "DELETE", "POST", "POST", "PUT", "PATCH", "PROPFIND", "REPORT")
@@ -58,8 +59,7 @@ def generate_request(random: Random) -> Request:
     method = random.choice(METHODS)
     size = random.choice((0, 1, 5000, 40_000, 900_000)) if method not in ("GET", "HEAD", "OPTIONS") else 0
     headers = random.sample(REQUEST_HEADERS, random.randrange(5))
-    if size and random.random() < 0.3:
-        headers.append(("Expect", "100-continue"))
+    awaits_continue = bool(size) and random.random() < 0.3
     orders = {
         "status": random.choice(STATUSES),
         "headers": random.sample(RESPONSE_HEADERS, random.randrange(5)),
@@ -68,4 +68,16 @@ def generate_request(random: Random) -> Request:
         "length": random.random() < 0.5,
     }
     target = "/".join(("/probe", *random.choices(SEGMENTS, k=random.randrange(5)))) + random.choice(QUERIES)
-    return Request(method, target, headers, random.randbytes(size), random.random() < 0.5, orders)
+    body, is_chunked = random.randbytes(size), random.random() < 0.5
+    return Request(method, target, headers, body, is_chunked, orders, awaits_continue=awaits_continue)
+
+
+def slow_readers() -> list[Request]:
+    """Each pauses for longer than a lost server is waited for. The larger responses fill all buffers on their way."""
+    return [
+        Request(
+            orders={"parts": [1_000_000] * megabytes, "length": has_length, "headers": []}, reads_after=UNANSWERED + 3
+        )
+        for megabytes in (1, 40)
+        for has_length in (False, True)
+    ]

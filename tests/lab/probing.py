@@ -10,7 +10,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from time import monotonic
+from time import monotonic, sleep
 from typing import Any
 
 import h11
@@ -59,6 +59,10 @@ class Request:
     body: bytes = field(default=b"", repr=False)
     is_chunked: bool = False
     orders: dict[str, Any] = field(default_factory=dict)
+    reads_after: float = 0
+    """Seconds for which the client reads nothing, after the headers of the response."""
+    awaits_continue: bool = False
+    """It sends `Expect: 100-continue`, and its body only after that response."""
 
 
 @dataclass(frozen=True)
@@ -68,6 +72,8 @@ class Response:
     body: bytes = field(repr=False)
     arrivals: list[float]
     """Of each part of the body, in seconds after the request was sent."""
+    informational: list[int]
+    """Statuses of the 1xx responses before it."""
 
     @property
     def seen(self) -> dict[str, Any]:
@@ -90,18 +96,28 @@ def exchange(peer: socket.socket, host: str, request: Request) -> Response:
         headers.append(
             ("Transfer-Encoding", "chunked") if request.is_chunked else ("Content-Length", str(len(request.body)))
         )
+    if request.awaits_continue:
+        headers.append(("Expect", "100-continue"))
+
+    def receive() -> h11.Event:
+        while (event := client.next_event()) is h11.NEED_DATA:
+            client.receive_data(peer.recv(1 << 16))
+        return event
+
     with peer:
-        head = h11.Request(method=request.method, target=request.target, headers=headers)
-        for event in (head, h11.Data(request.body), h11.EndOfMessage()):
+        peer.sendall(client.send(h11.Request(method=request.method, target=request.target, headers=headers)))
+        informational = [receive().status_code] if request.awaits_continue else []
+        for event in (h11.Data(request.body), h11.EndOfMessage()):
             peer.sendall(client.send(event))
         sent, parts, arrivals = monotonic(), [], []
-        while not isinstance(event := client.next_event(), h11.EndOfMessage):
-            if event is h11.NEED_DATA:
-                client.receive_data(peer.recv(1 << 16))
+        while not isinstance(event := receive(), h11.EndOfMessage):
+            if isinstance(event, h11.InformationalResponse):
+                informational.append(event.status_code)
             elif isinstance(event, h11.Response):
                 response = event
+                sleep(request.reads_after)
             elif isinstance(event, h11.Data):
                 parts.append(event.data)
                 arrivals.append(monotonic() - sent)
     names = [(name.decode(), value.decode("latin-1")) for name, value in response.headers]
-    return Response(response.status_code, names, b"".join(parts), arrivals)
+    return Response(response.status_code, names, b"".join(parts), arrivals, informational)

@@ -7,6 +7,7 @@ import re
 import socket
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 from uuid import uuid4
@@ -14,7 +15,7 @@ from uuid import uuid4
 import pytest
 
 from colonnade.model.site import Role
-from tests.lab.generated_requests import generate_request
+from tests.lab.generated_requests import generate_request, slow_readers
 from tests.lab.machines import on
 from tests.lab.probing import Request, Response, alone, ask, connect, exchange
 from tests.lab.sites import LabSite
@@ -39,6 +40,7 @@ def comparable(request: Request, response: Response) -> dict[str, object]:
     not_compared = of_connection | documented("set in requests")
     return {
         "status": response.status,
+        "informational": response.informational,
         "response headers": sorted(
             header for header in response.headers if header[0] not in of_site and header != VARY
         ),
@@ -54,6 +56,14 @@ def test_the_app_and_the_client_get_what_they_get_without_the_site(guestbook: La
         for request in (generate_request(random) for _ in range(120)):
             expected = comparable(request, exchange(socket.create_connection(address), host, request))
             assert comparable(request, ask(guestbook, request)) == expected, request.target[:200]
+
+
+def test_a_slow_reader_gets_what_it_gets_without_the_site(guestbook: LabSite) -> None:
+    requests, host = slow_readers(), guestbook.session.site.domain
+    with alone() as address, ThreadPoolExecutor(2 * len(requests)) as pool:
+        direct = pool.map(lambda request: exchange(socket.create_connection(address), host, request), requests)
+        through_site = pool.map(lambda request: ask(guestbook, request), requests)
+        assert list(map(comparable, requests, through_site)) == list(map(comparable, requests, direct))
 
 
 def test_the_app_sees_the_client_who_cannot_pass_for_another(guestbook: LabSite) -> None:
