@@ -11,6 +11,7 @@ from colonnade.drill.applicable import is_applicable, keeps_quorum, spares_the_o
 from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed, recovered
+from colonnade.drill.fault.rough_lab import roughness
 from colonnade.drill.judgement.budget import named
 from colonnade.drill.schedule import Planned, schedule
 from colonnade.errors import UserError
@@ -37,6 +38,7 @@ def _faults(site: Site) -> tuple[Fault, ...]:
         *deployed(site, streaming),
         *backup_verified(site),
         *recovered(site),
+        *roughness(site),
     )
 
 

@@ -31,6 +31,12 @@ def test_none_is_refused_or_silent_and_no_message_lost(change: dict[str, object]
     assert judged(PLAN, replace(WELL, **change)).verdict is verdict  # type: ignore[arg-type]
 
 
+def test_where_no_connection_may_end_silence_is_no_fault_and_a_return_is() -> None:
+    plan, quiet = replace(PLAN, may_end=False), replace(WELL, silence=15, returns=0)
+    assert judged(plan, quiet).verdict is Verdict.PASS
+    assert judged(plan, replace(quiet, returns=1)).verdict is Verdict.FAIL
+
+
 def test_an_event_may_come_in_two_chunks_and_a_stream_may_break_off() -> None:
     async def read() -> list[str]:
         reader = asyncio.StreamReader()

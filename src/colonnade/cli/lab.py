@@ -19,7 +19,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.deploy import deploy_apps
 from colonnade.components.shared.public_certificates import ordered_names
-from colonnade.lab import front, internet, provider
+from colonnade.lab import front, internet, provider, rough
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
@@ -33,6 +33,9 @@ NameArgument = Annotated[str, typer.Argument(help="The server's name in the spec
 
 BareOption = Annotated[
     bool, typer.Option("--bare", help="create servers with nothing but sshd and Python, and leave the rest to `apply`")
+]
+RoughOption = Annotated[
+    bool, typer.Option("--rough", help="lose packets and pause machines at random, until the next `lab up` without it")
 ]
 
 app = typer.Typer(help="Run the same site on machines of this computer. Requires root.", no_args_is_help=True)
@@ -73,12 +76,15 @@ def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
 
 
 @app.command()
-def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False) -> None:
+def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False, is_rough: RoughOption = False) -> None:
     """Create the machines, apply the spec and deploy the apps. May be called again at any time."""
     started = perf_counter()
     session = open_session(file, LAB)
+    rough.smooth(session.site.name)
     if bare:
         _start_machines(session, bare=tuple(session.site.by_name))
+        if is_rough:
+            rough.roughen(spec_of(session), log)
         print(f"{session.site.name} has bare machines after {perf_counter() - started:.0f} s")
         options = shlex.join(["-e", LAB] if file == DEFAULT_FILE else ["-e", LAB, "-f", str(file)])
         log(f"next: colonnade apply {options}, then colonnade deploy {options}")
@@ -94,6 +100,8 @@ def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False) -> None:
         # Only the machines know which Python their Debian has.
         built = bundles(session, session.site.apps)
     asyncio.run(deploy_apps(session, built))
+    if is_rough:
+        rough.roughen(spec_of(session), log)
     addresses = " ".join(dashboard_url(address) for address in session.site.addresses)
     print(f"{session.site.name} is up in {perf_counter() - started:.0f} s: {addresses}")
 

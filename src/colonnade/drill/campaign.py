@@ -18,6 +18,7 @@ from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR
 from colonnade.drill.fault.killed_apply import Operator, apply_killed, backup_verified, deployed, recovered
 from colonnade.drill.fault.lab_power import Power, restore_lost
 from colonnade.drill.fault.leftovers import undo_leftovers
+from colonnade.drill.fault.rough_lab import RoughLab, roughness
 from colonnade.drill.history import History
 from colonnade.drill.judgement.budget_for_run import budget_for_run
 from colonnade.drill.judgement.outcome import Outcome
@@ -27,6 +28,7 @@ from colonnade.drill.run_drill import DrillRun, Log
 from colonnade.drill.schedule import schedule
 from colonnade.drill.status_watch import check_status
 from colonnade.drill.target import DrillTarget
+from colonnade.drill.undisturbed import run_with_slow_clients
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.fault import Fault
@@ -62,7 +64,7 @@ def faults_of(target: DrillTarget) -> tuple[Fault, ...]:
         *backup_verified(target.site),
     )
     if target.lab:
-        return (*faults, *power_cuts(servers), *pauses(servers), *recovered(target.site))
+        return (*faults, *power_cuts(servers), *pauses(servers), *recovered(target.site), *roughness(target.site))
     return tuple(fault for fault in (*faults, *reboots(servers)) if fault.safe)
 
 
@@ -148,15 +150,16 @@ async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteSt
         planned = schedule(run.drill, target.site, faults_of(target), readings, run.seed)
         power = Power(target.lab) if target.lab else None
         operator = Operator(fleet, target.command_options, target.app, power.waiters if power else ())
-        injector = Injector(fleet, target.site.access, power, operator)
+        injector = Injector(fleet, target.site.access, power, operator, RoughLab(target.lab) if target.lab else None)
         budget = budget_for_run(run.drill, target.site, planned, readings)
         known_reasons = tuple(status.reasons)
         if run.drill.ends_quorum:
             # Each look takes processor time from servers that boot.
             target = replace(target, poll_seconds=10)
-        return await DrillRun(
+        drill_run = DrillRun(
             target, run.drill, planned, budget, run.seed, injector, log, Recorder(), run.error_budget, known_reasons
-        ).run()
+        )
+        return await (run_with_slow_clients(drill_run) if run.drill.disturbs_nothing else drill_run.run())
 
 
 def _applies_itself(drill: Drill) -> bool:

@@ -83,6 +83,8 @@ class Drill:
     """Bytes with which the database is filled. With any, a bulk writer runs beside the usual load."""
     ends_quorum: bool = False
     """It takes more servers than a site can lose, and the site has to come back from that."""
+    disturbs_nothing: bool = False
+    """Slow clients run all the while. None may be cut, no primary may move, and no alert may fire."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""
@@ -166,6 +168,13 @@ CATALOGUE = (
         "a web server loses every third packet",
         (FaultStep("base", "lose-packets", TargetRule.ONE, DETECTED, "nginx"),),
         "slow",
+    ),
+    Drill(
+        "rough-network",
+        "all links lose packets and machines pause for five minutes, with slow clients",
+        (FaultStep("lab", "rough", TargetRule.ONE, 300, "server"),),
+        "rough",
+        disturbs_nothing=True,
     ),
     Drill(
         "replica-slow",

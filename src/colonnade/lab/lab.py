@@ -20,6 +20,7 @@ from colonnade.lab import (
     package_source,
     processes,
     root_filesystem,
+    rough,
 )
 from colonnade.lab.spec import LabSpec, Machine, MachineState, machines_on_disk, site_folder
 
@@ -54,6 +55,7 @@ def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
     host.require_root()
     site = spec if isinstance(spec, str) else spec.site
     if exists(site):
+        rough.smooth(site)
         with locks.lab_lock(site):
             _run_on_each(machines_on_disk(site), _delete)
             package_source.stop(site)

@@ -70,6 +70,11 @@ def disconnect(machine: Machine) -> None:
             raise
 
 
+def silence(machine: Machine) -> None:
+    """No packet passes until `connect`, and the machine does not notice: its link keeps its carrier."""
+    host.run("ip", "link", "set", machine.link, "nomaster")
+
+
 def forget_address(machine: Machine) -> None:
     """Returns when the link is gone. The kernel removes it some time after the machine; a new one would collide."""
     deadline = time.monotonic() + 5

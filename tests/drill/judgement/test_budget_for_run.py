@@ -34,9 +34,9 @@ def limits(name: str, site: Site, *servers: str) -> tuple[float, float, MayFail]
 @pytest.mark.parametrize(
     ("name", "server", "expected"),
     [
-        ("balancer-lost", "lb1", (0.5, 0.5, MayFail.ANY)),
+        ("balancer-lost", "lb1", (3, 3, MayFail.ANY)),
         ("web-lost", "web1", (1, 1, MayFail.POSTS)),
-        ("cache-primary-lost", "db2", (5, 5, MayFail.NOTHING)),
+        ("cache-primary-lost", "db2", (7, 7, MayFail.NOTHING)),
         # The first database server has both primaries.
         ("cache-primary-lost", "db1", (8, 8, MayFail.ANY)),
         ("replica-lost", "db3", (1, 1, MayFail.POSTS)),
@@ -57,7 +57,7 @@ def test_a_provider_is_given_time_to_move_an_address() -> None:
 def test_a_server_with_every_part_has_the_loosest() -> None:
     assert limits("balancer-lost", TRIO, "a") == (8, 8, MayFail.ANY)
     # It holds the second address and no primary.
-    assert limits("replica-lost", TRIO, "b") == (1, 1, MayFail.ANY)
+    assert limits("replica-lost", TRIO, "b") == (3, 3, MayFail.ANY)
     assert limits("replica-lost", TRIO, "c") == (1, 1, MayFail.POSTS)
 
 
@@ -68,7 +68,8 @@ def test_a_balancer_that_hears_nobody_is_given_the_time_to_notice(way: str, wind
         budget = budget_for_run(DRILLS[f"primary-cut-{way}"], site, [planned], all_well(site))
         return budget.gap, budget.window
 
-    assert cut(TRIO, "a") == (8, window)
+    # It holds an address, whose connections wait for longer.
+    assert cut(TRIO, "a") == (8, 6.5 if way == "out" else window)
     # It stands by, and claims what it does not hear of.
     assert cut(TRIO, "c") == (8, window)
     # On a server of its own only the primary is cut off.
@@ -82,7 +83,7 @@ def test_what_breaks_alone_takes_nothing_with_it() -> None:
 
 
 def test_a_rolling_loss_is_held_to_what_it_loses() -> None:
-    assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db3") == (1, 1, MayFail.ANY)
+    assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db3") == (3, 3, MayFail.ANY)
     assert limits("rolling", GUESTBOOK, "lb1", "web1", "app1", "db1")[1] == 8
     assert (
         budget_for_run(DRILLS["rolling"], GUESTBOOK, lost(GUESTBOOK, "web1"), all_well(GUESTBOOK)).window

@@ -14,6 +14,8 @@ from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR
 from colonnade.drill.fault.killed_apply import Operator
 from colonnade.drill.fault.lab_power import Power
 from colonnade.drill.fault.result import GRACE, Injected, NotInjected, Reverted, outlasts
+from colonnade.drill.fault.rough_lab import COMPONENT as LAB
+from colonnade.drill.fault.rough_lab import RoughLab
 from colonnade.model.fault import Fault
 from colonnade.model.site import Access
 from colonnade.remote.fleet import Fleet
@@ -28,6 +30,7 @@ class Injector:
     access: Access
     power: Power | None = None
     operator: Operator | None = None
+    rough_lab: RoughLab | None = None
 
     async def inject(self, fault: Fault, hold: float) -> Injected | NotInjected:
         """For `hold` seconds: then `undo` is expected, and a fallback reverts the fault if it never comes."""
@@ -35,6 +38,8 @@ class Injector:
             return await self.power.cut(fault, hold + GRACE)
         if self.operator and fault.component == OPERATOR:
             return await self.operator.inject(fault, hold)
+        if self.rough_lab and fault.component == LAB:
+            return await self.rough_lab.inject(fault, hold + GRACE)
         return await on_server.inject(self.fleet, fault, outlasts(fault, hold))
 
     async def revert(self, injected: Injected) -> Reverted:
@@ -42,6 +47,8 @@ class Injector:
             return await self.power.restore(injected)
         if self.operator and injected.fault.component == OPERATOR:
             return await self.operator.revert(injected.fault)
+        if self.rough_lab and injected.fault.component == LAB:
+            return await self.rough_lab.revert()
         return await on_server.undo(self.fleet, self.access, injected)
 
 

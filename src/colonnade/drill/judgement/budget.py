@@ -56,18 +56,22 @@ BUDGETS = (
     Budget("app-cut", 1, 1, MayFail.ANY, 2, wait=2),
     # The same for a server that answers too slowly to be of use.
     Budget("slow", 1, 1, MayFail.ANY, 4, late=10),
+    # A pause, and TCP's growing waits for the packets that it has lost.
+    Budget("rough", 5, 5, MayFail.NOTHING),
     # While it stays in rotation, 12 % of the reads are late.
     Budget("slow-replica", 2, 2, MayFail.NOTHING, 4, late=5),
     # It gives up its addresses within 2 s; its clients need 2 s more for new connections. Otherwise 25 % are late.
     Budget("slow-balancer", 2, 2, MayFail.NOTHING, 4, late=5),
     Budget("balancer-killed", 0.5, 0.5, MayFail.ANY, 0.5),
-    # A connection that lay idle when its balancer lost power is found dead by its next request: a POST each 0.6 s here.
-    Budget("balancer-lost", 0.5, 0.5, MayFail.ANY, 1),
+    # New connections work after 0.3 s. Open ones wait for up to 5.5 s, because the balancer may only have paused.
+    # An idle one is found dead by its next request: a POST each 0.6 s here.
+    Budget("balancer-lost", 3, 3, MayFail.ANY, 6.5),
     # HAProxy looks twice at its neighbours, in 1.5 s, keepalived once a second at HAProxy; a SYN comes again after 1 s.
     Budget("balancer-deaf", 5, 5, MayFail.ANY, 5),
     # 5 s until another balancer has asked the provider. What the provider takes then is its own: 5 to 6 s at AWS.
     Budget("address-moved", 15, 15, MayFail.ANY, 15),
-    Budget("cache-lost", 5, 5, MayFail.NOTHING),
+    # Sentinel waits for 4 s, and needs 2 s more for the failover.
+    Budget("cache-lost", 7, 7, MayFail.NOTHING),
     # A hung primary must be detected first; from then on it counts as lost.
     Budget("primary-frozen", 26, 26, MayFail.ANY, DETECTION_SECONDS),
     # Commits wait for the throttled replicas before the primary is lost.

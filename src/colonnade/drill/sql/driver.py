@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import AsyncIterable, Callable, Mapping
 from pathlib import Path
 from typing import Any, Protocol, cast
 
@@ -30,6 +30,8 @@ class Connection(Protocol):
     async def fetch(self, query: str, *args: object) -> list[Mapping[str, Any]]: ...
 
     async def fetchval(self, query: str, *args: object) -> Any: ...
+
+    async def copy_to_table(self, table_name: str, *, source: AsyncIterable[bytes]) -> str: ...
 
     def is_closed(self) -> bool: ...
 

@@ -20,8 +20,6 @@ from colonnade.drill.streams.plan import Held, Tally
 RETURN = 1.0
 OPENING = 0.01
 """Seconds between the first connections: a hundred a second."""
-MESSAGES = 2.0
-"""A second, all sockets together. Each goes to every event stream."""
 PATIENCE = 10.0
 PORT = 443
 
@@ -104,7 +102,7 @@ class Clients:
         """Messages through sockets chosen by chance. One that is about to close may lose it, and acknowledges none."""
         self.talking = monotonic()
         while True:
-            await asyncio.sleep(1 / MESSAGES)
+            await asyncio.sleep(self.held.interval)
             if self.open:
                 with suppress(ConnectionClosed):
                     await random.choice(tuple(self.open)).send(f"drill-{uuid4()}")  # noqa: S311

@@ -60,7 +60,7 @@ async def open_connections(plan: Held, findings: list[Finding]) -> AsyncIterator
 
 
 def judged(plan: Held, tally: Tally) -> Finding:
-    """None refused, none silent for longer than a reconnect, no acknowledged message lost."""
+    """None refused, none silent for longer than a reconnect (or none ended at all), no acknowledged message lost."""
     expected = (plan.sockets if plan.socket else 0, plan.streams if plan.events else 0)
     refused = sum(tally.refused.values())
     counts = {
@@ -76,7 +76,8 @@ def judged(plan: Held, tally: Tally) -> Finding:
         f"were refused, none was silent for more than {tally.silence:.1f} s, {len(tally.lost)} of "
         f"{tally.acknowledged} acknowledged messages are lost"
     )
-    whole = (tally.sockets, tally.streams) == expected and tally.silence <= RECONNECT
+    has_stayed = tally.silence <= RECONNECT if plan.may_end else not tally.returns
+    whole = (tally.sockets, tally.streams) == expected and has_stayed
     verdict = Verdict.PASS if whole and not refused and not tally.lost else Verdict.FAIL
     if verdict is Verdict.PASS and plan.socket and not tally.acknowledged:
         verdict, text = Verdict.UNKNOWN, "the application acknowledged no message"

@@ -18,6 +18,10 @@ class Held:
     """Page of events that has every message from then on; with Last-Event-ID also those since."""
     sockets: int = 1000
     streams: int = 200
+    interval: float = 0.5
+    """Seconds between two messages, all sockets together. Each goes to every event stream."""
+    may_end: bool = True
+    """Whether a connection may end, if its client can come back at once."""
 
 
 @dataclass(frozen=True, kw_only=True)

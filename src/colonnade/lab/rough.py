@@ -1,0 +1,131 @@
+"""A rough network: every link loses packets, and machines pause at random, as rented ones do.
+
+A process of its own makes the pauses: `python -m colonnade.lab.rough SITE BRIDGE SECONDS`.
+"""
+
+from __future__ import annotations
+
+import math
+import os
+import random
+import subprocess
+import sys
+import time
+
+from colonnade.errors import UserError
+from colonnade.lab import cgroups, host, locks, network, nspawn, processes
+from colonnade.lab.spec import LabSpec, Machine, machines_on_disk
+
+NAME = ".rough"
+"""No server can have this name."""
+ONE_IN = 200
+DELAY = ("delay", "2ms", "1ms")
+"""With its jitter, in the words of netem."""
+PAUSE = (0.4, 1.0)
+"""Seconds, from and to. Long enough to move a virtual address, and too short for a failover of the primary."""
+APART = (10.0, 30.0)
+TEXT = f"every link loses {100 / ONE_IN:g} % of its packets, and machines pause for up to {PAUSE[1]:g} s"
+
+
+def roughen(spec: LabSpec, log: host.Log, seconds: float = math.inf) -> None:
+    """Until `smooth`, or for so many seconds. Raises UserError when this computer cannot drop packets on a bridge."""
+    smooth(spec.site)
+    _lose_packets(spec.site)
+    has_delay = _delay_packets(spec.site)
+    pauser = _pauser(spec.site)
+    with locks.folder_lock(pauser.folder), pauser.log.open("wb") as output:
+        command = [sys.executable, "-m", __name__, spec.site, spec.bridge, str(seconds)]
+        subprocess.run(
+            [*cgroups.enter(pauser), "setsid", "--fork", *command],
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            cwd="/",
+            env=host.environment(),
+            check=True,
+        )
+    log(f"{spec.site}: {TEXT}" + ("" if has_delay else "; no delay, because this computer's kernel has no netem"))
+
+
+def is_rough(site: str) -> bool:
+    return processes.find(_pauser(site), processes.all_processes()) is not None
+
+
+def smooth(site: str) -> None:
+    """Waits for the end of a pause. Does nothing to a lab that is not rough."""
+    pauser = _pauser(site)
+    if not os.access(pauser.log, os.F_OK):
+        return
+    host.require_root()
+    with locks.folder_lock(pauser.folder):
+        nspawn.halt(pauser)
+        _restore_links(site)
+        pauser.log.unlink(missing_ok=True)
+
+
+def _pauser(site: str) -> Machine:
+    return Machine(site, NAME, "")
+
+
+def _table(site: str) -> str:
+    return f"table bridge colonnade_{_pauser(site).id}"
+
+
+def _lose_packets(site: str) -> None:
+    """On the bridge and by the names of the links, so that it holds for a machine that boots again."""
+    links = ", ".join(machine.link for machine in machines_on_disk(site))
+    drop = f"{{ {links} }} numgen random mod {ONE_IN} 0 drop"
+    to_machines = f"chain to_machines {{ type filter hook postrouting priority 0; oifname {drop}; }}"
+    to_operator = f"chain to_operator {{ type filter hook input priority 0; iifname {drop}; }}"
+    done = host.attempt("nft", f"{_table(site)} {{ {to_machines}; {to_operator}; }}")
+    if done.returncode:
+        hint = f"{host.install_hint(['nftables'])}; the kernel needs nftables for bridges"
+        raise UserError(site, "this computer cannot drop packets on a bridge", hint, detail=done.stderr)
+
+
+def _delay_packets(site: str) -> bool:
+    """Whether the kernel can."""
+    links = [machine.link for machine in machines_on_disk(site)]
+    results = [host.attempt("tc", "qdisc", "replace", "dev", link, "root", "netem", *DELAY) for link in links]
+    return any(result.returncode == 0 for result in results)
+
+
+def _restore_links(site: str) -> None:
+    host.attempt("nft", f"delete {_table(site)}")
+    for machine in machines_on_disk(site):
+        host.attempt("tc", "qdisc", "delete", "dev", machine.link, "root")
+
+
+def pause_briefly(machine: Machine, bridge: str, seconds: float) -> None:
+    """As `lab pause` and `lab start`. A machine that is stopped, cut or paused stays as it is."""
+    with locks.machine_lock(machine):
+        if not network.is_up(machine.link):
+            return
+        end = time.monotonic() + seconds
+        cgroups.freeze(machine)
+        try:
+            # Not `disconnect`: Linux needs up to a second more to use a link whose carrier has returned.
+            network.silence(machine)
+            time.sleep(max(0.0, end - time.monotonic()))
+        finally:
+            network.connect(machine, bridge)
+            cgroups.thaw(machine)
+
+
+def main(site: str, bridge: str, seconds: float) -> None:
+    end, chance = time.monotonic() + seconds, random.SystemRandom()
+    try:
+        while time.monotonic() < end:
+            time.sleep(chance.uniform(*APART))
+            machine, length = chance.choice(machines_on_disk(site)), chance.uniform(*PAUSE)
+            with locks.folder_lock(_pauser(site).folder):
+                print(f"{time.strftime('%T')} {machine.name} pauses for {length:.1f} s", flush=True)
+                pause_briefly(machine, bridge, length)
+            # A machine that has booted has a new link.
+            _delay_packets(site)
+    finally:
+        _restore_links(site)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], sys.argv[2], float(sys.argv[3]))
