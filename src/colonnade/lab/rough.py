@@ -1,13 +1,9 @@
-"""A rough network: every link loses packets, and machines pause at random, as rented ones do.
-
-A process of its own makes the pauses: `python -m colonnade.lab.rough SITE BRIDGE SECONDS`.
-"""
+"""A rough network: every link loses packets, and machines pause at random, as rented ones do."""
 
 from __future__ import annotations
 
 import math
 import os
-import random
 import subprocess
 import sys
 import time
@@ -16,6 +12,7 @@ from colonnade.errors import UserError
 from colonnade.lab import cgroups, host, locks, network, nspawn, processes
 from colonnade.lab.spec import LabSpec, Machine, machines_on_disk
 
+PAUSER = "colonnade.lab.rough_pauses"
 NAME = ".rough"
 """No server can have this name."""
 ONE_IN = 200
@@ -31,10 +28,10 @@ def roughen(spec: LabSpec, log: host.Log, seconds: float = math.inf) -> None:
     """Until `smooth`, or for so many seconds. Raises UserError when this computer cannot drop packets on a bridge."""
     smooth(spec.site)
     _lose_packets(spec.site)
-    has_delay = _delay_packets(spec.site)
-    pauser = _pauser(spec.site)
+    has_delay = delay_packets(spec.site)
+    pauser = pauser_of(spec.site)
     with locks.folder_lock(pauser.folder), pauser.log.open("wb") as output:
-        command = [sys.executable, "-m", __name__, spec.site, spec.bridge, str(seconds)]
+        command = [sys.executable, "-m", PAUSER, spec.site, spec.bridge, str(seconds)]
         subprocess.run(
             [*cgroups.enter(pauser), "setsid", "--fork", *command],
             stdin=subprocess.DEVNULL,
@@ -48,27 +45,28 @@ def roughen(spec: LabSpec, log: host.Log, seconds: float = math.inf) -> None:
 
 
 def is_rough(site: str) -> bool:
-    return processes.find(_pauser(site), processes.all_processes()) is not None
+    return processes.find(pauser_of(site), processes.all_processes()) is not None
 
 
 def smooth(site: str) -> None:
     """Waits for the end of a pause. Does nothing to a lab that is not rough."""
-    pauser = _pauser(site)
+    pauser = pauser_of(site)
     if not os.access(pauser.log, os.F_OK):
         return
     host.require_root()
     with locks.folder_lock(pauser.folder):
         nspawn.halt(pauser)
-        _restore_links(site)
+        restore_links(site)
         pauser.log.unlink(missing_ok=True)
 
 
-def _pauser(site: str) -> Machine:
+def pauser_of(site: str) -> Machine:
+    """The process that makes the pauses has a folder and a control group, like a machine."""
     return Machine(site, NAME, "")
 
 
 def _table(site: str) -> str:
-    return f"table bridge colonnade_{_pauser(site).id}"
+    return f"table bridge colonnade_{pauser_of(site).id}"
 
 
 def _lose_packets(site: str) -> None:
@@ -83,14 +81,14 @@ def _lose_packets(site: str) -> None:
         raise UserError(site, "this computer cannot drop packets on a bridge", hint, detail=done.stderr)
 
 
-def _delay_packets(site: str) -> bool:
+def delay_packets(site: str) -> bool:
     """Whether the kernel can."""
     links = [machine.link for machine in machines_on_disk(site)]
     results = [host.attempt("tc", "qdisc", "replace", "dev", link, "root", "netem", *DELAY) for link in links]
     return any(result.returncode == 0 for result in results)
 
 
-def _restore_links(site: str) -> None:
+def restore_links(site: str) -> None:
     host.attempt("nft", f"delete {_table(site)}")
     for machine in machines_on_disk(site):
         host.attempt("tc", "qdisc", "delete", "dev", machine.link, "root")
@@ -110,22 +108,3 @@ def pause_briefly(machine: Machine, bridge: str, seconds: float) -> None:
         finally:
             network.connect(machine, bridge)
             cgroups.thaw(machine)
-
-
-def main(site: str, bridge: str, seconds: float) -> None:
-    end, chance = time.monotonic() + seconds, random.SystemRandom()
-    try:
-        while time.monotonic() < end:
-            time.sleep(chance.uniform(*APART))
-            machine, length = chance.choice(machines_on_disk(site)), chance.uniform(*PAUSE)
-            with locks.folder_lock(_pauser(site).folder):
-                print(f"{time.strftime('%T')} {machine.name} pauses for {length:.1f} s", flush=True)
-                pause_briefly(machine, bridge, length)
-            # A machine that has booted has a new link.
-            _delay_packets(site)
-    finally:
-        _restore_links(site)
-
-
-if __name__ == "__main__":
-    main(sys.argv[1], sys.argv[2], float(sys.argv[3]))

@@ -108,10 +108,12 @@ def test_a_pause_of_keepalived_cuts_nothing(site: LabSite) -> None:
 def test_a_pause_of_valkey_or_of_its_replicas_moves_no_primary_and_refuses_no_write(site: LabSite) -> None:
     primary = site.primary("valkey")
     replicas = [server for server in "abc" if server != primary]
-    writes = 'valkey-cli --no-auth-warning -u "$VALKEY_URL" -r 100 -i 0.2 set paused no 2>&1'
+    client = 'valkey-cli --no-auth-warning -u "$VALKEY_URL"'
+    # On one connection, and on a new one each time.
+    writes = f"exec 2>&1; {client} -r 99 -i .2 set a 1 & for _ in $(seq 60); do {client} set b 1; sleep .3; done; wait"
     with ThreadPoolExecutor() as pool:
         replies = pool.submit(as_app, site, primary, writes)
-        sleep(4)
+        until(lambda: "valkey-cli" in on(site, primary, "cat /proc/[0-9]*/comm || true"), "the writes have not begun")
         for servers in ([primary], replicas):
             list(pool.map(lambda server: stop_for(site, server, "valkey-server@*", PAUSE), servers))
     assert set(replies.result().splitlines()) == {"OK"}
