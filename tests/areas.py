@@ -91,11 +91,12 @@ AREAS = {
         "components/alertmanager components/dashboard dashboard",
     ),
     "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "patch operations/patch"),
-    "patience": Area("lab/patience", "components/shared/timeouts"),
+    "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
         "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
     ),
+    "programs": Area("lab/programs", "components/databases"),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "release/build recognition",

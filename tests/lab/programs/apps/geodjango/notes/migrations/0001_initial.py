@@ -1,0 +1,15 @@
+from django.contrib.gis.db.models import PointField
+from django.db import migrations, models
+
+
+class Migration(migrations.Migration):
+    operations = [
+        migrations.CreateModel(
+            "Note",
+            [
+                ("id", models.BigAutoField(primary_key=True)),
+                ("text", models.TextField()),
+                ("place", PointField(geography=True)),
+            ],
+        ),
+    ]

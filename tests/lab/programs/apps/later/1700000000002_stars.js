@@ -1,0 +1,1 @@
+export const up = (pgm) => pgm.addColumns("notes", { stars: { type: "integer", default: 0 } });

@@ -1,0 +1,1 @@
+export const up = (pgm) => pgm.createTable("notes", { id: "id", text: "text" });
