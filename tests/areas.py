@@ -95,11 +95,12 @@ AREAS = {
         "components/alertmanager components/dashboard dashboard",
     ),
     "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "patch operations/patch"),
-    "patience": Area("lab/patience", "components/shared/timeouts"),
+    "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
         "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
     ),
+    "programs": Area("lab/programs", "components/databases"),
     "reads": Area(
         "lab/reads",
         "components/positions components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",

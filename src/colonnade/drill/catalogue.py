@@ -89,6 +89,8 @@ class Drill:
     """Each step is undone before the next begins, so two may take the same server."""
     needs_consistent_reads: bool = False
     """It shows stale reads on a site without `reads = "consistent"`, and fails there."""
+    disturbs_nothing: bool = False
+    """Slow clients run all the while. None may be cut, no primary may move, and no alert may fire."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""
@@ -185,6 +187,13 @@ CATALOGUE = (
         "a web server loses every third packet",
         (FaultStep("base", "lose-packets", TargetRule.ONE, DETECTED, "nginx"),),
         "slow",
+    ),
+    Drill(
+        "rough-network",
+        "all links lose packets and machines pause for five minutes, with slow clients",
+        (FaultStep("lab", "rough", TargetRule.ONE, 300, "server"),),
+        "rough",
+        disturbs_nothing=True,
     ),
     Drill(
         "replica-slow",
