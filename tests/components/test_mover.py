@@ -40,6 +40,7 @@ def cloud() -> Iterator[tuple[Cloud, str]]:
         [("10.0.0.2", "203.0.113.2"), ("127.0.0.1", "203.0.113.3")],
         ["203.0.113.76", VIP],
         lambda *it: routes.append(it),
+        secondary={2: ["127.0.0.2"]},
     )
     with server(double, ("127.0.0.1", 0)) as http:
         Thread(target=http.serve_forever, args=(0.01,), daemon=True).start()
@@ -56,7 +57,7 @@ def claim_program(folder: Path, provider: str, url: str, patience: float = 50) -
     program = re.sub(r"(?m)^SECONDS = .*", f"SECONDS = {patience}", (PROGRAMS / name).read_text())
     (folder / "claim").write_text(program)
     settings = {"provider": provider, "api": url + PATHS[provider], "metadata": url, "listen": "127.0.0.1"}
-    (folder / "settings.json").write_text(json.dumps({**settings, "addresses": {VIP: []}}))
+    (folder / "settings.json").write_text(json.dumps({**settings, "has_public": True, "addresses": {VIP: []}}))
     (folder / "token").write_text("secret")
 
     def run() -> tuple[int, str]:
@@ -160,8 +161,23 @@ class Metadata:
 def test_aws_sends_an_elastic_ip_to_a_secondary_address() -> None:
     """With the first one, the balancer would lose its own public address."""
     instance = Metadata()
-    chosen = [interface(instance, "10.0.0.2", number)[1] for number in (0, 1, 2)]
+    chosen = [interface(instance, "10.0.0.2", number, has_public=False)[1] for number in (0, 1, 2)]
     assert chosen == ["10.0.0.12", "10.0.0.22", "10.0.0.2"]
+
+
+def test_aws_keeps_the_address_by_which_the_operator_logs_in(tmp_path: Path) -> None:
+    with cloud() as (double, url):
+        double.secondary = {}
+        answer = claim_program(tmp_path, "aws", url)()
+        assert double.displaced == []
+        assert answer == (1, "aws: the interface with 127.0.0.1 needs a secondary private address for each vip")
+
+
+def test_a_droplet_takes_no_second_address(tmp_path: Path) -> None:
+    """Which is why `check` warns of two."""
+    with cloud() as (double, url):
+        double.targets |= {"203.0.113.76": 2, VIP: 1}
+        assert claim_program(tmp_path, "digitalocean", url)()[0] == 1
 
 
 def test_status_says_what_the_provider_refuses() -> None:

@@ -20,7 +20,8 @@ ip link set eth0 up
 ip link set colonnade0 up
 """
 DEFAULT = "ip route add default via 10.0.0.1 dev eth0 onlink\n"
-USE = "from colonnade.components.nftables.programs.nat_route import use; use('198.18.0.2', 'colonnade0')"
+USE = "from colonnade.components.nftables.programs.nat_route import use; use('198.18.0.2', 'colonnade0', %r)"
+NETWORKS = ["10.0.0.0/16"]
 
 
 def has_namespaces() -> bool:
@@ -34,7 +35,7 @@ def has_namespaces() -> bool:
 def ways(routes: str, *addresses: str) -> list[str]:
     """Of packets to each address: gateway and interface, once a balancer is used."""
     script = f'{CARDS}{routes}"$0" -c "$1"; shift; for address; do ip route get "$address"; done'
-    command = [*NAMESPACE, "sh", "-c", script, sys.executable, USE, *addresses]
+    command = [*NAMESPACE, "sh", "-c", script, sys.executable, USE % NETWORKS, *addresses]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     return [" ".join(line.split()[2:5:2]) for line in done.stdout.splitlines() if " dev " in line]
 
@@ -49,3 +50,14 @@ def test_the_providers_own_services_are_not_asked_through_a_balancer() -> None:
         "10.0.0.9 eth0"
     ]
     assert ways("", "8.8.8.8") == [to_balancer]
+
+
+@pytest.mark.skipif(not has_namespaces(), reason="no network namespaces here")
+def test_subnets_of_other_zones_are_reached_by_the_providers_router() -> None:
+    """As at AWS: a route to the server's own subnet, and the default route to all others."""
+    subnet = f"ip route add 10.0.0.0/24 dev eth0\n{DEFAULT}"
+    assert ways(subnet, "10.0.1.42", "10.0.0.22", "8.8.8.8") == [
+        "10.0.0.1 eth0",
+        "eth0 10.0.0.21",
+        "198.18.0.2 colonnade0",
+    ]

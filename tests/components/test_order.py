@@ -1,13 +1,27 @@
-"""A CA may refuse any nonce; that must not cost a load balancer an hour without a certificate."""
+"""When a load balancer asks a CA again: after a refused nonce, a refused order, or an outage."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from threading import Thread
 
 import pytest
 from acme import messages
 
+from colonnade.components.public_certificates.programs import order
 from colonnade.components.public_certificates.programs.order import NONCES, retried
+from colonnade.components.shared.private_keys import as_pem
+from colonnade.components.shared.public_certificates import account_key
+from tests.sites import LETSENCRYPT, VAULT
+
+TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}
 
 
 def refusal(code: str) -> messages.Error:
@@ -44,3 +58,62 @@ def test_any_other_refusal_counts_at_once() -> None:
     with pytest.raises(messages.Error, match="rateLimited"):
         retried(attempt)
     assert len(made) == 1
+
+
+@dataclass
+class Authority:
+    """Refuses all that it is asked."""
+
+    folder: Path
+    status: int = 403
+    headers: dict[str, str] = field(default_factory=dict)
+    requests: int = 0
+
+    def is_asked(self, **variables: str) -> bool:
+        """By one run of the program."""
+        before, environment = self.requests, {"CREDENTIALS_DIRECTORY": str(self.folder), **variables}
+        command = [sys.executable, self.folder / "order", "shop.example.com", self.folder / "error"]
+        done = subprocess.run(command, env=environment, input="", capture_output=True, text=True)
+        assert done.returncode == 1 and done.stderr.startswith("shop.example.com: no "), done.stderr
+        return self.requests > before
+
+
+@pytest.fixture
+def authority(tmp_path: Path) -> Iterator[Authority]:
+    ca = Authority(tmp_path)
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            ca.requests += 1
+            self.send_response(ca.status)
+            for name, value in ca.headers.items():
+                self.send_header(name, value)
+            self.end_headers()
+            if ca.status < 500:
+                self.wfile.write(b'{"type": "urn:ietf:params:acme:error:unauthorized", "detail": "no"}')
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        (tmp_path / "order").write_text(Path(order.__file__).read_text())
+        (tmp_path / "account.pem").write_text(as_pem(account_key(VAULT, LETSENCRYPT)))
+        settings = {"directory": f"http://127.0.0.1:{server.server_port}", "ca": None, "profile": None}
+        (tmp_path / "settings.json").write_text(json.dumps(settings))
+        os.utime(tmp_path / "settings.json", (0, 0))
+        yield ca
+        server.shutdown()
+
+
+@pytest.mark.slow
+def test_after_a_refusal_the_timer_waits_and_an_operator_does_not(authority: Authority) -> None:
+    assert authority.is_asked(**TIMER)
+    assert not authority.is_asked(**TIMER)
+    authority.headers = {"Retry-After": "600"}
+    assert authority.is_asked()
+    assert not authority.is_asked()
+
+
+@pytest.mark.slow
+def test_a_ca_that_is_down_has_refused_nothing(authority: Authority) -> None:
+    authority.status = 503
+    assert authority.is_asked(**TIMER)
+    assert authority.is_asked(**TIMER)

@@ -149,8 +149,8 @@ def test_a_ca_that_cannot_be_reached_has_refused_nothing() -> None:
     """The ACME client raises errors of its own while it handles those of the network."""
     hidden = ValueError("Requesting ca.example.com/directory: No route to host")
     hidden.__context__ = requests.ConnectionError()
-    assert not order.was_reached(hidden)
-    assert order.was_reached(ValueError("no certificate for this name"))
+    assert not order.was_refused(hidden)
+    assert order.was_refused(ValueError("no certificate for this name"))
 
 
 def test_haproxy_answers_every_challenge_before_it_redirects() -> None:

@@ -227,8 +227,8 @@ def test_a_name_that_points_elsewhere_stops_no_other(fast: LabSite) -> None:
     status = fast.run("status", "-e", "lab", check=False).stdout
     assert f"{NAMES[1]}" in status and "192.0.2.1" in status
     point(fast, NAMES[1], str(urlsplit(fast.addresses[0]).hostname))
-    on(fast, "a", f"rm -f {FOLDER}/*.error")
-    await_true(lambda: not visit(fast, NAMES[1], 1).failures, 60)
+    # A start by hand joins a run of the timer that is under way, so it may take a second one.
+    await_true(lambda: on(fast, "a", ORDER) is not None and not visit(fast, NAMES[1], 1).failures, 60)
 
 
 def test_a_load_balancer_that_was_away_returns_with_a_valid_certificate(fast: LabSite) -> None:

@@ -109,6 +109,22 @@ def test_a_key_with_a_passphrase_is_the_agents(home: Path) -> None:
     assert options.agent_identities == [key.public_data]
 
 
+def test_a_security_key_is_the_agents(home: Path) -> None:
+    (home / "id.pub").write_text("sk-ssh-ed25519@openssh.com AAAA")
+    options = login_options(Access(key=home / "id"))
+    assert (options["client_keys"], options["agent_identities"]) == ([], [str(home / "id.pub")])
+
+
+def test_too_many_keys_in_the_agent_are_named(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def disconnect(self: Open, connection: asyncssh.SSHServerConnection) -> None:
+        """As sshd does after MaxAuthTries."""
+        connection.disconnect(asyncssh.DISC_PROTOCOL_ERROR, "Too many authentication failures")
+
+    monkeypatch.setattr(Open, "connection_made", lambda self, connection: setattr(self, "client", connection))
+    monkeypatch.setattr(Open, "begin_auth", lambda self, user: disconnect(self, self.client) or True)
+    assert "key = " in refusal(home, more="  UserKnownHostsFile none\n").hint
+
+
 def test_without_its_public_half_it_is_not_found_there(home: Path) -> None:
     path, _ = encrypted(home)
     refused = refusal(home, access=Access(key=path))

@@ -44,3 +44,34 @@ def test_a_key_of_several_lines_is_refused(loads: Callable[[str], Loaded], tmp_p
     set_secret(loaded, "S3_KEY", "[default]\naws_secret_access_key = key")
     with pytest.raises(UserError, match="secret_key: the secret S3_KEY has several lines"):
         read_vault(loaded, datetime.now(UTC))
+
+
+def bucket(loads: Callable[[str], Loaded], keys: str, name: str = "shop") -> BackupOptions:
+    table = f'[backups]\nbucket = "{name}"\naccess_key = "ID"\nsecret_key = "KEY"\n{keys}\n'
+    return loads(ALL + table).site.option(BackupOptions)
+
+
+def test_a_bucket_with_a_dot_is_refused(loads: Callable[[str], Loaded]) -> None:
+    """pgBackRest would archive nothing, and WAL would fill the disk."""
+    with pytest.raises(UserError, match=r"backups\.bucket: pgBackRest refuses a bucket with a dot"):
+        bucket(loads, "", "backups.example.com")
+
+
+@pytest.mark.parametrize(
+    ("keys", "expected"),
+    [
+        ("", "s3.us-east-1.amazonaws.com 443 us-east-1 host"),
+        ('region = "eu-central-1"', "s3.eu-central-1.amazonaws.com 443 eu-central-1 host"),
+        ('region = "cn-north-1"', "s3.cn-north-1.amazonaws.com.cn 443 cn-north-1 host"),
+        (
+            'endpoint = "https://s3.us-gov-west-1.amazonaws.com"',
+            "s3.us-gov-west-1.amazonaws.com 443 us-gov-west-1 host",
+        ),
+        ('endpoint = "https://s3.example.com:9000/"', "s3.example.com 9000 us-east-1 path"),
+        ('endpoint = "s3.example.com"\nregion = "eu-west-1"\nuri_style = "host"', "s3.example.com 443 eu-west-1 host"),
+        ('endpoint = "oss-eu-central-1.aliyuncs.com"', "oss-eu-central-1.aliyuncs.com 443 us-east-1 host"),
+    ],
+)
+def test_endpoints_as_providers_show_them(loads: Callable[[str], Loaded], keys: str, expected: str) -> None:
+    options = bucket(loads, keys)
+    assert f"{options.host} {options.port} {options.region} {options.style}" == expected

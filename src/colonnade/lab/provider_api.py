@@ -35,6 +35,12 @@ class Cloud:
     addresses: list[str]
     route: Callable[[str, str], object]
     """Sends an address to a server's public address."""
+    secondary: dict[int, list[str]] = field(default_factory=dict)
+    """By server: its further private addresses at AWS."""
+    privates: dict[str, str] = field(default_factory=dict)
+    """By elastic IP: the private address that it leads to."""
+    displaced: list[str] = field(default_factory=list)
+    """Public addresses that AWS has taken away: a private address has one at most."""
     delay: float = 0.0
     answer: int | None = None
     targets: dict[str, int] = field(default_factory=dict)
@@ -75,7 +81,7 @@ def metadata(cloud: Cloud, path: str, client: str) -> str:
         "/latest/meta-data/iam/security-credentials/": "lab",
         "/latest/meta-data/iam/security-credentials/lab": json.dumps(credentials),
         "/latest/meta-data/network/interfaces/macs/": f"02:00:00:00:00:{number:02x}/",
-        f"{card}/local-ipv4s": cloud.servers[number - 1][0],
+        f"{card}/local-ipv4s": "\n".join([cloud.servers[number - 1][0], *cloud.secondary.get(number, ())]),
         f"{card}/interface-id": f"eni-{number}",
     }[path]
 
@@ -114,6 +120,8 @@ def digitalocean(cloud: Cloud, method: str, path: str, body: Mapping[str, Any]) 
     if address not in cloud.addresses:
         return 404, {"id": "not_found", "message": "The resource you were accessing could not be found."}
     if method == "POST":
+        if any(other != address and number == body["droplet_id"] for other, number in cloud.targets.items()):
+            return 422, {"id": "unprocessable_entity", "message": "Droplet already has a reserved IP."}
         if not cloud.assign(address, body["droplet_id"]):
             return 422, {"id": "unprocessable_entity", "message": "The reserved IP already has a pending event."}
         return 201, {"action": _action("assign_ip", "in-progress", resource_type="reserved_ip", region_slug=ZONE)}
@@ -131,11 +139,18 @@ def _action(command: str, status: str, **more: object) -> dict[str, object]:
 def aws(cloud: Cloud, parameters: Mapping[str, list[str]]) -> str:
     if parameters["Action"] == ["AssociateAddress"]:
         address = cloud.addresses[int(parameters["AllocationId"][0].removeprefix("eipalloc-")) - 1]
+        (private,) = parameters["PrivateIpAddress"]
+        own = [public for primary, public in cloud.servers if primary == private != public]
+        others = [other for other, taken in cloud.privates.items() if taken == private and other != address]
+        for displaced in (*own, *others):
+            cloud.displaced.append(displaced)
+            cloud.targets.pop(displaced, None)
+        cloud.privates[address] = private
         cloud.assign(address, int(parameters["NetworkInterfaceId"][0].removeprefix("eni-")))
         return f'<AssociateAddressResponse xmlns="{EC2}"><return>true</return></AssociateAddressResponse>'
     (address,) = parameters["PublicIp.1"]
     number = cloud.targets.get(address)
-    card, private = f"eni-{number}", cloud.servers[(number or 1) - 1][0]
+    card, private = f"eni-{number}", cloud.privates.get(address, cloud.servers[(number or 1) - 1][0])
     target = f"<networkInterfaceId>{card}</networkInterfaceId><privateIpAddress>{private}</privateIpAddress>"
     allocation = f"<allocationId>eipalloc-{cloud.addresses.index(address) + 1}</allocationId>"
     item = f"<item><publicIp>{address}</publicIp>{allocation}<domain>vpc</domain>{target if number else ''}</item>"
@@ -202,4 +217,8 @@ def drop_unassigned(addresses: list[str]) -> None:
 if __name__ == "__main__":
     settings = json.loads(sys.argv[1])
     drop_unassigned(settings["addresses"])
-    server(Cloud(settings["servers"], settings["addresses"], replace_route), ("", 80)).serve_forever()
+    lab = Cloud(settings["servers"], settings["addresses"], replace_route)
+    for number in range(1, len(lab.servers) + 1):
+        # Reserved for tests of networks (RFC 2544).
+        lab.secondary[number] = [f"198.19.{number}.{i}" for i, _ in enumerate(lab.addresses, 1)]
+    server(lab, ("", 80)).serve_forever()

@@ -47,6 +47,8 @@ async def _name_problem(site: Site, name: str, expected: str | None, port: int) 
 async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
     """Whether the DNS provider would let the load balancers in."""
     # Here, not above: every plan would load the DNS library, and only wildcards need it.
+    from lexicon.exceptions import ProviderNotAvailableError
+
     from colonnade.components.public_certificates.programs.dns_record import client, reason
 
     dns = site.option(CertificateOptions).dns
@@ -58,6 +60,8 @@ async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
 
     try:
         await asyncio.wait_for(asyncio.to_thread(log_in), TIMEOUT)
+    except ProviderNotAvailableError:
+        return f"the login at {settings['provider']} was not checked: only the load balancers have its library"
     # The library raises whatever a provider's API makes of a wrong token.
     except Exception as error:
         return f"the DNS zone of {name} cannot be changed at {settings['provider']}: {reason(error, settings)}"

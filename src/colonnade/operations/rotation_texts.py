@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from colonnade.components.shared.backup_options import PASSPHRASE
+from colonnade.components.shared.certificate_options import CertificateOptions
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 from colonnade.spec.secrets.contents import Rotation, Secret
@@ -40,6 +41,7 @@ CERTIFICATES = (
     "Every daemon gets new certificates. Those that read them only when they start restart, server by server."
 )
 TRUST = "Browsers and programs that trust the old CA alone fail from step 2 on. From step 1 on both CAs are in {}"
+ACME_ACCOUNT = "The site gets a new account at its CA. If the CA's `eab` is for one use, as Google's is, set a new one."
 VALUES = "Only you can renew these, where they come from, and then with `colonnade secrets set`: {}"
 
 
@@ -71,6 +73,8 @@ def effect(site: Site, rotation: Rotation, vault: Vault, ca_path: Path, now: boo
         lines.append(LEAKED if now else ONCE)
     if rotation.secret is Secret.ALL:
         lines.append(LOGGED_OUT.format(apps))
+        if site.option(CertificateOptions).eab:
+            lines.append(ACME_ACCOUNT)
         # The passphrase opens the backups, and stays.
         if names := ", ".join(key for key, _ in vault.values if key != PASSPHRASE):
             lines.append(VALUES.format(names))

@@ -73,8 +73,8 @@ def login_options(access: Access) -> dict[str, object]:
 def _key_options(key: Path) -> dict[str, object]:
     """Servers refuse a login after a few keys: the agent's others must not come first."""
     public = key.with_name(f"{key.name}.pub")
-    if public.exists() and _has_passphrase(key):
-        # Unlocked, it is in the agent.
+    if public.exists() and (public.read_bytes().startswith(b"sk-") or _has_passphrase(key)):
+        # Unlocked, it is in the agent, which also speaks to security keys.
         return {"client_keys": [], "agent_identities": [str(public)]}
     return {"client_keys": [str(key)], "agent_path": None}
 
@@ -125,6 +125,9 @@ def _not_opened(server: Server, error: Exception) -> UserError:
     problem = str(error) or type(error).__name__
     if isinstance(error, ValueError) and "passphrase" in problem.lower():
         return unreachable(server, "the SSH key has a passphrase", "ssh-add it, and keep its .pub file beside it")
+    if "too many authentication failures" in problem.lower():
+        problem = "the server ended the login before the right key was tried: your SSH agent has too many"
+        return unreachable(server, problem, 'name the right one: key = "~/.ssh/id_ed25519" in [ssh]')
     # A file or a line that ssh would pass over.
     if isinstance(error, ValueError) or getattr(error, "filename", None):
         return unreachable(

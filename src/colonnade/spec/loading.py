@@ -15,7 +15,7 @@ from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
 from colonnade.spec import apps, servers
 from colonnade.spec import virtual_addresses as addresses
-from colonnade.spec.checks import caches, component_hosts, networks, postgres, uploads, wildcards
+from colonnade.spec.checks import caches, certificate_accounts, component_hosts, networks, postgres, uploads, wildcards
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
@@ -80,7 +80,7 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
         site = to_lab(site, state)
     else:
         # The lab has addresses and networks of its own.
-        notes = (*notes, *networks.notes(site))
+        notes = (*notes, *networks.notes(site), *certificate_accounts.notes(site))
     notes = (*notes, OPEN) if site.operators == EVERYBODY else notes
     notes = (*(Note("warning", text) for text in document.warnings), *notes)
     secrets_path = _secrets_path(path, environment, state)

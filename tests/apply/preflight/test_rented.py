@@ -40,6 +40,17 @@ def test_servers_that_get_out_through_the_balancers_cannot_do_so_before_the_firs
         assert finding.startswith(f"error: {name}: packages cannot be installed: {error}")
 
 
+@pytest.mark.parametrize(
+    ("name_servers", "start"),
+    [((), "error: s1: has no name server"), (("2001:db8::53",), "error: s1: has no"), (("192.0.2.53",), "info: s1")],
+)
+def test_nat_gives_no_name_server(design: Design, name_servers: tuple[str, ...], start: str) -> None:
+    """Hetzner sets none on a server without a public address."""
+    error = "W: Failed to fetch http://deb.debian.org/debian  Temporary failure resolving 'deb.debian.org'"
+    (finding,) = findings(design, s1=healthy(design.layout.site, "s1", packages=error, name_servers=name_servers))
+    assert finding.startswith(start)
+
+
 def test_balancers_look_for_the_packages_of_those_behind_them(design: Design) -> None:
     actual = dict.fromkeys(design.layout.site.by_name, ACTUAL)
     assert {"haproxy", "nginx"} <= set(missing_packages(design, actual, "lb1"))

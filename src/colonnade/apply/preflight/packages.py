@@ -10,7 +10,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding
 from colonnade.model.resources import Package
-from colonnade.model.site import Server, Site
+from colonnade.model.site import Server, Site, is_ipv6
 
 
 def missing_packages(design: Design, actual: Mapping[str, Actual], name: str) -> list[str]:
@@ -30,6 +30,17 @@ def package_findings(site: Site, server: Server, server_facts: ServerFacts) -> I
     if not server_facts.packages:
         return
     nat = nat_of(site, server)
+    # The tunnel has IPv4 alone.
+    if (
+        nat
+        and not nat.is_gateway
+        and "resolv" in server_facts.packages
+        and all(map(is_ipv6, server_facts.name_servers))
+    ):
+        text = "has no name server with an IPv4 address, so it cannot get packages through the load balancers"
+        hint = "copy a nameserver line from a load balancer's /etc/resolv.conf"
+        yield Finding("error", server.name, text, hint)
+        return
     if nat and not nat.is_gateway and UNIT not in server_facts.actual.manifest["units"]:
         text = "cannot get packages yet: `apply` sets up NAT through the load balancers first"
         yield Finding("info", server.name, text, "")

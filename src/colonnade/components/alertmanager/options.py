@@ -12,6 +12,7 @@ from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 
 PORTS = {"http": 80, "https": 443}
+IMPLICIT_TLS = 465
 
 
 def _mail(text: str) -> str:
@@ -69,6 +70,10 @@ class SmtpTable(Table):
             raise wrong_value("a password without a user", 'add user = "…" beside it')
         return value
 
+    @property
+    def port(self) -> int:
+        return int(self.host.rpartition(":")[2])
+
 
 class AlertsOptions(Table):
     email: Mails = Field(default=(), examples=["ops@example.com"], description="addresses that get a mail")
@@ -84,7 +89,7 @@ class AlertsOptions(Table):
     watchdog: Url | None = Field(
         default=None,
         examples=["https://watch.example.net/shop"],
-        description="URL of an external service that expects a POST every two minutes and alerts if none arrives",
+        description="URL of an external service that expects a POST every minute and alerts if none arrives",
     )
 
     @field_validator("smtp")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from colonnade.components.alertmanager.options import AlertsOptions
+from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions
 from colonnade.model.layout import Layout
 
 Tree = dict[str, Any]
@@ -37,7 +37,8 @@ def configuration(layout: Layout) -> Tree:
 
 
 def _route(options: AlertsOptions) -> Tree:
-    timing = {"group_wait": "0s", "group_interval": "1m", "repeat_interval": "1m"} if options.watchdog else {}
+    # With equal intervals every second turn comes too early, and is skipped.
+    timing = {"group_wait": "0s", "group_interval": "1m", "repeat_interval": "50s"} if options.watchdog else {}
     receiver = "watchdog" if options.watchdog else "nobody"
     return {
         "receiver": "everybody",
@@ -101,7 +102,8 @@ def _mail(layout: Layout, options: AlertsOptions, address: str) -> Tree:
         "to": address,
         "from": smtp.sender,
         "smarthost": smtp.host,
-        "require_tls": smtp.starttls,
+        # On port 465 Alertmanager has TLS from the start, and would still demand STARTTLS.
+        "require_tls": smtp.starttls and smtp.port != IMPLICIT_TLS,
         "hello": layout.site.domain,
         **login,
         "send_resolved": True,

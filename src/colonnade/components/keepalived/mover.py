@@ -43,6 +43,7 @@ def resources(layout: Layout, server: Server, before: dict[VirtualAddress, list[
         api=options.url,
         metadata=options.metadata,
         listen=server.address,
+        has_public=bool(server.public),
         port=PORT,
         addresses=addresses,
     )

@@ -38,8 +38,11 @@ def nat_of(site: Site, server: Server) -> Nat | None:
     """None where a server has a way of its own."""
     if not site.option(NftablesOptions).nat or not (server.has(Role.LB) or not server.public):
         return None
-    networks = {str(ip_network(f"{balancer.address}/16", strict=False)) for balancer in site.with_role(Role.LB)}
-    return Nat(server.has(Role.LB), LINK, PORT, tuple(sorted(networks)))
+    return Nat(server.has(Role.LB), LINK, PORT, _networks(site.with_role(Role.LB)))
+
+
+def _networks(servers: Iterable[Server]) -> tuple[str, ...]:
+    return tuple(sorted({str(ip_network(f"{server.address}/16", strict=False)) for server in servers}))
 
 
 def tunnel_peers(site: Site, server: Server) -> tuple[str, ...]:
@@ -83,7 +86,9 @@ def _gateway(server: Server) -> Iterable[Resource]:
 
 def _route(site: Site, server: Server) -> Iterable[Resource]:
     balancers = {balancer.address: inside(balancer) for balancer in site.with_role(Role.LB)}
-    settings = json_settings(link=LINK, address=server.address, inside=inside(server), balancers=balancers)
+    settings = json_settings(
+        link=LINK, address=server.address, inside=inside(server), balancers=balancers, networks=_networks(site.servers)
+    )
     yield File(f"{FOLDER}/balancers.json", settings, early=True)
     text = program("nftables", "nat_route.py")
     yield File(f"{FOLDER}/route", text, mode=0o755, early=True, prepare=FIRST_ROUTE)

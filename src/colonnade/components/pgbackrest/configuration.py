@@ -105,13 +105,12 @@ def _bucket(layout: Layout, options: BackupOptions) -> Lines:
     yield "repo1-type=s3"
     yield f"repo1-path=/{layout.site.name}"
     yield f"repo1-s3-bucket={options.bucket}"
-    yield f"repo1-s3-endpoint={options.endpoint.partition(':')[0]}"
+    yield f"repo1-s3-endpoint={options.host}"
     yield f"repo1-storage-port={options.port}"
     yield f"repo1-s3-region={options.region}"
     yield f"repo1-s3-key={vault.value(options.access_key or '')}"
     yield f"repo1-s3-key-secret={vault.value(options.secret_key or '')}"
-    # All providers understand it but AWS, which wants the bucket in the host name.
-    yield f"repo1-s3-uri-style={'host' if 'amazonaws.com' in options.endpoint else 'path'}"
+    yield f"repo1-s3-uri-style={options.style}"
     if options.ca:
         yield f"repo1-storage-ca-file={STORAGE_CA}"
 

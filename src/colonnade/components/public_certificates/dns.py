@@ -12,6 +12,9 @@ from colonnade.components.shared.programs import json_settings, program
 from colonnade.model.resources import Directory, File, Package, Resource
 from colonnade.model.vault import Vault
 
+# Seconds. These refuse a record with less, and lexicon does not raise it for them.
+LEAST_TTL = {"desec": 3600, "inwx": 300}
+
 
 def dns_resources(dns: DnsTable, vault: Vault, root: str, settings: str) -> Iterable[Resource]:
     """The program `ROOT/dns-record` with its library. `settings` is the path of what only root may read."""
@@ -26,4 +29,5 @@ def dns_resources(dns: DnsTable, vault: Vault, root: str, settings: str) -> Iter
 
 def provider_settings(dns: DnsTable, vault: Vault) -> dict[str, Any]:
     secrets = {option: vault.value(name) or "" for option, name in dns.secrets.items()}
-    return {"provider": dns.provider, "options": dns.options, "secrets": secrets}
+    ttl = dns.ttl or LEAST_TTL.get(dns.provider, 60)
+    return {"provider": dns.provider, "options": dns.options, "secrets": secrets, "ttl": ttl}

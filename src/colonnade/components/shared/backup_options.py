@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
-from typing import Annotated, Self
+from typing import Annotated, Any, Literal, Self
 
-from pydantic import Field, model_validator
+from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import PORT, Region, SecretName, shaped, wrong_value
@@ -17,8 +18,29 @@ PUSH_WAL = "/etc/colonnade/backups/push-to-pgbackrest"
 """PostgreSQL's archive_command."""
 PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
 """Made with the first backup. No rotation changes it: older backups could not be read any more."""
-BucketName = Annotated[str, shaped(r"[^\s/]*", "the name of a bucket", "shop-backups")]
-Endpoint = Annotated[str, shaped(rf"[\w.-]+/?(:{PORT})?", "a host name, or host:port", "s3.example.com:9000")]
+AWS = re.compile(r"s3[.-](?:dualstack\.)?([a-z]{2}(?:-[a-z]+)+-\d+)\.amazonaws\.com")
+"""An endpoint with its region."""
+HOST_STYLE = ("amazonaws.com", "aliyuncs.com", "myqcloud.com")
+"""AWS, Alibaba and Tencent want the bucket in the host name."""
+
+
+def _without_dot(name: str) -> str:
+    if "." in name:
+        raise wrong_value("pgBackRest refuses a bucket with a dot in its name", "create a bucket without one")
+    return name
+
+
+def _host_and_port(endpoint: Any) -> Any:
+    """Providers show an endpoint as a URL."""
+    return re.sub(r"^https://|/(?=:|$)", "", endpoint) if isinstance(endpoint, str) else endpoint
+
+
+BucketName = Annotated[str, shaped(r"[^\s/]*", "the name of a bucket", "shop-backups"), AfterValidator(_without_dot)]
+Endpoint = Annotated[
+    str,
+    shaped(rf"[\w.-]+(:{PORT})?", "a host name, or host:port", "s3.example.com:9000"),
+    BeforeValidator(_host_and_port),
+]
 
 
 class BackupOptions(Table):
@@ -31,9 +53,14 @@ class BackupOptions(Table):
     endpoint: Endpoint = Field(
         default="s3.us-east-1.amazonaws.com",
         examples=["fsn1.your-objectstorage.com"],
-        description="host name of the storage, with its port when that is not 443",
+        description="host name of the storage, with its port when that is not 443; at AWS it follows from `region`",
     )
-    region: Region = Field(default="us-east-1", description="the bucket's region")
+    region: Region = Field(default="us-east-1", description="the bucket's region; at AWS it follows from `endpoint`")
+    uri_style: Literal["host", "path"] | None = Field(
+        default=None,
+        examples=["host"],
+        description="where requests name the bucket; when not set, `host` at AWS, Alibaba and Tencent, else `path`",
+    )
     access_key: SecretName | None = Field(
         default=None, examples=["S3_ID"], description="name of the secret with the key's id"
     )
@@ -41,6 +68,17 @@ class BackupOptions(Table):
         default=None, examples=["S3_KEY"], description="name of the secret with the key"
     )
     ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the storage's own CA, a file")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _at_aws(cls, table: Any) -> Any:
+        """AWS refuses a request whose endpoint and region differ."""
+        if not isinstance(table, dict):
+            return table
+        if "endpoint" not in table and AWS.fullmatch(endpoint := f"s3.{table.get('region')}.amazonaws.com"):
+            return {"endpoint": endpoint + (".cn" if endpoint.startswith("s3.cn-") else ""), **table}
+        aws = AWS.match(str(_host_and_port(table.get("endpoint"))))
+        return {"region": aws[1], **table} if aws else table
 
     @model_validator(mode="after")
     def _has_keys(self) -> Self:
@@ -54,6 +92,14 @@ class BackupOptions(Table):
         """Names of secrets, each with its place below [backups]."""
         named = (("access_key", self.access_key), ("secret_key", self.secret_key))
         return tuple(((key,), name) for key, name in named if name)
+
+    @property
+    def host(self) -> str:
+        return self.endpoint.partition(":")[0]
+
+    @property
+    def style(self) -> str:
+        return self.uri_style or ("host" if any(domain in self.host for domain in HOST_STYLE) else "path")
 
     @property
     def port(self) -> int:

@@ -67,6 +67,9 @@ class DnsTable(Table):
     options: dict[str, str] = Field(
         default={}, examples=[{"zone_id": "023e105f"}], description="the provider's options that are not secret"
     )
+    ttl: int | None = Field(
+        default=None, ge=1, le=86400, examples=[600], description="TTL of the record; 60, or the provider's least"
+    )
 
 
 class BoughtTable(Table):

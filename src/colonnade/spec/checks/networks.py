@@ -25,6 +25,10 @@ HETZNER_TOKEN = Note(
     "mover: Hetzner's tokens cannot be limited, so an intruder on a balancer could delete every server of the project; "
     "with Hetzner's load balancer in front, no server has a token",
 )
+ONE_RESERVED_IP = Note(
+    "warning",
+    "vip: a Droplet cannot have two reserved IPs, so the address of a lost balancer stays down; keep one vip",
+)
 # RFC 1918, RFC 6598, RFC 4193. What Python calls private has the addresses of examples too.
 PRIVATE = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")))
 
@@ -36,6 +40,8 @@ def notes(site: Site) -> Iterator[Note]:
         yield from _private_records(site)
     if site.option(MoverOptions).provider == "hetzner":
         yield HETZNER_TOKEN
+    if site.option(MoverOptions).provider == "digitalocean" and len(site.vips) > 1:
+        yield ONE_RESERVED_IP
     closed = [server.name for server in site.servers if not site.access.is_direct(server)]
     if closed and not site.option(NftablesOptions).nat:
         text = f"{closed[0]} has no public address: to get packages it needs nat = true in [firewall], or a NAT gateway"

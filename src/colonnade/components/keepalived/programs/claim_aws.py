@@ -40,7 +40,8 @@ def main() -> None:
 
 def claim(address: str, settings: dict) -> str:
     instance = Metadata(settings["metadata"])
-    card, private = interface(instance, settings["listen"], list(settings["addresses"]).index(address))
+    number = list(settings["addresses"]).index(address)
+    card, private = interface(instance, settings["listen"], number, settings["has_public"])
     ensure_address(private, settings["listen"])
     region = instance.get("placement/region")
     api = settings["api"] or f"https://ec2.{region}.amazonaws.com"
@@ -73,17 +74,19 @@ class Metadata:
             return str(answer.read().decode())
 
 
-def interface(instance: Instance, primary: str, number: int) -> tuple[str, str]:
+def interface(instance: Instance, primary: str, number: int, has_public: bool) -> tuple[str, str]:
     """The network interface with this balancer's address, and its private address for the elastic IP of that number.
 
-    With the first one the balancer's own public address would be lost, so each elastic IP has a secondary one if any.
+    AWS takes away the public address that a private one has. So the primary one serves only where it has none.
     """
     for mac in instance.get("network/interfaces/macs/").split():
         folder = f"network/interfaces/macs/{mac.rstrip('/')}"
         addresses = instance.get(f"{folder}/local-ipv4s").split()
         if primary in addresses:
-            secondary = [address for address in addresses if address != primary]
-            return instance.get(f"{folder}/interface-id"), (*secondary, *[primary] * (number + 1))[number]
+            free = [address for address in addresses if address != primary] + ([] if has_public else [primary])
+            if number >= len(free):
+                raise ValueError(f"the interface with {primary} needs a secondary private address for each vip")
+            return instance.get(f"{folder}/interface-id"), free[number]
     raise ValueError(f"no network interface of this instance has {primary}")
 
 

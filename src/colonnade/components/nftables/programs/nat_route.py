@@ -36,7 +36,7 @@ def main() -> None:
         if not used or not answers(used):
             used = next((gateway for gateway in balancers.values() if answers(gateway)), "")
             if used:
-                use(used, link)
+                use(used, link, settings["networks"])
         time.sleep(1)
 
 
@@ -55,10 +55,11 @@ def join(link: str, address: str, inside: str, balancers: list[str]) -> None:
         run("bridge", "fdb", "append", ALL, "dev", link, "dst", balancer)
 
 
-def use(gateway: str, link: str) -> None:
+def use(gateway: str, link: str, networks: list[str]) -> None:
+    """`networks` are the site's. At AWS the default route is the only one to the subnets of other zones."""
     for default in json.loads(run("ip", "-j", "route", "show", "default"))[:1]:
         way = ("via", default["gateway"], "onlink") if "gateway" in default else ()
-        for network in PROVIDER:
+        for network in (*PROVIDER, *networks):
             run("ip", "route", "replace", network, *way, "dev", default["dev"], "metric", LAST)
     for half in HALVES:
         run("ip", "route", "replace", half, "via", gateway, "dev", link)

@@ -50,7 +50,8 @@ def client(settings: dict[str, Any], name: str) -> Client:
     provider, zone = settings["provider"], zone_of(name)
     # `ddns` looks for the zone among its own options.
     options = {"domain": zone, **settings["options"], **settings["secrets"]}
-    config = {"provider_name": provider, "domain": zone, "resolve_zone_name": True, "ttl": 60, provider: options}
+    config = {"provider_name": provider, "domain": zone, "resolve_zone_name": True, provider: options}
+    config["ttl"] = settings["ttl"]
     return Client(ConfigResolver().with_dict(config))  # type: ignore[no-untyped-call]
 
 

@@ -4,8 +4,8 @@
 
 HAProxy answers the HTTP-01 challenges of this account on every load balancer, so nothing has to be prepared for them.
 For a wildcard, a CA asks for a DNS record instead: `dns-record` adds it, and removes it afterwards.
-What the CA refuses is in the file MEMORY; it is asked again when the CA allows it, and later after each failure. A CA
-that cannot be reached is asked again with the next run.
+What the CA refuses is in the file MEMORY. The timer asks again later after each refusal; an operator or an apply that
+starts the service waits only as long as the CA has asked for. A CA that is down is asked again with the next run.
 """
 
 from __future__ import annotations
@@ -42,7 +42,10 @@ def main() -> int:
         settings = json.load(file)
     # With other settings the CA may well agree.
     known = read(memory) if os.path.exists(memory) and os.path.getmtime(memory) > os.path.getmtime(path) else {}
-    if known.get("retry_at", 0) > time.time():
+    # systemd names the timer that has started a service.
+    retry_at = known.get("retry_at" if "TRIGGER_UNIT" in os.environ else "allowed_at", 0)
+    if retry_at > time.time():
+        print(f"{name}: no order before {time.ctime(retry_at)}: {known['error']}", file=sys.stderr)
         return 1
     retry_after: list[str] = []
     try:
@@ -50,9 +53,10 @@ def main() -> int:
         print(retried(lambda: order(connect(settings, retry_after), request, settings["profile"])))
     except (messages.Error, errors.Error, requests.RequestException, ValueError) as error:
         failures = known.get("failures", 0)
-        state = {"error": reason(error), "failures": failures, "retry_at": 0}
-        if was_reached(error):
-            requested = max((int(value) for value in retry_after if value.isdecimal()), default=0)
+        requested = max((int(value) for value in retry_after if value.isdecimal()), default=0)
+        allowed_at = time.time() + requested
+        state = {"error": reason(error), "failures": failures, "retry_at": allowed_at, "allowed_at": allowed_at}
+        if was_refused(error):
             wait = max(requested, min(HOUR * 2**failures, DAY))
             state |= {"failures": failures + 1, "retry_at": time.time() + wait}
         print(f"{name}: no certificate: {reason(error)}", file=sys.stderr)
@@ -64,8 +68,12 @@ def main() -> int:
     return 0
 
 
-def was_reached(error: Exception) -> bool:
+def was_refused(error: Exception) -> bool:
     """Whether the CA has heard of it, and may count it. The client turns errors of the network into its own."""
+    if isinstance(error, messages.Error):
+        return error.code != "serverInternal"
+    if any(isinstance(answer, requests.Response) and answer.status_code >= 500 for answer in error.args):
+        return False
     return not isinstance(error.__context__ or error, requests.ConnectionError)
 
 

@@ -70,8 +70,9 @@ class Certificate:
 
     @property
     def renewal(self) -> float:
-        """After two thirds of its life, as the CAs recommend."""
-        return self.end - (self.end - self.start) / 3
+        """After two thirds of its life, or half of a short one, as Let's Encrypt recommends."""
+        life = self.end - self.start
+        return self.end - life / (2 if DAY < life < 10 * DAY else 3)
 
     def pem(self) -> bytes:
         key = self.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())

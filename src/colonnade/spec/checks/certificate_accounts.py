@@ -1,0 +1,26 @@
+"""What to reconsider about the accounts with which load balancers order certificates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.model.design import Note
+from colonnade.model.site import Site
+
+HETZNER_TOKEN = Note(
+    "warning",
+    "certificates.dns: Hetzner's tokens cannot be limited, so an intruder on a balancer could delete every server of "
+    "the token's project; give the DNS zone a project of its own",
+)
+NEED_EAB = ("google", "zerossl")
+
+
+def notes(site: Site) -> Iterator[Note]:
+    options = site.option(CertificateOptions)
+    if options.dns and options.dns.provider == "hetzner":
+        yield HETZNER_TOKEN
+    # No error: an account that exists needs it no more.
+    if options.authority in NEED_EAB and not options.eab:
+        text = f"certificates: {options.authority} opens no account without external account binding"
+        yield Note("warning", f'{text}; add eab = {{ id = "…", key = "EAB_KEY" }}')
