@@ -87,11 +87,12 @@ def test_only_a_whole_apply_is_recorded(fails: bool, monkeypatch: pytest.MonkeyP
     async def run(self: Any) -> dict[str, UserError]:
         return {"b": UserError("b", "lost")} if fails else {}
 
-    async def record_apply(fleet: Any, names: Any, spec: str) -> None:
+    async def record_apply(fleet: Any, names: Any, spec: str, history: Any) -> None:
         recorded.append((sorted(names), spec))
 
     monkeypatch.setattr(operation, "Execution", lambda *_: SimpleNamespace(run=lambda: run(None)))
     monkeypatch.setattr(operation, "record_apply", record_apply)
+    monkeypatch.setattr(operation, "with_this_apply", lambda loaded, history: history)
     design = designed("trio")
     state = SiteState(fleet_of(design), design, {}, {}, design, (), "s1")
     try:

@@ -67,6 +67,7 @@ def steps(monkeypatch, capsys, tmp_path):
     steps = Steps(monkeypatch, capsys, spec)
     steps.connect(opening)
     monkeypatch.setattr(opening, "read_unfinished", AsyncMock(return_value=[]))
+    monkeypatch.setattr(opening, "read_history", AsyncMock(return_value=()))
     steps.around(opening, "site_lock")
     steps.around(opening, "recorded_run")
     steps.note(Remote, "run", Result(0, b"done\n", b""), lambda remote, words, *_: f"{remote.server.name}: {words}")

@@ -1,12 +1,20 @@
-"""Servers keep which colonnade applied which spec last: so a plan can tell an upgrade from a change of the spec."""
+"""Servers keep which colonnade applied which spec last, and the specs before it.
+
+So a plan can tell an upgrade from a change of the spec, and a change from a checkout that is behind.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import asdict
+from typing import Any
 
 from colonnade.model.actual import Actual
+from colonnade.model.document_versions import from_fields
 from colonnade.model.plan import LastApply
-from colonnade.remote.agent import follow
+from colonnade.model.site import Role, Site
+from colonnade.model.spec_history import AppliedSpec, History
+from colonnade.remote.agent import ask, follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.version import VERSION
@@ -23,9 +31,24 @@ def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
     return LastApply(other, any(record["spec"] != spec for record in present))
 
 
-async def record_apply(fleet: Fleet, servers: Collection[str], spec: str) -> None:
+def newest_history(records: Iterable[Mapping[str, Any] | None]) -> History:
+    """Of the servers' `last_apply`."""
+    histories = [record["history"] for record in records if record and record.get("history")]
+    newest: list[dict[str, Any]] = max(histories, key=lambda history: history[-1]["number"], default=[])
+    return tuple(from_fields(AppliedSpec, applied) for applied in newest)
+
+
+async def read_history(site: Site, fleet: Fleet) -> History:
+    """For commands that do not read whole manifests. Every apply has reached most etcd servers, for the lock."""
+    voters = fleet.reached(site.with_role(Role.ETCD))
+    records, _ = await fleet.run_on(lambda remote: ask(remote, "last_apply"), voters)
+    return newest_history(records.values())
+
+
+async def record_apply(fleet: Fleet, servers: Collection[str], spec: str, history: History) -> None:
     """After a complete apply. A server that cannot be reached any more keeps its older record."""
-    step = {"op": "record-apply", "last_apply": {"colonnade": VERSION, "spec": spec}}
+    last = {"colonnade": VERSION, "spec": spec, "history": [asdict(applied) for applied in history]}
+    step = {"op": "record-apply", "last_apply": last}
 
     async def record(remote: Remote) -> None:
         await follow(remote, "apply", lambda answer: None, steps=[step])

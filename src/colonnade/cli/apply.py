@@ -14,6 +14,7 @@ from colonnade.operations import apply as operation
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")]
+OverwriteOption = Annotated[bool, typer.Option("--overwrite", help="undo applied changes that this spec lacks")]
 
 
 def apply(
@@ -21,15 +22,16 @@ def apply(
     environment: EnvironmentOption = None,
     yes: YesOption = False,
     reachable: ReachableOption = False,
+    overwrite: OverwriteOption = False,
 ) -> None:
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
     refuse_unanswered(session.loaded.path)
-    asyncio.run(converge(session, yes, reachable))
+    asyncio.run(converge(session, yes, reachable, overwrite))
 
 
-async def converge(session: Session, yes: bool, reachable: bool = False) -> None:
-    show_applied(await operation.apply(session, yes=yes, reachable=reachable))
+async def converge(session: Session, yes: bool, reachable: bool = False, overwrite: bool = False) -> None:
+    show_applied(await operation.apply(session, yes=yes, reachable=reachable, overwrite=overwrite))
 
 
 def show_applied(applied: operation.Applied) -> None:

@@ -11,6 +11,7 @@ import typer
 from colonnade.apply.file_diffs import with_diffs
 from colonnade.apply.preconditions import require_supported_debian
 from colonnade.apply.secrets_revision import revision_error
+from colonnade.apply.stale_spec import stale_spec_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.plan import as_document, as_text
@@ -43,6 +44,8 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         plan = await with_diffs(plan, state.fleet)
         if error := await revision_error(session.site, session.vault, state.fleet):
             log(f"warning: {error}")
+        if plan.changes and (error := stale_spec_error(session.loaded, state.history)):
+            log(f"warning: {error}")
     if session.loaded.environment != LAB:
         serving = not any(change.component == "haproxy" for change in plan.changes)
         for problem in await challenge_problems(session.site, session.vault, serving=serving):
@@ -63,4 +66,6 @@ def show(session: Session, state: SiteState, plan: Plan, output: str, seconds: f
         return
     for note in (*session.loaded.notes, *state.design.notes):
         log(f"{note.severity}: {note.text}")
+    if state.history:
+        log(f"info: the site's spec was applied by {state.history[-1]}")
     print(as_text(session.site, plan, seconds, len(state.actual)))

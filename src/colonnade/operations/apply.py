@@ -11,6 +11,7 @@ from colonnade.apply.last_apply import record_apply
 from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
 from colonnade.apply.secrets_revision import require_newest
+from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
@@ -28,7 +29,7 @@ class Applied(Preview):
     """`seconds` are those of the whole apply. An empty plan has changed nothing."""
 
 
-async def apply(session: Session, *, yes: bool = False, reachable: bool = False) -> Applied:
+async def apply(session: Session, *, yes: bool = False, reachable: bool = False, overwrite: bool = False) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
     site, started = session.site, perf_counter()
     require_distinct_ports(site)
@@ -40,6 +41,7 @@ async def apply(session: Session, *, yes: bool = False, reachable: bool = False)
         require_database_known(state.design, state.actual)
         plan = state.plan()
         if plan.changes:
+            _require_current(session, state, overwrite)
             require_same_members(site, state.actual)
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
@@ -50,6 +52,13 @@ async def apply(session: Session, *, yes: bool = False, reachable: bool = False)
                 store_vault(session.loaded, session.vault)
                 await execute(session, state, plan)
     return Applied(site, plan, perf_counter() - started, len(state.actual))
+
+
+def _require_current(session: Session, state: SiteState, overwrite: bool) -> None:
+    if error := stale_spec_error(session.loaded, state.history):
+        if not overwrite:
+            raise error
+        session.log(f"warning: {error.detail}")
 
 
 def _confirm(session: Session, state: SiteState, preview: Preview, yes: bool) -> None:
@@ -86,7 +95,9 @@ async def execute(session: Session, state: SiteState, plan: Plan) -> None:
         else:
             failures = await Execution(state.design, plan, state.fleet, progress).run()
     if not failures:
-        await record_apply(state.fleet, state.design.servers, state.spec)
+        await record_apply(
+            state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, state.history)
+        )
         return
     first, *others = failures.values()
     for error in others:

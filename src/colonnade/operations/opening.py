@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, nullcontext
 
+from colonnade.apply.last_apply import read_history
 from colonnade.apply.lock import site_lock
 from colonnade.apply.run_metrics import recorded_run
+from colonnade.apply.stale_spec import stale_spec_error
 from colonnade.operations.session import Session
 from colonnade.operations.unfinished import read_unfinished
 from colonnade.remote.fleet import Fleet, open_fleet
@@ -22,7 +24,8 @@ async def open_operation(session: Session, verb: str, *, record: str = "") -> As
 
 @asynccontextmanager
 async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = "") -> AsyncIterator[None]:
-    """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work.
+    """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work,
+    and of a spec that is behind the site.
 
     `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any.
     """
@@ -31,6 +34,9 @@ async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = 
         site_lock(site, session.vault, fleet, verb),
         recorded_run(site, fleet, record) if record else nullcontext(),
     ):
+        # An apply has looked before it asked.
+        if verb != "apply" and (error := stale_spec_error(session.loaded, await read_history(site, fleet))):
+            session.log(f"warning: {error}")
         for unfinished in await read_unfinished(session, fleet):
             if verb not in unfinished.verbs:
                 session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")

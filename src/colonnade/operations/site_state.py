@@ -16,7 +16,7 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
-from colonnade.apply.last_apply import last_apply
+from colonnade.apply.last_apply import last_apply, newest_history
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
@@ -26,6 +26,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.plan import Plan
+from colonnade.model.spec_history import History
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.spec.environments import LAB
@@ -47,6 +48,10 @@ class SiteState:
     removals: tuple[Removal, ...]
     spec: str
     """Digest of what the spec says."""
+
+    @property
+    def history(self) -> History:
+        return newest_history(server.manifest.get("last_apply") for server in self.actual.values())
 
     def plan(self) -> Plan:
         """Everything that an apply will do, with removals."""

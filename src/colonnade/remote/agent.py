@@ -42,6 +42,7 @@ MODULES = {
     "read": ("document_versions", "shared", "manifest", "read"),
     "content": ("shared", "content"),
     "revisions": ("document_versions", "shared", "manifest", "content", "revisions"),
+    "last_apply": ("document_versions", "shared", "manifest", "last_apply"),
     "apply": ("document_versions", "shared", "manifest", "waiting", "packages", "replace_files", "units", "apply"),
     "updates": ("shared", "packages", "updates"),
     "needs_restart": ("document_versions", "shared", "manifest", "packages", "read", "needs_restart"),

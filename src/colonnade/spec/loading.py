@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -13,6 +14,7 @@ from colonnade.components.shared.web_options import NginxOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
+from colonnade.model.spec_history import Values, values_of
 from colonnade.spec import apps, servers
 from colonnade.spec import virtual_addresses as addresses
 from colonnade.spec.checks import caches, certificate_accounts, component_hosts, networks, postgres, uploads, wildcards
@@ -55,6 +57,12 @@ class Loaded:
     positions: Positions = field(default=Positions("", {}, {}), repr=False, compare=False)
     digest: str = ""
     """Of what the spec says."""
+    written: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)
+    """What it says."""
+
+    @cached_property
+    def values(self) -> Values:
+        return values_of(self.written)
 
 
 NO_DRAFTS: Mapping[str, str] = {}
@@ -86,7 +94,17 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
     secrets_path = _secrets_path(path, environment, state)
     suites = spec.lab.suites
     return Loaded(
-        site, notes, path, environment, state, secrets_path, listed, suites, document.positions, document.digest
+        site,
+        notes,
+        path,
+        environment,
+        state,
+        secrets_path,
+        listed,
+        suites,
+        document.positions,
+        document.digest,
+        document.written,
     )
 
 

@@ -1,0 +1,75 @@
+"""What git knows of a spec. Without git, or outside a repository, it knows nothing."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+
+from colonnade.errors import UserError
+from colonnade.model.spec_history import Values, values_of
+from colonnade.spec.environments import LAB, read_spec
+
+MOST = 200
+"""Commits of the spec that are looked at."""
+
+
+@dataclass(frozen=True)
+class Checkout:
+    path: Path
+    environment: str | None
+
+    @cached_property
+    def commits(self) -> dict[str, int]:
+        """Those of HEAD that changed the spec, with their Unix times; the newest first."""
+        # A lab has one operator, who may switch branches.
+        if self.environment == LAB:
+            return {}
+        log = self._git("log", f"--max-count={MOST}", "--no-show-signature", "--format=%H %ct", "--", *self._files)
+        return {commit: int(time) for commit, time in map(str.split, (log or "").splitlines())}
+
+    @cached_property
+    def has_history(self) -> bool:
+        """CI often clones one commit alone."""
+        return bool(self.commits) and self._git("rev-parse", "--is-shallow-repository") == "false\n"
+
+    def contains(self, commit: str) -> bool:
+        return self._git("merge-base", "--is-ancestor", "--end-of-options", commit, "HEAD") is not None
+
+    def values_at(self, commit: str) -> Values | None:
+        """None where the spec was not TOML."""
+        if commit not in self._values:
+            self._values[commit] = None
+            texts = {name: self._git("show", f"{commit}:./{name}") or "" for name in self._files}
+            with suppress(UserError):
+                self._values[commit] = values_of(read_spec(self.path, self.environment, texts).written)
+        return self._values[commit]
+
+    @cached_property
+    def _values(self) -> dict[str, Values | None]:
+        return {}
+
+    @property
+    def _files(self) -> tuple[str, ...]:
+        overlay = (f"{self.path.stem}.{self.environment}.toml",) if self.environment else ()
+        return (self.path.name, *overlay)
+
+    def _git(self, *words: str) -> str | None:
+        """What it prints; None when it fails."""
+        # A hook of git sets these for the repository's root.
+        variables = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_WORK_TREE")}
+        try:
+            done = subprocess.run(
+                ("git", "-c", "log.follow=false", *words),
+                cwd=self.path.parent,
+                env=variables,
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                check=False,
+            )
+        except OSError:
+            return None
+        return None if done.returncode else done.stdout.decode("utf-8-sig", errors="replace")
