@@ -17,6 +17,7 @@ from colonnade.spec import load
 from colonnade.spec.secrets import operator_key as keyring
 from colonnade.spec.secrets import operators
 from colonnade.spec.secrets import store as secrets
+from colonnade.spec.secrets.commands import pull_secrets
 from colonnade.spec.user_text import read_stdin
 
 SPEC = Path("colonnade.toml")
@@ -31,6 +32,18 @@ def set_(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = N
     loaded = load(file, environment)
     secrets.set_secret(loaded, name, _value(name))
     typer.echo(f"{name} is set in {loaded.secrets_path.name}", err=True)
+
+
+@app.command()
+def pull(
+    names: Annotated[list[str] | None, typer.Argument(help="Names of secrets; all of [secrets] without any.")] = None,
+    file: FileOption = SPEC,
+    environment: EnvironmentOption = None,
+) -> None:
+    """Set secrets to what their commands in [secrets] print, such as `op read`."""
+    loaded = load(file, environment)
+    for name, has_changed in pull_secrets(loaded, names or ()).items():
+        typer.echo(f"{name} is {'set' if has_changed else 'unchanged'} in {loaded.secrets_path.name}", err=True)
 
 
 @app.command("list")

@@ -59,6 +59,8 @@ class Loaded:
     """Of what the spec says."""
     written: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)
     """What it says."""
+    secret_commands: Mapping[str, str] = field(default_factory=dict)
+    """By the name of the secret."""
 
     @cached_property
     def values(self) -> Values:
@@ -105,6 +107,7 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
         document.positions,
         document.digest,
         document.written,
+        {name: table.command for name, table in spec.secrets.items()},
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime
 
 from colonnade.components.shared.backup_options import PASSPHRASE, backup_servers
@@ -78,8 +78,9 @@ def require_secrets(loaded: Loaded, vault: Vault) -> None:
 
 
 def _unusable(loaded: Loaded, vault: Vault) -> Iterator[Problem]:
-    command = "colonnade secrets set" + (f" -e {loaded.environment}" if loaded.environment else "")
+    environment = f" -e {loaded.environment}" if loaded.environment else ""
     for keys, name in _named(loaded):
+        command = f"colonnade secrets {'pull' if name in loaded.secret_commands else 'set'}{environment}"
         value = vault.value(name)
         if value is None:
             yield Problem(keys, f"the secret {name} is not set", f"{command} {name}")
@@ -118,6 +119,15 @@ def set_secret(loaded: Loaded, name: str, value: str) -> None:
     if not value or "\0" in value:
         raise UserError("", f"{name}: the value is empty or has a zero byte", "give some text", exit_code=Exit.USAGE)
     change(loaded, lambda old: _newer(_with_value(old, name, value)))
+
+
+def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
+    """Returns the names whose values are new. Without any the file stays as it is, and so do colleagues' copies."""
+    present = open_contents(loaded).values
+    changed = {name: value for name, value in values.items() if present.get(name) != value}
+    if changed:
+        change(loaded, lambda old: _newer(old.model_copy(update={"values": {**old.values, **changed}})))
+    return set(changed)
 
 
 def _newer(contents: Contents) -> Contents:

@@ -8,6 +8,7 @@ from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
+from colonnade.model.option_values import SecretName
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.tables.servers import ServersTable
 from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, Addresses, Line
@@ -43,6 +44,14 @@ class LabTable(Table):
     )
 
 
+class SecretTable(Table):
+    """Where `colonnade secrets pull` gets a secret's value."""
+
+    command: Line = Field(
+        examples=["op read op://shop/stripe/key"], description="shell command that prints it, run in the spec's folder"
+    )
+
+
 class SpecTable(Table):
     """A site: its name, its servers, its applications."""
 
@@ -65,6 +74,9 @@ class SpecTable(Table):
     )
     servers: ServersTable = Field(description="servers by role and name")
     ssh: SshTable = Field(default_factory=SshTable, description="how the operator logs in, and who may")
+    secrets: dict[SecretName, SecretTable] = Field(
+        default_factory=dict, description="secrets whose values come from a command, by name"
+    )
     lab: LabTable = Field(default_factory=LabTable, description="machines of the lab")
     apps: Annotated[dict[Annotated[str, Field(pattern=APP_NAME)], AppTable], Field(min_length=1)] = Field(
         description="applications by name"
