@@ -34,7 +34,7 @@ GATE = Area(_in("lab/gate", "apply http deploy failures rotation restore django"
 # Each takes at most 25 minutes on two cores: split one that grows beyond that.
 AREAS = {
     "alerts": Area(
-        _in("golden", "rules receivers") + _in("lab/guestbook", "doctor alerts"),
+        _in("golden", "rules receivers test_alert") + _in("lab/guestbook", "doctor alerts"),
         "components/*/alerts.py components/*/diagnostics components/prometheus components/exporters "
         "components/slo doctor",
     ),
@@ -56,7 +56,8 @@ AREAS = {
         "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
     ),
     "buckets": Area(
-        _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket"),
+        _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
+        "apply/new_bucket operations/readiness operations/try_alerts "
         "operations/restore_from_bucket operations/recovery_sheet restore/kept_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),

@@ -11,10 +11,13 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.check import as_document, as_text
 from colonnade.cli.output.findings import exit_code
+from colonnade.cli.output.readiness import readiness_document, readiness_text
 from colonnade.design.plan_notes import plan_notes
 from colonnade.design.ports import require_distinct_ports
+from colonnade.errors import Exit
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
+from colonnade.model.readiness import Item
 from colonnade.operations.build_targets import build_targets
 from colonnade.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.release.build.check import check as check_app
@@ -25,6 +28,7 @@ from colonnade.spec.secrets.store import doubtful_certificates
 from colonnade.spec.sqlite_files import local_database_note
 
 ConnectOption = Annotated[bool, typer.Option("--connect", help="also check whether the servers are ready, over SSH")]
+LiveOption = Annotated[bool, typer.Option("--live", help="also check whether the running site is ready for users")]
 
 
 def check(
@@ -32,20 +36,35 @@ def check(
     environment: EnvironmentOption = None,
     connect: ConnectOption = False,
     output: OutputOption = "text",
+    live: LiveOption = False,
 ) -> None:
-    """Validate the spec and its apps. Connects to the servers only with --connect."""
+    """Validate the spec and its apps. Connects to the servers only with --connect or --live."""
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
     require_distinct_ports(session.site)
     check_apps(session)
     findings = _inspect(session) if connect else None
     notes = (*session.loaded.notes, *plan_notes(session.site, session.vault))
+    items = _read_readiness(session) if live else []
     if output == "json":
-        print_json(as_document(session.site, notes, findings))
+        print_json({**as_document(session.site, notes, findings), "live": readiness_document(items) if live else None})
     else:
         print(with_given_options(as_text(session.site, notes, findings)))
+        if live:
+            print(with_given_options(readiness_text(session.site, items)))
     if code := exit_code(findings or ()):
         raise typer.Exit(code)
+    if any(item.hint for item in items):
+        raise typer.Exit(Exit.FAILED)
+
+
+def _read_readiness(session: Session) -> list[Item]:
+    # Here, not above: as in _inspect.
+    import asyncio
+
+    from colonnade.operations.readiness import read_readiness
+
+    return asyncio.run(read_readiness(session))
 
 
 def _inspect(session: Session) -> list[Finding]:

@@ -8,6 +8,7 @@ from time import perf_counter
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
+from colonnade.apply.new_bucket import require_bucket
 from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
 from colonnade.apply.secrets_revision import require_newest
@@ -16,6 +17,7 @@ from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
+from colonnade.observe.bucket import bucket_error
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
 from colonnade.operations.session import Session
@@ -45,12 +47,15 @@ async def apply(session: Session, *, yes: bool = False, reachable: bool = False,
             require_same_members(site, state.actual)
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
+            untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan)
             _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
             async with lock_site(session, state.fleet, "apply", record="apply"):
                 if not yes:
                     await _require_same(session, plan)
                 store_vault(session.loaded, session.vault)
                 await execute(session, state, plan)
+            if untried and (error := await bucket_error(site, session.vault, untried)):
+                session.log(f"warning: the site makes no backups: {error}")
     return Applied(site, plan, perf_counter() - started, len(state.actual))
 
 

@@ -59,6 +59,8 @@ MODULES = {
     "watch": ("shared", "watch"),
     "processes_with_passwords": ("shared", "processes_with_passwords"),
     "preflight": ("document_versions", "shared", "manifest", "read", "preflight"),
+    "try_bucket": ("shared", "try_bucket"),
+    "try_receivers": ("shared", "try_receivers"),
     "listen": ("shared", "listen"),
     "connect": ("shared", "listen", "connect"),
 }

@@ -46,7 +46,7 @@ class Storage:
 @contextmanager
 def storage(folder: Path, host: str, bucket: str) -> Iterator[Storage]:
     """With an empty bucket. The certificate of its CA is `storage.pem` in the folder."""
-    _write_certificate(folder, host)
+    write_certificate(folder, host)
     (folder / "storage.py").write_text(APPLICATION)
     tls = ["--certfile", str(folder / "storage.pem"), "--keyfile", str(folder / "storage.key")]
     # moto's own server ends TLS connections without a word, which pgBackRest takes for an attack.
@@ -64,7 +64,7 @@ def storage(folder: Path, host: str, bucket: str) -> Iterator[Storage]:
             os.killpg(server.pid, signal.SIGTERM)
 
 
-def _write_certificate(folder: Path, host: str) -> None:
+def write_certificate(folder: Path, host: str) -> None:
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, host)])
     builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - timedelta(days=1), now + timedelta(days=9))

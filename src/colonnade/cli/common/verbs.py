@@ -30,6 +30,7 @@ TOPICS = {
     "Watch the site": {
         "status": "status:status",
         "doctor": "doctor:doctor",
+        "alerts": "alerts:app",
         "logs": "logs:logs",
         "trace": "trace:trace",
         "dashboard": "dashboard:dashboard",

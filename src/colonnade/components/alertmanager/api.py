@@ -1,7 +1,7 @@
 """What code outside the components may import of this one."""
 
-from colonnade.components.alertmanager import PORT
+from colonnade.components.alertmanager import CONFIG, PORT, UNIT, config
 from colonnade.components.alertmanager.options import AlertsOptions
-from colonnade.components.alertmanager.routing import REPORT
+from colonnade.components.alertmanager.routing import REPORT, trial_configuration
 
-__all__ = ["PORT", "REPORT", "AlertsOptions"]
+__all__ = ["CONFIG", "PORT", "REPORT", "UNIT", "AlertsOptions", "config", "trial_configuration"]

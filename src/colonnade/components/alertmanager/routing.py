@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
+from urllib.parse import urlsplit
 
 from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions
 from colonnade.model.layout import Layout
@@ -34,6 +35,25 @@ def configuration(layout: Layout) -> Tree:
         "inhibit_rules": list(_inhibitions()),
         "receivers": receivers,
     }
+
+
+def trial_configuration(layout: Layout) -> tuple[Tree, list[str]]:
+    """Sends any alert at once to each receiver by itself, which is named by its number. With what to call each."""
+    options = layout.site.option(AlertsOptions)
+    kinds = _reports(_everybody(layout, options))
+    receivers: list[Tree] = [{kind: [receiver]} for kind, receivers in kinds.items() for receiver in receivers]
+    receivers += _watchdog(options)
+    # The rest of a URL may be a token.
+    titles = [
+        *(f"email {address}" for address in options.email),
+        *(f"webhook {urlsplit(url).hostname}" for url in options.webhook),
+        *([f"slack {options.slack}"] if options.slack else []),
+        *([f"watchdog {urlsplit(options.watchdog).hostname}"] if options.watchdog else []),
+    ]
+    named = [{**receiver, "name": str(number)} for number, receiver in enumerate(receivers)]
+    routes = [{"receiver": receiver["name"], "continue": True} for receiver in named]
+    route = {"receiver": "0", "group_wait": "0s", "routes": routes}
+    return {"templates": [TEMPLATES], "route": route, "receivers": named}, titles
 
 
 def _route(options: AlertsOptions) -> Tree:

@@ -89,7 +89,7 @@ def _repository(layout: Layout, server: Server, keeper: Server, repository: str)
         yield from _connection(layout, server, keeper, f"{repository}-host")
         return
     options = layout.site.option(BackupOptions)
-    yield from _bucket(layout, options) if options.bucket else (f"{repository}-path={REPOSITORY}",)
+    yield from bucket_lines(layout, options) if options.bucket else (f"{repository}-path={REPOSITORY}",)
     # Nothing leaves the site that is not encrypted.
     yield f"{repository}-cipher-type=aes-256-cbc"
     yield f"{repository}-cipher-pass={layout.vault.value(PASSPHRASE)}"
@@ -100,7 +100,7 @@ def _repository(layout: Layout, server: Server, keeper: Server, repository: str)
     yield f"{repository}-block=y"
 
 
-def _bucket(layout: Layout, options: BackupOptions) -> Lines:
+def bucket_lines(layout: Layout, options: BackupOptions) -> Lines:
     vault = layout.vault
     yield "repo1-type=s3"
     yield f"repo1-path=/{layout.site.name}"

@@ -1,0 +1,43 @@
+"""Whether a database server can keep backups in the bucket. Writes one small object, and deletes it."""
+
+from __future__ import annotations
+
+import certifi
+
+from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.errors import Exit, UserError
+from colonnade.model.site import Site
+from colonnade.model.vault import Vault
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+
+HINTS = {
+    0: "check endpoint and ca in [backups], and the provider's firewall",
+    403: "check access_key and secret_key in [backups]: the key must list, read, write and delete",
+    404: "create the bucket, or correct bucket and endpoint in [backups]",
+}
+
+
+async def bucket_error(site: Site, vault: Vault, remote: Remote) -> UserError | None:
+    """None if all works. Its exit code is UNREACHABLE if the storage gave no answer."""
+    options = site.option(BackupOptions)
+    failure = await ask(
+        remote,
+        "try_bucket",
+        name=options.bucket,
+        folder=site.name,
+        host=options.host,
+        port=options.port,
+        region=options.region,
+        style=options.style,
+        access_key=(vault.value(options.access_key or "") or "").strip(),
+        secret_key=(vault.value(options.secret_key or "") or "").strip(),
+        # A new server may have none yet.
+        cas=options.ca or certifi.contents(),
+    )
+    if failure is None:
+        return None
+    where = f"{options.bucket} at {options.endpoint}"
+    problem = f"{remote.server.name} cannot {failure['step']} a test object in {where}: {failure['reason']}"
+    hint = HINTS.get(failure["status"], "check endpoint, region and uri_style in [backups]")
+    return UserError("backups.bucket", problem, hint, exit_code=Exit.FAILED if failure["status"] else Exit.UNREACHABLE)

@@ -1,0 +1,57 @@
+"""Whether a visitor finds each name of the site, and trusts its certificate."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+
+import certifi
+
+from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.model.site import Site, host_under
+from colonnade.observe.dns_lookup import difference, look_up
+from colonnade.observe.external_check import CERTIFICATE_PROBLEMS, TIMEOUT
+from colonnade.observe.routes import routed_addresses
+
+
+async def name_problems(site: Site) -> list[str]:
+    problems = await asyncio.gather(*(_name_problem(site, name) for name in site.names))
+    return [problem for problem in problems if problem]
+
+
+async def _name_problem(site: Site, name: str) -> str | None:
+    try:
+        addresses = await look_up(name)
+    except ConnectionError as error:
+        return str(error)
+    # What is in front has addresses that the spec does not know.
+    if site.option(HaproxyOptions).front:
+        return None if addresses else f"{name} has no DNS record"
+    return difference(name, addresses, site.addresses)
+
+
+async def certificate_problems(site: Site, port: int = 443) -> list[str]:
+    """At each address, whatever DNS says. The site's own CA does not count; a company's does."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(certifi.where(), cadata=site.option(CertificateOptions).ca)
+    # A CDN ends TLS itself.
+    is_behind_cdn = site.option(HaproxyOptions).client not in (None, "proxy")
+    checks = [
+        _certificate_problem(address, port, host, context)
+        for host in map(host_under, site.names)
+        for address in ((host,) if is_behind_cdn else routed_addresses(site))
+    ]
+    return list(dict.fromkeys(problem for problem in await asyncio.gather(*checks) if problem))
+
+
+async def _certificate_problem(address: str, port: int, host: str, context: ssl.SSLContext) -> str | None:
+    try:
+        connecting = asyncio.open_connection(address, port, ssl=context, server_hostname=host)
+        _, writer = await asyncio.wait_for(connecting, TIMEOUT)
+    except ssl.SSLCertVerificationError as error:
+        return f"{host}: {CERTIFICATE_PROBLEMS.get(error.verify_code, error.verify_message).format(name=host)}"
+    except OSError as error:
+        return f"{address}: {error.strerror or f'no answer in {TIMEOUT:.0f} s'}"
+    writer.transport.abort()
+    return None
