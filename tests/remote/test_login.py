@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -86,13 +87,40 @@ def test_another_key_than_the_known_one_is_a_warning(home: Path) -> None:
     ("line", "problem"),
     [
         ("ServerAliveInterval 60parsecs", "ServerAliveInterval"),
-        ("IdentityFile /nowhere/id", "/nowhere/id"),
+        ("Port 22 23", "Extra data"),
     ],
 )
 def test_a_line_that_cannot_be_used_is_named(home: Path, line: str, problem: str) -> None:
     refused = refusal(home, more=f"  {line}\n")
     assert refused.problem.startswith("the SSH settings cannot be used: ") and problem in refused.problem
     assert "~/.ssh/config" in refused.hint
+
+
+@pytest.mark.skipif(not shutil.which("ssh"), reason="OpenSSH is not installed")
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "ServerAliveInterval 1m",
+        "ServerAliveCountMax 3 # Ada's",
+        "IdentityFile /nowhere/id",
+        "IdentityFile {home}/id.pub",
+        "IdentityAgent SSH_AUTH_SOCK",
+        "UserKnownHostsFile {home}/known_hosts /nowhere/known_hosts",
+        'Match exec "test %h = other"\nPort 1',
+    ],
+)
+def test_what_ssh_accepts_logs_in_and_checks_the_host_key(home: Path, lines: str) -> None:
+    key = asyncssh.generate_private_key("ssh-ed25519")
+    key.write_public_key(home / "id.pub")
+    more = f"{lines.format(home=home)}\nHost *\nUserKnownHostsFile {home}/known_hosts\n"
+    assert "host key" in refusal(home, more=more).problem
+    (home / "known_hosts").write_text(f"* {key.export_public_key().decode()}")
+
+    async def attempt() -> None:
+        async with listening(home, key, more):
+            await log_in_and_out(Access())
+
+    asyncio.run(attempt())
 
 
 def encrypted(folder: Path) -> tuple[Path, asyncssh.SSHKey]:

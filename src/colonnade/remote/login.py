@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
+from tempfile import NamedTemporaryFile
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Access, Server
 from colonnade.remote import waiting
 from colonnade.remote.jump import end_login, jump
+from colonnade.remote.ssh_config import names_agent_by_variable, resolved_config
 from colonnade.remote.ssh_library import asyncssh
 
 # A server that has not accepted the connection by then is unreachable: its kernel does that, however busy it is.
@@ -91,7 +93,7 @@ def _has_passphrase(key: Path) -> bool:
 
 async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh.SSHClientConnection:
     try:
-        return await _connect(server, access, tunnel)
+        return await _connect_as_configured(server, access, tunnel)
     except asyncssh.HostKeyNotVerifiable as error:
         raise _host_key_refused(server, access) from error
     except asyncssh.PermissionDenied as error:
@@ -101,10 +103,27 @@ async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh
         raise _not_opened(server, error) from error
 
 
-async def _connect(server: Server, access: Access, tunnel: object) -> asyncssh.SSHClientConnection:
+async def _connect_as_configured(server: Server, access: Access, tunnel: object) -> asyncssh.SSHClientConnection:
+    """ssh reads the user's configuration only where asyncssh cannot: that takes a process for each server."""
+    refusal = None
+    if not (access.user_config and names_agent_by_variable()):
+        try:
+            return await _connect(server, access, tunnel)
+        except (ValueError, FileNotFoundError) as error:
+            refusal = error
+    config = await asyncio.to_thread(resolved_config, server.ssh_host, access.user) if access.user_config else None
+    if config is None:
+        raise refusal or ValueError("`ssh -G` cannot read them")
+    with NamedTemporaryFile("w", prefix="colonnade-") as file:
+        file.write(config)
+        file.flush()
+        return await _connect(server, access, tunnel, config=[file.name])
+
+
+async def _connect(server: Server, access: Access, tunnel: object, **more: object) -> asyncssh.SSHClientConnection:
     """Gives up soon on a server that is off, and waits for a busy one while its login makes progress."""
     login, wait = _Login(), waiting.Wait(access.timeout, 0, waiting.on_slow_login)
-    options = {"tunnel": tunnel, "client_factory": lambda: login, **login_options(access)}
+    options = {"tunnel": tunnel, "client_factory": lambda: login, **login_options(access), **more}
     attempt = asyncio.ensure_future(asyncssh.connect(server.ssh_host, **options))
     try:
         await asyncio.wait([attempt], timeout=CONNECT_TIMEOUT)
