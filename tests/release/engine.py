@@ -15,7 +15,9 @@ PROGRAM = """\
 PATH=/usr/bin:/bin
 echo "$@" >>"{folder}/calls"
 case "$1 $2" in
-"image inspect") [ -f "{folder}/inspect.json" ] && cat "{folder}/inspect.json" ;;
+"image inspect")
+    case $3 in --platform=*) file=platform.json ;; *) file=inspect.json ;; esac
+    [ -f "{folder}/$file" ] && cat "{folder}/$file" ;;
 create*) echo container ;;
 export*) cat "{folder}/files.tar" ;;
 build*|pull*)

@@ -262,6 +262,14 @@ def test_a_copy_for_other_processors_does_not_count(engine: FakeEngine, make: Bu
     assert "pull shop:1.4" in engine.calls
 
 
+def test_a_name_for_several_processors_is_asked_for_the_servers(engine: FakeEngine, make: Build) -> None:
+    """As docker answers with containerd's store."""
+    (engine.folder / "inspect.json").rename(engine.folder / "platform.json")
+    (engine.folder / "inspect.json").write_text('[{"Id": "2", "Architecture": ""}]')
+    make(image=ContainerImage(name="shop:1.4"))
+    assert "create --network=host --platform=linux/amd64 shop:1.4 true" in engine.calls
+
+
 def test_without_podman_and_docker(make: Build, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", "/nowhere")
     with pytest.raises(UserError, match="needs podman or docker") as caught:

@@ -27,7 +27,7 @@ def build_or_pull(
         engine, name = _build(app, image, machine, cache, secrets, log)
     else:
         engine, name = _find(image, where, machine, platform)
-    document = engine.describe(name) or {}
+    document = engine.describe(name, platform) or {}
     if (given := document.get("Architecture")) != platform:
         text = f"the image is for {given} processors, and the servers have {platform}"
         hint = f"build it with --platform=linux/{platform}" if image.dockerfile else "name one that is made for both"
@@ -75,7 +75,7 @@ def _find(image: ContainerImage, where: str, machine: str, platform: str) -> tup
     """On this computer, else in its registry. A copy for other processors does not count."""
     candidates, name = engines.installed(where), str(image.name)
     for engine in candidates:
-        if (engine.describe(name) or {}).get("Architecture") == platform:
+        if (engine.describe(name, platform) or {}).get("Architecture") == platform:
             return engine, name
     options = engines.require_platform(where, machine, builds_across=True)
     candidates[0].run(where, "pull", *options, name)

@@ -9,7 +9,7 @@ import re
 import shutil
 import subprocess
 import tarfile
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -69,18 +69,28 @@ class Engine:
         version = re.search(r"\d+", self.ask("--version") or "") if self.program == "docker" else None
         return {"DOCKER_BUILDKIT": "1"} if version and int(version[0]) < BUILDKIT_SINCE else {}
 
-    def describe(self, image: str) -> dict[str, Any] | None:
-        """Its id, processor and configuration; None where this engine does not have it."""
-        answer = self.ask("image", "inspect", image)
-        return json.loads(answer)[0] if answer else None
+    def describe(self, image: str, platform: str) -> dict[str, Any] | None:
+        """Its id, processor and configuration; None where this engine does not have it.
+
+        `Reference` is added: the words by which `files` finds it.
+        """
+        if not (answer := self.ask("image", "inspect", image)):
+            return None
+        document = json.loads(answer)[0]
+        # With containerd's store one name stands for several processors, and docker describes this computer's.
+        words = (f"--platform=linux/{platform}", image)
+        if document.get("Architecture") != platform and (answer := self.ask("image", "inspect", *words)):
+            return {**json.loads(answer)[0], "Reference": words}
+        return {**document, "Reference": (document["Id"],)}
 
     @contextmanager
-    def files(self, image: str, where: str) -> Iterator[IO[bytes]]:
+    def files(self, reference: Sequence[str], where: str) -> Iterator[IO[bytes]]:
         """A tar archive of all its files."""
         # It is never started; an image without CMD needs a command all the same.
-        container = (self.ask("create", "--network=host", image, "true") or "").strip()
+        container = (self.ask("create", "--network=host", *reference, "true") or "").strip()
         if not container:
-            raise UserError(where, f"{self.program} cannot open the image", f"try {self.program} create {image} true")
+            hint = f"try {self.program} create {' '.join(reference)} true"
+            raise UserError(where, f"{self.program} cannot open the image", hint)
         try:
             with subprocess.Popen((self.program, "export", container), stdout=subprocess.PIPE) as process:
                 if process.stdout:

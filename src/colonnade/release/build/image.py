@@ -36,7 +36,7 @@ def build_image(
     if warning := size_warning(document.get("Size", 0)):
         log(f"warning: {app.name}: {warning}")
     files = image_files.image_files(
-        cache, f"{app.path} {app.name}", document["Id"], lambda: engine.files(document["Id"], where)
+        cache, f"{app.path} {app.name}", document["Id"], lambda: engine.files(document["Reference"], where)
     )
     members = image_files.members(files)
     tree = ImageTree({name: member for name, member in members.items() if not is_own(name)})
