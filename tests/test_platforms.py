@@ -49,3 +49,17 @@ def test_no_file_that_only_linux_has() -> None:
     sources = (path for path in (ROOT / "src").rglob("*.py"))
     names = {path.relative_to(ROOT).as_posix() for path in sources if reading.search(path.read_text())}
     assert [name for name in sorted(names) if not name.startswith((*LINUX, *ON_SERVERS))] == []
+
+
+@pytest.mark.slow
+def test_commands_that_need_no_lab_import_nothing_of_it() -> None:
+    program = """
+import sys
+from colonnade.cli.common.verbs import VERBS
+from colonnade.cli.main import build
+build({verb: target for verb, target in VERBS.items() if verb not in ("lab", "drill")})
+print(*sys.modules)
+"""
+    modules = subprocess.check_output((sys.executable, "-c", program), text=True).split()
+    assert "colonnade.operations.apply" in modules
+    assert [name for name in modules if name.startswith(("colonnade.lab", "colonnade.drill.load"))] == []

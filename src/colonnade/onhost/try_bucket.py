@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import hmac
+import html
 import http.client
 import os
 import re
@@ -44,7 +45,7 @@ def attempt(
     except (OSError, ValueError, http.client.HTTPException) as error:
         return {"step": step, "status": 0, "reason": str(error) or type(error).__name__}
     if status >= 300:
-        parts = re.findall(r"<(?:Code|Message|Region)>([^<]*)", answer.decode(errors="replace"))
+        parts = map(html.unescape, re.findall(r"<(?:Code|Message)>([^<]*)", answer.decode(errors="replace")))
         return {"step": step, "status": status, "reason": ": ".join([str(status), *parts])[:300]}
     if expected and answer != expected:
         return {"step": step, "status": status, "reason": "the object has other content than was written"}
