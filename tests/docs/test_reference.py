@@ -14,13 +14,14 @@ COMMANDS = {row[0].strip("`"): row[1] for row in table_rows((ROOT / "docs/comman
 # Modules whose dictionaries become a command's JSON.
 JSON_SOURCES = {
     "init": ["cli/output/init.py", "cli/init.py"],
-    "check": ["cli/output/check.py", "cli/output/findings.py"],
+    "check": ["cli/output/check.py", "cli/output/findings.py", "cli/output/readiness.py"],
     "plan": ["cli/output/plan.py"],
     "patch": ["cli/output/patch.py"],
     "deploy": ["cli/deploy.py"],
     "releases": ["cli/output/releases.py"],
     "status": ["observe/status_json.py"],
     "doctor": ["cli/output/doctor.py", "cli/output/findings.py"],
+    "alerts test": ["cli/alerts.py"],
     "logs": ["cli/output/logs.py", "cli/logs_of_request.py"],
     "trace": ["cli/trace.py"],
     "backup list": ["cli/backup.py"],

@@ -23,12 +23,12 @@ from tests.promises.surface import commands
 READING = (
     *("check", "check --connect", "plan", "status", "doctor", "trace", "logs", "releases", "explain", "schema"),
     *("backup list", "backup sheet", "drill list", "secrets list", "secrets operators", "secrets key"),
-    *("db export ../dump", "uploads export ../files", "psql", "dashboard"),
+    *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live"),
 )
 CHANGING = """
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab
     backup:now backup:verify db:import db:follow uploads:import drill:run
-    secrets:set secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older"""
+    secrets:set secrets:pull secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older"""
 
 
 @pytest.fixture

@@ -17,7 +17,9 @@ from colonnade.spec.tables.values import RULES
 
 def test_the_schema_knows_every_table() -> None:
     schema = json_schema()
-    assert {"name", "domain", "vip", "servers", "ssh", "lab", "apps", *sections()} == set(schema["properties"])
+    assert {"name", "domain", "vip", "servers", "ssh", "secrets", "lab", "apps", *sections()} == set(
+        schema["properties"]
+    )
     assert set(schema["required"]) == {"name", "domain", "servers", "apps"}
     assert json.loads(json.dumps(schema)) == schema
 

@@ -75,7 +75,7 @@ def test_the_size_has_a_limit(tmp_path: Path) -> None:
         ('jobs.a = { command = "a", at = "24:00" }', ":9:32: apps.web.jobs.a.at: expected the hour"),
         ('[base]\nntp = ["a\\nb"]', "base.ntp: expected a host name or an address"),
         ('[firewall]\negress = ["65536/udp"]', "expected a port up to 65535"),
-        ('[backups]\nendpoint = "https://s3.example.com"', "expected a host name, or host:port"),
+        ('[backups]\nendpoint = "http://s3.example.com"', "expected a host name, or host:port"),
         ('[backups]\nregion = "a\\nb"', "expected the name of a region"),
         ('[backups]\nbucket = "s3://shop"', "expected the name of a bucket"),
         pytest.param("a." * 200_000 + "a = 1", "too deep", id="an endless key"),

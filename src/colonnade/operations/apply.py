@@ -31,7 +31,9 @@ class Applied(Preview):
     """`seconds` are those of the whole apply. An empty plan has changed nothing."""
 
 
-async def apply(session: Session, *, yes: bool = False, reachable: bool = False, overwrite: bool = False) -> Applied:
+async def apply(
+    session: Session, *, yes: bool = False, reachable: bool = False, overwrite: bool = False, try_bucket: bool = True
+) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
     site, started = session.site, perf_counter()
     require_distinct_ports(site)
@@ -47,7 +49,7 @@ async def apply(session: Session, *, yes: bool = False, reachable: bool = False,
             require_same_members(site, state.actual)
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
-            untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan)
+            untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
             _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
             async with lock_site(session, state.fleet, "apply", record="apply"):
                 if not yes:

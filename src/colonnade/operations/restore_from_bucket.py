@@ -43,7 +43,8 @@ async def restore_from_bucket(
     async with open_operation(session, "restore") as fleet:
         # The servers begin with an empty database, which the backup then replaces.
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
-    on_applied(await apply(session, yes=True))
+    # A key that can only read must not stop a recovery.
+    on_applied(await apply(session, yes=True, try_bucket=False))
     async with open_operation(session, "restore") as fleet:
         databases = database_fleet(session.site, fleet)
         if not await read_backups(session.site, databases):

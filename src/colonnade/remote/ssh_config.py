@@ -16,7 +16,7 @@ FILES = ("identityfile", "certificatefile", "userknownhostsfile")
 def resolved_config(host: str, user: str) -> str | None:
     """A file for this host and its jump hosts, without what asyncssh stumbles over. None if ssh refuses it too."""
     sections: dict[str, str] = {}
-    hosts = [(host, ("-l", user))]
+    hosts: list[tuple[str, tuple[str, ...]]] = [(host, ("-l", user))]
     for name, options in hosts:
         if name in sections:
             continue
