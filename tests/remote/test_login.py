@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -86,13 +87,40 @@ def test_another_key_than_the_known_one_is_a_warning(home: Path) -> None:
     ("line", "problem"),
     [
         ("ServerAliveInterval 60parsecs", "ServerAliveInterval"),
-        ("IdentityFile /nowhere/id", "/nowhere/id"),
+        ("Port 22 23", "Extra data"),
     ],
 )
 def test_a_line_that_cannot_be_used_is_named(home: Path, line: str, problem: str) -> None:
     refused = refusal(home, more=f"  {line}\n")
     assert refused.problem.startswith("the SSH settings cannot be used: ") and problem in refused.problem
     assert "~/.ssh/config" in refused.hint
+
+
+@pytest.mark.skipif(not shutil.which("ssh"), reason="OpenSSH is not installed")
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "ServerAliveInterval 1m",
+        "ServerAliveCountMax 3 # Ada's",
+        "IdentityFile /nowhere/id",
+        "IdentityFile {home}/id.pub",
+        "IdentityAgent SSH_AUTH_SOCK",
+        "UserKnownHostsFile {home}/known_hosts /nowhere/known_hosts",
+        'Match exec "test %h = other"\nPort 1',
+    ],
+)
+def test_what_ssh_accepts_logs_in_and_checks_the_host_key(home: Path, lines: str) -> None:
+    key = asyncssh.generate_private_key("ssh-ed25519")
+    key.write_public_key(home / "id.pub")
+    more = f"{lines.format(home=home)}\nHost *\nUserKnownHostsFile {home}/known_hosts\n"
+    assert "host key" in refusal(home, more=more).problem
+    (home / "known_hosts").write_text(f"* {key.export_public_key().decode()}")
+
+    async def attempt() -> None:
+        async with listening(home, key, more):
+            await log_in_and_out(Access())
+
+    asyncio.run(attempt())
 
 
 def encrypted(folder: Path) -> tuple[Path, asyncssh.SSHKey]:
@@ -107,6 +135,22 @@ def test_a_key_with_a_passphrase_is_the_agents(home: Path) -> None:
     given: dict[str, Any] = {"host": "10.0.0.21", **login_options(Access("deploy", path, user_config=False))}
     options = asyncssh.SSHClientConnectionOptions(**given)
     assert options.agent_identities == [key.public_data]
+
+
+def test_a_security_key_is_the_agents(home: Path) -> None:
+    (home / "id.pub").write_text("sk-ssh-ed25519@openssh.com AAAA")
+    options = login_options(Access(key=home / "id"))
+    assert (options["client_keys"], options["agent_identities"]) == ([], [str(home / "id.pub")])
+
+
+def test_too_many_keys_in_the_agent_are_named(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def disconnect(self: Open, connection: asyncssh.SSHServerConnection) -> None:
+        """As sshd does after MaxAuthTries."""
+        connection.disconnect(asyncssh.DISC_PROTOCOL_ERROR, "Too many authentication failures")
+
+    monkeypatch.setattr(Open, "connection_made", lambda self, connection: setattr(self, "client", connection))
+    monkeypatch.setattr(Open, "begin_auth", lambda self, user: disconnect(self, self.client) or True)
+    assert "key = " in refusal(home, more="  UserKnownHostsFile none\n").hint
 
 
 def test_without_its_public_half_it_is_not_found_there(home: Path) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -13,9 +14,19 @@ from colonnade.components.shared.web_options import NginxOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
+from colonnade.model.spec_history import Values, values_of
 from colonnade.spec import apps, servers
 from colonnade.spec import virtual_addresses as addresses
-from colonnade.spec.checks import caches, component_hosts, connections, networks, postgres, uploads, wildcards
+from colonnade.spec.checks import (
+    caches,
+    certificate_accounts,
+    component_hosts,
+    connections,
+    networks,
+    postgres,
+    uploads,
+    wildcards,
+)
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
@@ -55,6 +66,14 @@ class Loaded:
     positions: Positions = field(default=Positions("", {}, {}), repr=False, compare=False)
     digest: str = ""
     """Of what the spec says."""
+    written: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)
+    """What it says."""
+    secret_commands: Mapping[str, str] = field(default_factory=dict)
+    """By the name of the secret."""
+
+    @cached_property
+    def values(self) -> Values:
+        return values_of(self.written)
 
 
 NO_DRAFTS: Mapping[str, str] = {}
@@ -80,13 +99,24 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
         site = to_lab(site, state)
     else:
         # The lab has addresses and networks of its own.
-        notes = (*notes, *networks.notes(site))
+        notes = (*notes, *networks.notes(site), *certificate_accounts.notes(site))
     notes = (*notes, OPEN) if site.operators == EVERYBODY else notes
     notes = (*(Note("warning", text) for text in document.warnings), *notes)
     secrets_path = _secrets_path(path, environment, state)
     suites = spec.lab.suites
     return Loaded(
-        site, notes, path, environment, state, secrets_path, listed, suites, document.positions, document.digest
+        site,
+        notes,
+        path,
+        environment,
+        state,
+        secrets_path,
+        listed,
+        suites,
+        document.positions,
+        document.digest,
+        document.written,
+        {name: table.command for name, table in spec.secrets.items()},
     )
 
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from typing import Any
+from urllib.parse import urlsplit
 
-from colonnade.components.alertmanager.options import AlertsOptions
+from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions
 from colonnade.model.layout import Layout
 
 Tree = dict[str, Any]
@@ -36,8 +37,28 @@ def configuration(layout: Layout) -> Tree:
     }
 
 
+def trial_configuration(layout: Layout) -> tuple[Tree, list[str]]:
+    """Sends any alert at once to each receiver by itself, which is named by its number. With what to call each."""
+    options = layout.site.option(AlertsOptions)
+    kinds = _reports(_everybody(layout, options))
+    receivers: list[Tree] = [{kind: [receiver]} for kind, receivers in kinds.items() for receiver in receivers]
+    receivers += _watchdog(options)
+    # The rest of a URL may be a token.
+    titles = [
+        *(f"email {address}" for address in options.email),
+        *(f"webhook {urlsplit(url).hostname}" for url in options.webhook),
+        *([f"slack {options.slack}"] if options.slack else []),
+        *([f"watchdog {urlsplit(options.watchdog).hostname}"] if options.watchdog else []),
+    ]
+    named = [{**receiver, "name": str(number)} for number, receiver in enumerate(receivers)]
+    routes = [{"receiver": receiver["name"], "continue": True} for receiver in named]
+    route = {"receiver": "0", "group_wait": "0s", "routes": routes}
+    return {"templates": [TEMPLATES], "route": route, "receivers": named}, titles
+
+
 def _route(options: AlertsOptions) -> Tree:
-    timing = {"group_wait": "0s", "group_interval": "1m", "repeat_interval": "1m"} if options.watchdog else {}
+    # With equal intervals every second turn comes too early, and is skipped.
+    timing = {"group_wait": "0s", "group_interval": "1m", "repeat_interval": "50s"} if options.watchdog else {}
     receiver = "watchdog" if options.watchdog else "nobody"
     return {
         "receiver": "everybody",
@@ -101,7 +122,8 @@ def _mail(layout: Layout, options: AlertsOptions, address: str) -> Tree:
         "to": address,
         "from": smtp.sender,
         "smarthost": smtp.host,
-        "require_tls": smtp.starttls,
+        # On port 465 Alertmanager has TLS from the start, and would still demand STARTTLS.
+        "require_tls": smtp.starttls and smtp.port != IMPLICIT_TLS,
         "hello": layout.site.domain,
         **login,
         "send_resolved": True,

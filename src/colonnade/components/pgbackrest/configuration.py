@@ -89,7 +89,7 @@ def _repository(layout: Layout, server: Server, keeper: Server, repository: str)
         yield from _connection(layout, server, keeper, f"{repository}-host")
         return
     options = layout.site.option(BackupOptions)
-    yield from _bucket(layout, options) if options.bucket else (f"{repository}-path={REPOSITORY}",)
+    yield from bucket_lines(layout, options) if options.bucket else (f"{repository}-path={REPOSITORY}",)
     # Nothing leaves the site that is not encrypted.
     yield f"{repository}-cipher-type=aes-256-cbc"
     yield f"{repository}-cipher-pass={layout.vault.value(PASSPHRASE)}"
@@ -100,18 +100,17 @@ def _repository(layout: Layout, server: Server, keeper: Server, repository: str)
     yield f"{repository}-block=y"
 
 
-def _bucket(layout: Layout, options: BackupOptions) -> Lines:
+def bucket_lines(layout: Layout, options: BackupOptions) -> Lines:
     vault = layout.vault
     yield "repo1-type=s3"
     yield f"repo1-path=/{layout.site.name}"
     yield f"repo1-s3-bucket={options.bucket}"
-    yield f"repo1-s3-endpoint={options.endpoint.partition(':')[0]}"
+    yield f"repo1-s3-endpoint={options.host}"
     yield f"repo1-storage-port={options.port}"
     yield f"repo1-s3-region={options.region}"
     yield f"repo1-s3-key={vault.value(options.access_key or '')}"
     yield f"repo1-s3-key-secret={vault.value(options.secret_key or '')}"
-    # All providers understand it but AWS, which wants the bucket in the host name.
-    yield f"repo1-s3-uri-style={'host' if 'amazonaws.com' in options.endpoint else 'path'}"
+    yield f"repo1-s3-uri-style={options.style}"
     if options.ca:
         yield f"repo1-storage-ca-file={STORAGE_CA}"
 

@@ -10,10 +10,10 @@ SELECT 'CREATE ROLE "web"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname 
 ALTER ROLE "web" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL;
 SELECT 'CREATE DATABASE "web" OWNER "web"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
 REVOKE ALL ON DATABASE "web" FROM PUBLIC;
-\connect "postgres"
 CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
 \connect "web"
-CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
+\set extensions '{"pg_stat_statements": "public"}'
+\include /etc/colonnade/databases/extensions.sql
 \connect postgres
 -- Cancels a migration that makes visitors wait. It reads no table, and cannot signal a superuser.
 SELECT 'CREATE ROLE "migration-guard"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'migration-guard') \gexec
@@ -23,7 +23,9 @@ ALTER ROLE "web" CONNECTION LIMIT 185;
 -- Earlier versions set it for sessions too. Now PgBouncer sets it.
 ALTER ROLE "web" RESET idle_in_transaction_session_timeout;
 -- Only PgBouncer's connections track these, by which `doctor` tells their statements from those of sessions.
-ALTER DATABASE "web" SET pg_stat_statements.track_utility = off;
-ALTER DATABASE "web" SET pg_stat_statements.track_planning = off;
+ALTER ROLE "web" SET pg_stat_statements.track_utility = off;
+ALTER ROLE "web" SET pg_stat_statements.track_planning = off;
+ALTER ROLE "postgres" SET pg_stat_statements.track_utility = off;
+ALTER ROLE "postgres" SET pg_stat_statements.track_planning = off;
 GRANT SET ON PARAMETER pg_stat_statements.track_utility, pg_stat_statements.track_planning TO "web";
-COMMENT ON DATABASE postgres IS 'colonnade roles a04d1258cc624ead';
+COMMENT ON DATABASE postgres IS 'colonnade roles 0e53dd59bee315fe';
