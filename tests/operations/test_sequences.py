@@ -79,6 +79,8 @@ def patching(steps):
     steps.around(patch, "recorded_run")
     steps.note(patch, "_read", patch.PatchPlan(site, {"a": ServerUpdates(units=("nginx.service",))}, status, ()))
     steps.note(patch.PatchPlan, "require_ready")
+    steps.note(patch, "find_primary")
+    steps.note(patch, "update_extensions")
     steps.note(patch, "send_report", UserError("", "not sent"), lambda layout, subject, text: subject)
     return steps
 
@@ -92,7 +94,9 @@ def test_a_patch_is_printed_and_reported_also_when_it_stops(patching, capsys, st
     (server,) = json.loads(capsys.readouterr().out if stops else printed)["servers"]
     assert server["result"] == ("failed" if stops else "patched")
     assert patching.events == [
-        *("Connections", "recorded_run", "_read", "require_ready", "take_turns", "end recorded_run", "end Connections"),
+        *("Connections", "recorded_run", "_read", "require_ready", "take_turns"),
+        *(() if stops else ("find_primary", "update_extensions")),
+        *("end recorded_run", "end Connections"),
         "patch stopped" if stops else "patch succeeded",
     ]
 
@@ -117,11 +121,13 @@ def test_the_spec_is_not_scaled_during_a_restore(steps):
 
 def test_an_import_is_migrated_under_the_lock(steps):
     url = "postgresql://old:secret@old.example.com/shop"
-    for name in ("find_primary", "import_dump", "follow", "finish", "_migrate"):
+    for name in ("find_primary", "follow", "finish", "_migrate"):
         steps.note(import_export, name)
+    steps.note(import_export, "_plan", lambda session, app, source: import_export.Import(app, source, {}, ""))
+    steps.note(import_export.Import, "run")
     steps.note(import_export, "copied", "1 of 2")
     assert steps.run("db", "import", url, "--yes").startswith("web has the data of old.example.com/shop, after ")
-    assert steps.events == ["site_lock", "find_primary", "import_dump", "_migrate", "end site_lock"]
+    assert steps.events == ["_plan", "site_lock", "find_primary", "run", "_migrate", "end site_lock"]
     assert steps.run("db", "follow", url, "--yes") == "web follows old.example.com/shop: 1 of 2 tables are copied\n"
     assert steps.run("db", "follow", url, "--finish").startswith("web has the data of ")
     assert steps.events[-4:] == ["find_primary", "finish", "_migrate", "end site_lock"]
