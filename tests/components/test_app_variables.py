@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.app.environment import REFERENCES, SET, environment, expanded, unknown, values
+from colonnade.components.shared.postgres_clients import Client
 from colonnade.model.app import App
 from tests.sites import VAULT, design_of, example
 
@@ -52,7 +53,8 @@ def test_a_host_of_its_own_is_its_domain() -> None:
 
 
 def test_every_reference_has_a_value() -> None:
-    known = values(APP, "h", dict.fromkeys(("database_user", "database", "cache", "secret_key", "former_keys"), "p"))
+    passwords = dict.fromkeys(("database_user", "database", "cache", "secret_key", "former_keys"), "p")
+    known = values(APP, "h", passwords, Client.POOLS)
     assert list(known) == list(REFERENCES)
     assert set(SET) <= known.keys()
     assert dict(expanded(replace(APP, env=(("A", "${SECRET_KEY}"),)), known)) == {"A": "p"}

@@ -72,6 +72,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     "open transactions": [""],
     "invalid indexes": ["", rows()],
     "collations": [""],
+    "pooling": ["", rows({"app": "web", "statement": "SET TimeZone='Etc/UTC'"})],
     "dead rows": [""],
     "bloat": [""],
 }

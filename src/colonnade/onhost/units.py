@@ -127,13 +127,14 @@ def await_ready(step: dict) -> None:
             return
         if step["conditional"] and condition == "no":
             return
-        if time.monotonic() > next_look:
+        now = time.monotonic()
+        if now > next_look:
             next_look = time.monotonic() + PROGRESS_EVERY
             line = progress(step) or (starvation(name) if waited < STARVED_SECONDS else "")
             if line and line != activity:
                 activity, deadline = line, time.monotonic() + step["within"]
                 reply({"activity": line})
-        if time.monotonic() > deadline or (state == "failed" and not step["ready"]):
+        if now > deadline or (state == "failed" and not step["ready"]):
             raise NotReady(f"{name} is {state}, not ready within {step['within']} s", journal(name))
         time.sleep(pause)
         pause = min(0.5, pause * 1.5)

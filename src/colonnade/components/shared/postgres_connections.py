@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres_settings import settings
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
 
@@ -35,8 +36,11 @@ def database_connections(layout: Layout) -> int:
 
 
 def stated_connections(site: Site) -> int | None:
+    """None too for a value that `check` refuses."""
     stated = site.option(PatroniOptions).settings.get("max_connections")
-    return int(stated) if stated else None
+    if stated and (setting := settings()["max_connections"]).accepts(stated):
+        return int(setting.number(stated) or 0)
+    return None
 
 
 def least_limit(site: Site) -> int:

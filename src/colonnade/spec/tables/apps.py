@@ -16,8 +16,11 @@ from colonnade.spec.tables.values import (
     CALENDAR,
     CALLABLE,
     DISK_SIZE,
+    EVENTS,
+    EXTENSION,
     FOLDER,
     IMAGE_PATH,
+    LOCALE,
     PREFIX,
     SIZE,
     URL_FOLDER,
@@ -89,7 +92,7 @@ class CacheTable(Table):
     )
     notifications: str | None = Field(
         default=None,
-        pattern=r"^[KEg$lshzxetmdnA]+$",
+        pattern=EVENTS,
         examples=["Ex"],
         description="keyspace notifications, as Valkey's notify-keyspace-events",
     )
@@ -109,12 +112,12 @@ class DatabaseTable(Table):
         examples=[120],
         description="most connections to PostgreSQL, pooled ones included; a share of max_connections when not set",
     )
-    extensions: tuple[Annotated[str, Field(pattern=r"^[a-z0-9_-]{1,63}$")], ...] = Field(
+    extensions: tuple[Annotated[str, Field(pattern=EXTENSION)], ...] = Field(
         default=(), examples=[["vector", "postgis"]], description="extensions that the site installs and creates"
     )
     locale: str | None = Field(
         default=None,
-        pattern=r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$",
+        pattern=LOCALE,
         examples=["en-US"],
         description="ICU locale by which a new database sorts text; by code point when not set",
     )

@@ -34,6 +34,9 @@ CALENDAR = (
     rf"|({DAY}((,|\.\.){DAY})* )?({PART} )?{PART}:{PART}(:{PART})?)( (UTC|[A-Z][A-Za-z_]+/[A-Za-z_/]+))?$"
 )
 LOGIN = r"^[a-z_][a-z0-9_-]*$"
+EVENTS = r"^[KEg$lshzxetmdnA]+$"
+EXTENSION = r"^[a-z0-9_-]{1,63}$"
+LOCALE = r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$"
 
 RULES = {
     MEMORY: 'a size of memory, like "256mb"',
@@ -56,6 +59,9 @@ RULES = {
     DISK_SIZE: 'a number with GB or TB, like "20GB"',
     CALENDAR: 'a point in time as systemd.time(7) has it, like "*-*-* 03:00" or "hourly"',
     LOGIN: 'a user name, like "deploy"',
+    EVENTS: 'letters of notify-keyspace-events, like "Ex"',
+    EXTENSION: 'the name of an extension, like "vector"',
+    LOCALE: 'a language with a hyphen before its region, like "en-US"',
 }
 """Every pattern here in words."""
 
