@@ -82,6 +82,7 @@ def reads_of(run: dict[str, Any]) -> dict[str, Any]:
 
 
 def test_without_the_key_the_drill_finds_stale_reads_on_delayed_replicas(trio: LabSite) -> None:
+    trio.await_verdict()
     target = drill_target(trio.session)
     (drill,) = selected_drills(["consistent-reads"], target)
     assert drill not in selected_drills(["all"], target)
