@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from tests.lab.django_projects import run_tool
-from tests.lab.podman import INSTALL, build_base, build_python
+from tests.lab.podman import build_python
 from tests.sites import ROOT
 
 RECIPES, APPS = ROOT / "docs/recipes/frameworks", Path(__file__).with_name("apps")
@@ -32,7 +32,6 @@ def host(name: str) -> str:
 def write_projects(folder: Path) -> None:
     """Needs podman."""
     build_python(folder)
-    build_base("docker.io/library/node:20-slim", folder, f"{INSTALL} nodejs npm")
     generate = ["podman", "build", f"--output=type=local,dest={folder / 'rails'}", f"--file={APPS}/rails.Dockerfile"]
     subprocess.run([*generate, APPS], check=True)
     for name in DJANGO:
