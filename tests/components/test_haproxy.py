@@ -39,8 +39,8 @@ def test_a_backup_and_a_weight_are_said() -> None:
     site = changed(site, "web1", replace(site.by_name["web1"], weight=200))
     site = changed(site, "web2", replace(site.by_name["web2"], backup=True))
     assert servers(config(site)) == {
-        "web1": "10.0.0.21:8443 weight 200 tcp-ut 5s",
-        "web2": "10.0.0.22:8443 weight 100 tcp-ut 5s backup",
+        "web1": "10.0.0.21:8443 weight 200 tcp-ut 7s",
+        "web2": "10.0.0.22:8443 weight 100 tcp-ut 7s backup",
     }
 
 
@@ -48,7 +48,7 @@ def test_visitors_stay_on_one_server_only_when_asked() -> None:
     assert "cookie" not in config(balanced(sticky=False))
     text = config(balanced(sticky=True))
     assert "    cookie colonnade insert indirect nocache httponly secure attr SameSite=Lax\n" in text
-    assert servers(text)["web2"] == "10.0.0.22:8443 weight 100 tcp-ut 5s cookie web2"
+    assert servers(text)["web2"] == "10.0.0.22:8443 weight 100 tcp-ut 7s cookie web2"
 
 
 def test_limits_are_the_ones_asked_for() -> None:
@@ -85,7 +85,7 @@ def test_recent_requests_are_read_from_the_ring_that_they_are_logged_to() -> Non
 def test_ipv6_addresses_stand_in_brackets() -> None:
     site = example("guestbook")
     site = changed(site, "web1", replace(site.by_name["web1"], address="fd00::21"))
-    assert servers(config(site))["web1"] == "[fd00::21]:8443 weight 100 tcp-ut 5s"
+    assert servers(config(site))["web1"] == "[fd00::21]:8443 weight 100 tcp-ut 7s"
 
 
 def test_every_balancer_has_the_same_configuration() -> None:
