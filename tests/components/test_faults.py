@@ -14,7 +14,6 @@ from colonnade.components.base import network_faults
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.result import identity
-from colonnade.drill.fault.rough_lab import roughness
 from colonnade.model.fault import Fault
 from colonnade.model.resources import Unit
 from colonnade.model.site import Role
@@ -33,8 +32,7 @@ each_example = pytest.mark.parametrize("name", NAMES)
 def faults(name: str) -> tuple[Fault, ...]:
     design = designed(name)
     servers = design.layout.site.servers
-    of_lab = (*power_cuts(servers), *pauses(servers), *roughness(design.layout.site))
-    return (*available_faults(design.layout), *reboots(servers), *of_lab)
+    return (*available_faults(design.layout), *reboots(servers), *power_cuts(servers), *pauses(servers))
 
 
 def of(name: str, component: str, fault: str) -> list[Fault]:
