@@ -67,6 +67,7 @@ def as_html(campaign: Campaign) -> str:
             words=words,
             summary=summary,
             unnoticed=named("balancer-deaf").window,
+            lost=named("balancer-lost").window,
             moved=named("address-moved").window,
             strip=strip,
             Verdict=Verdict,
