@@ -46,7 +46,7 @@ def test_servers_that_get_out_through_the_balancers_cannot_do_so_before_the_firs
 )
 def test_nat_gives_no_name_server(design: Design, name_servers: tuple[str, ...], start: str) -> None:
     """Hetzner sets none on a server without a public address."""
-    error = "W: Failed to fetch http://deb.debian.org/debian  Temporary failure resolving 'deb.debian.org'"
+    error = "W: Failed to fetch http://mirror.example.com/debian  Temporary failure resolving 'mirror.example.com'"
     (finding,) = findings(design, s1=healthy(design.layout.site, "s1", packages=error, name_servers=name_servers))
     assert finding.startswith(start)
 
