@@ -19,7 +19,7 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
-from colonnade.operations.site_state import SiteState, log_warnings, read_site_state, require_room
+from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_room
 from colonnade.spec.environments import LAB
 
 
@@ -46,21 +46,23 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
             log(f"warning: {error}")
         if plan.changes and (error := stale_spec_error(session.loaded, state.history)):
             log(f"warning: {error}")
+        warnings = await read_warnings(session, state)
     if session.loaded.environment != LAB:
         serving = not any(change.component == "haproxy" for change in plan.changes)
         for problem in await challenge_problems(session.site, session.vault, serving=serving):
             log(f"warning: {problem}")
-    show(session, state, plan, output, perf_counter() - started)
+    show(session, state, plan, warnings, output, perf_counter() - started)
     if state.failures:
         return Exit.UNREACHABLE
     return Exit.CHANGES_PENDING if plan.changes and exit_code else Exit.OK
 
 
-def show(session: Session, state: SiteState, plan: Plan, output: str, seconds: float) -> None:
+def show(session: Session, state: SiteState, plan: Plan, warnings: list[str], output: str, seconds: float) -> None:
     """Prints a plan; servers that did not answer are named on standard error."""
     for error in state.failures.values():
         log(f"error: {error}")
-    log_warnings(session, state)
+    for warning in warnings:
+        log(f"warning: {warning}")
     if output == "json":
         print_json(as_document(session.site, plan, state.failures))
         return

@@ -106,5 +106,5 @@ async def _fired(target: DrillTarget, seconds: float) -> set[str] | None:
     command = curl(target.layout, monitor, [query(FIRED.format(always=ALWAYS, seconds=round(seconds)))])
     async with open_fleet((monitor,), target.site.access) as fleet:
         answers, _ = await fleet.run_on(lambda remote: remote.run(command))
-    series = samples(answers[monitor.name][1].decode(errors="replace")) if answers else None
+    series = samples(answers[monitor.name].text) if answers else None
     return None if series is None else {sample.labels["alertname"] for sample in series}

@@ -21,7 +21,7 @@ from colonnade.observe.bucket import bucket_error
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
 from colonnade.operations.session import Session
-from colonnade.operations.site_state import SiteState, log_warnings, read_site_state, require_all, require_room
+from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_all, require_room
 from colonnade.release.fetch_programs import fetch_programs
 from colonnade.spec.secrets.store import store_vault
 
@@ -50,7 +50,7 @@ async def apply(
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
             untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
-            _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
+            await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
             async with lock_site(session, state.fleet, "apply", record="apply"):
                 if not yes:
                     await _require_same(session, plan)
@@ -68,8 +68,9 @@ def _require_current(session: Session, state: SiteState, overwrite: bool) -> Non
         session.log(f"warning: {error.detail}")
 
 
-def _confirm(session: Session, state: SiteState, preview: Preview, yes: bool) -> None:
-    log_warnings(session, state)
+async def _confirm(session: Session, state: SiteState, preview: Preview, yes: bool) -> None:
+    for warning in await read_warnings(session, state):
+        session.log(f"warning: {warning}")
     if yes:
         session.operator.show_summary(preview.plan)
     else:

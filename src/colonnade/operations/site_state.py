@@ -49,8 +49,6 @@ class SiteState:
     removals: tuple[Removal, ...]
     spec: str
     """Digest of what the spec says."""
-    notes: tuple[str, ...] = ()
-    """Where the databases differ from the spec, and stay so."""
 
     @property
     def history(self) -> History:
@@ -66,14 +64,17 @@ class SiteState:
         return replace(plan, changes=changes, last_apply=last_apply(self.actual, self.spec))
 
 
-def log_warnings(session: Session, state: SiteState) -> None:
-    """Certificates that browsers refuse, apps that do not serve meanwhile, and defaults that change."""
-    for problem in doubtful_certificates(session.loaded, session.vault):
-        session.log(f"warning: {problem.error(session.loaded.positions)}")
-    for text in (*moved_workers(state.design.layout, state.actual), *state.notes):
-        session.log(f"warning: {text}")
-    if change := failover_default_change(session.site, state.actual):
-        session.log(f"warning: {change}")
+async def read_warnings(session: Session, state: SiteState) -> list[str]:
+    """Certificates that browsers refuse, apps that do not serve meanwhile, databases that stay as they are, and
+    defaults that change."""
+    layout, certificates = state.design.layout, doubtful_certificates(session.loaded, session.vault)
+    change = failover_default_change(session.site, state.actual)
+    return [
+        *(str(problem.error(session.loaded.positions)) for problem in certificates),
+        *moved_workers(layout, state.actual),
+        *await database_notes(layout, state.fleet, state.actual),
+        *([change] if change else []),
+    ]
 
 
 @asynccontextmanager
@@ -100,7 +101,6 @@ async def read_site_state(session: Session) -> AsyncIterator[SiteState]:
             transition,
             plan_removals(transition, target, actual),
             session.loaded.digest,
-            await database_notes(target.layout, fleet, actual),
         )
 
 

@@ -36,14 +36,14 @@ class Migration:
         """Waits for a migration that an earlier deploy left running. UserError if its state is unknown."""
         intent = app_state.intent
         if intent and intent.migrating_on:
-            self._require_told(app_state, intent)
+            self._require_known(app_state, intent)
         for state in app_state.all:
             if state.migrating and intent:
                 self.log(f"{state.server.name} is still migrating to {intent.target}: waiting for it")
                 await self._follow(state.server, intent.target, self.servers.app.migrate_limit, start=False)
                 await self._forget_plans()
 
-    def _require_told(self, app_state: AppState, intent: Intent) -> None:
+    def _require_known(self, app_state: AppState, intent: Intent) -> None:
         away = intent.migrating_on not in {state.server.name for state in app_state.all}
         left = intent.migrating_until - time.time()
         if away and left > 0:
@@ -96,7 +96,7 @@ class Migration:
     async def _forget_plans(self) -> None:
         """The pools' connections have statements that were prepared for the tables as they were."""
         names = [server.name for server in self.servers.apps]
-        await self.servers.fleet.require(RECONNECT, "PgBouncer could not be told to reconnect", names)
+        await self.servers.fleet.require(RECONNECT, "PgBouncer could not reconnect", names)
 
     async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> Any:
         """Until it has ended."""

@@ -11,7 +11,6 @@ from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.session_logins import SessionLogin, session_logins
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
-from colonnade.components.shared import timeouts
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
@@ -159,7 +158,6 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         one_primary_lua=ONE_PRIMARY_LUA,
         replicas_lua=REPLICAS_LUA,
         sessions_lua=SESSIONS_LUA,
-        timeouts=timeouts,
         web=site.option(NginxOptions),
         socket=SOCKET,
         drained=DRAINED,
@@ -190,7 +188,6 @@ def barrier_script(databases: int) -> str:
         confirmations=confirming_servers(databases),
         position_sockets=POSITION_SOCKETS,
         patience=QUEUE_SECONDS,
-        timeouts=timeouts,
     )
 
 
@@ -209,9 +206,7 @@ def common_resources(
     yield Directory(FOLDER)
     settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
     for script in SCRIPTS:
-        yield File(
-            script, render("endpoints", script, timeouts=timeouts, socket=SOCKET, has_barrier=bool(barrier), **settings)
-        )
+        yield File(script, render("endpoints", script, socket=SOCKET, has_barrier=bool(barrier), **settings))
     if barrier:
         yield File(BARRIER_LUA, barrier)
     login_script = render("endpoints", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)

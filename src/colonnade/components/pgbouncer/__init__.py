@@ -10,7 +10,13 @@ from colonnade.components.pgbouncer.programs import end_revoked
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
-from colonnade.components.shared.postgres_clients import Client, app_logins, client_certificate
+from colonnade.components.shared.postgres_clients import (
+    PRIMARY_PORT,
+    REPLICA_PORT,
+    Client,
+    app_logins,
+    client_certificate,
+)
 from colonnade.components.shared.postgres_connections import budgets
 from colonnade.components.shared.postgres_options import PatroniOptions
 from colonnade.components.shared.programs import program
@@ -52,6 +58,8 @@ def config(layout: Layout, path: str) -> str:
         path,
         site=site,
         db_name=site.role_name(Role.DB),
+        primary_port=PRIMARY_PORT,
+        replica_port=REPLICA_PORT,
         budgets=budgets(layout),
         ends_idle_transactions="idle_in_transaction_session_timeout" not in site.option(PatroniOptions).settings,
         tls=layout.certificate("pgbouncer", layout.with_role(Role.APP)[0]),

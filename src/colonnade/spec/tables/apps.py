@@ -8,19 +8,16 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.components.shared.web_options import BODY_SIZE
-from colonnade.components.valkey.options import MEMORY, Policy
 from colonnade.model.option_values import Region, SecretName, wrong_value
+from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (
     APP_NAME,
     BUCKET,
     CALENDAR,
     CALLABLE,
     DISK_SIZE,
-    EVENTS,
-    EXTENSION,
     FOLDER,
     IMAGE_PATH,
-    LOCALE,
     PREFIX,
     SIZE,
     URL_FOLDER,
@@ -76,51 +73,6 @@ class JobTable(Table):
         description="when, as systemd.time(7) has it; UTC where it names no other zone",
     )
     limit: int = Field(default=86400, ge=1, le=31 * 86400, description="seconds after which a run is ended")
-
-
-class CacheTable(Table):
-    """Where the application's Valkey differs from `[cache]`."""
-
-    max_memory: str | None = Field(
-        default=None, pattern=MEMORY, examples=["256mb"], description="an equal share of the site's when not set"
-    )
-    policy: Policy | None = Field(
-        default=None, description="what is dropped when memory is full; as in [cache] when not set"
-    )
-    queue: bool = Field(
-        default=False, description="it keeps jobs there: no key is ever dropped, and writes fail when memory is full"
-    )
-    notifications: str | None = Field(
-        default=None,
-        pattern=EVENTS,
-        examples=["Ex"],
-        description="keyspace notifications, as Valkey's notify-keyspace-events",
-    )
-
-
-class DatabaseTable(Table):
-    """The application's database in PostgreSQL."""
-
-    pool: Literal["session", "transaction"] = Field(
-        default="transaction",
-        description="DATABASE_URL of workers and processes: a connection of their own, or one for each transaction",
-    )
-    connections: int | None = Field(
-        default=None,
-        ge=10,
-        le=5000,
-        examples=[120],
-        description="most connections to PostgreSQL, pooled ones included; a share of max_connections when not set",
-    )
-    extensions: tuple[Annotated[str, Field(pattern=EXTENSION)], ...] = Field(
-        default=(), examples=[["vector", "postgis"]], description="extensions that the site installs and creates"
-    )
-    locale: str | None = Field(
-        default=None,
-        pattern=LOCALE,
-        examples=["en-US"],
-        description="ICU locale by which a new database sorts text; by code point when not set",
-    )
 
 
 class UploadsTable(Table):
