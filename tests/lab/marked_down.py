@@ -1,6 +1,6 @@
-"""Runs on an app server: a HAProxy with the site's sessions.lua, whose only server is marked down.
+"""Runs on an app server: a HAProxy with the site's sessions.lua, whose primary is replaced.
 
-Prints a word for each client that is disconnected. It fails if one is still connected after 20 s.
+Prints for each client whether it is disconnected or answered. It fails if one still waits after 20 s.
 """
 
 import socket
@@ -12,18 +12,23 @@ from pathlib import Path
 
 CONFIG = """global
     stats socket {folder}/admin level admin
+    lua-load /etc/colonnade/endpoints/wait.lua
     lua-load /etc/colonnade/endpoints/sessions.lua
 defaults
     mode tcp
-    timeout connect 1s
+    timeout connect 4s
     timeout client 1h
     timeout server 1h
     option redispatch 1
-listen primary
+listen sessions-app
     bind {folder}/primary
-    tcp-request content lua.connecting primary
+    tcp-request content lua.connecting sessions-app 4
     tcp-response content lua.connected
     server db1 127.0.0.1:{port} check port 22 inter 1h
+    server db2 unix@{folder}/successor disabled
+listen successor
+    bind {folder}/successor
+    mode http
 """
 
 
@@ -42,9 +47,10 @@ def mark_down(folder: str, count: int) -> None:
     clients = []
     for _ in range(count):
         clients.append(connect(f"{folder}/primary"))
-        clients[-1].sendall(b"hello")
+        clients[-1].sendall(b"hello\n")
         time.sleep(0.2)
-    connect(f"{folder}/admin").sendall(b"set server primary/db1 health down\n")
+    admin = connect(f"{folder}/admin")
+    admin.sendall(b"set server sessions-app/db1 health down; enable server sessions-app/db2\n")
     for client in clients:
         print("answered" if client.recv(1) else "disconnected")
 

@@ -31,7 +31,9 @@ def test_requests_do_not_wait_for_each_closed_connection(guestbook: LabSite) -> 
 
 
 def fill_pools(site: LabSite) -> None:
-    """A pool grows while its queries wait."""
+    """A pool grows while its queries wait. A paused PgBouncer takes logins only if it has seen its server."""
+    for _ in range(4 * len(APPS)):
+        seconds_to_read(site)
     with ThreadPoolExecutor(6 * POOL) as threads, paused(site):
         reads = [threads.submit(seconds_to_read, site) for _ in range(6 * POOL)]
         until(lambda: all(clients(site, app) > POOL for app in APPS), "the pools do not grow", 15)

@@ -3,28 +3,26 @@
 -- HAProxy 3.0 then leaves the client of a connection that is still being made without an answer, and PgBouncer makes
 -- no other for 60 s. So this waits until none is being made.
 local NO_PRIMARY_SECONDS = 25
+local POLL_MILLISECONDS, MARGIN_SECONDS = 20, 0.1
 
--- An attempt ends after `timeout connect`, and no new one goes to a server that is down.
-local WAIT_MILLISECONDS, POLL_MILLISECONDS = 1100, 20
--- Four attempts, with a second between them. One that failed is never reported.
-local LONGEST_CONNECT_SECONDS = 8
-
--- Entries go with the streams that hold their keys.
+-- Entries go with the streams that hold their keys. One whose connection failed is never reported.
 local connecting = setmetatable({}, { __mode = "k" })
 
-core.register_action("connecting", { "tcp-req" }, function(txn, backend)
-    local attempt = { backend = backend, since = core.now().sec }
+core.register_action("connecting", { "tcp-req" }, function(txn, backend, timeout)
+    local attempt = { backend = backend, since = now(), timeout = tonumber(timeout) }
     connecting[attempt] = true
     txn:set_priv(attempt)
-end, 1)
+end, 2)
 
 core.register_action("connected", { "tcp-res" }, function(txn)
     connecting[txn:get_priv()] = nil
 end)
 
-local function is_connecting(backend)
+-- An attempt ends after `timeout connect`, and no new one goes to a server that is down.
+local function is_connecting(backend, down_since)
     for attempt in pairs(connecting) do
-        if attempt.backend == backend and core.now().sec - attempt.since <= LONGEST_CONNECT_SECONDS then
+        local ends = down_since + attempt.timeout + MARGIN_SECONDS
+        if attempt.backend == backend and attempt.since <= down_since and now() < ends then
             return true
         end
     end
@@ -43,18 +41,15 @@ local function watch(backend, server)
             if server:get_cur_sess() == 0 then
                 return
             end
-            local since = core.now().sec
+            local since = now()
             if backend == "primary" then
                 -- Running transactions go on. New ones wait for a primary, instead of for this server.
                 core.register_task(reconnect_pgbouncer, "all")
             end
-            while core.backends[backend]:get_srv_act() == 0 and core.now().sec - since < NO_PRIMARY_SECONDS do
+            while core.backends[backend]:get_srv_act() == 0 and now() - since < NO_PRIMARY_SECONDS do
                 core.msleep(POLL_MILLISECONDS)
             end
-            for _ = 1, WAIT_MILLISECONDS / POLL_MILLISECONDS do
-                if not is_connecting(backend) then
-                    break
-                end
+            while is_connecting(backend, since) do
                 core.msleep(POLL_MILLISECONDS)
             end
             if change == changes then

@@ -49,7 +49,8 @@ end
 -- apart: a query must not wait for a dead primary while another one is there already.
 local asking, answered = {}, {}
 
-local function now()
+-- The other scripts call it too.
+function now()
     local time = core.now()
     return time.sec + time.usec / 1000000
 end
