@@ -1,4 +1,4 @@
-"""`[balance]`: how the edge spreads requests and what it refuses."""
+"""`[balance]`: how the load balancers spread requests, and what they refuse."""
 
 from __future__ import annotations
 
