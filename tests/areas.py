@@ -73,6 +73,7 @@ AREAS = {
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
+    "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions spec/placement"),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
         "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",

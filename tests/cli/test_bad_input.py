@@ -117,9 +117,10 @@ def test_a_requirement(site: Site, tmp_path: Path, line: str, said: str) -> None
         (
             ALL,
             "all=2",
-            "colonnade.toml:5:2: servers: fewer than three servers; nothing was changed\n"
-            "  try: add one: with three, any one of them may be lost",
+            "colonnade.toml:5:2: servers: two servers survive no more than one: a vote on the primary would need both; "
+            "nothing was changed\n  try: keep one, or add a third: then any one of them may be lost",
         ),
+        (ALL, "all=1", "all: a site of 3 servers cannot shrink to one; nothing was changed\n  try: keep three"),
         (
             TIERS + VOTERS,
             "etcd=2",

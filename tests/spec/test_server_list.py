@@ -119,5 +119,5 @@ def test_names_that_a_spec_cannot_have_are_changed() -> None:
 
 
 def test_two_servers_are_no_site() -> None:
-    with pytest.raises(UserError, match="2 servers with an address were found, and a site has three or more"):
+    with pytest.raises(UserError, match="2 servers with an address were found, and a site has one, or three or more"):
         suggested("a 10.0.0.1\nb 10.0.0.2\n")

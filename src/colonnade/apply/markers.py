@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from colonnade.components.valkey import WITHOUT_MAJORITY
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, RETIRE, Change
-from colonnade.model.recovery import HAS_DATABASE, LOST
+from colonnade.model.recovery import HAS_DATABASE, LOST, ONLY_SERVER
 from colonnade.model.site import Role, Site
 
 
@@ -19,10 +19,14 @@ def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]
         if HAS_DATABASE not in actual[server.name].markers:
             step = {"op": "marker", "path": HAS_DATABASE, "present": True, "then": None}
             yield Change(server.name, phase, "add", HAS_DATABASE, step=step)
-        if LOST in actual[server.name].markers and len(reached) == len(site.servers):
-            then = WITHOUT_MAJORITY if server.has(Role.CACHE) else None
-            step = {"op": "marker", "path": LOST, "present": False, "then": then}
-            yield Change(server.name, RETIRE, "remove", LOST, "none, all servers are there again", step=step)
+        if len(site.servers) == 1 and ONLY_SERVER not in actual[server.name].markers:
+            step = {"op": "marker", "path": ONLY_SERVER, "present": True, "then": None}
+            yield Change(server.name, PREPARE, "add", ONLY_SERVER, step=step)
+        for path in (LOST, ONLY_SERVER) if len(reached) == len(site.servers) > 1 else ():
+            if path in actual[server.name].markers:
+                then = WITHOUT_MAJORITY if server.has(Role.CACHE) else None
+                step = {"op": "marker", "path": path, "present": False, "then": then}
+                yield Change(server.name, RETIRE, "remove", path, "none, all servers are there", step=step)
 
 
 def has_had_database(actual: Mapping[str, Actual]) -> bool:

@@ -12,10 +12,13 @@ from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
 from colonnade.apply.older_sites.shared_cache import convert_shared_cache
 from colonnade.apply.unit_changes import removed_units, unit_changes
+from colonnade.components import discover
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.plan import PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, User
+
+NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
 
 
 def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
@@ -34,8 +37,15 @@ def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
     changes += missing_state_files(design.layout.site, actual)
     changes += marker_changes(design.layout.site, actual)
     marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)
+    if len(design.servers) == 1:
+        marked = tuple(replace(c, effect=NO_OTHER_SERVER) if _stops_requests(c) else c for c in marked)
     plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (RETIRE,)), marked)
     return convert_shared_cache(plan, design.layout, actual)
+
+
+def _stops_requests(change: Change) -> bool:
+    component = discover().get(change.component)
+    return bool(change.stops and not change.first and component and (component.survives or component.needed_by))
 
 
 def _first(change: Change, actual: Actual) -> bool:

@@ -6,12 +6,13 @@ from collections.abc import Mapping
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
 from colonnade.apply.markers import has_had_database
+from colonnade.apply.members import known_members
 from colonnade.components.patroni.probes import UNIT
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.resources import Unit
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Site
 
 
 def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> None:
@@ -32,6 +33,19 @@ def require_database_known(design: Design, actual: Mapping[str, Actual]) -> None
     if away and not has_member and not has_had_database(actual) and len(away) < len(members):
         problem = "cannot be reached and may have the site's database, which no other server has; nothing was changed"
         raise UserError(" and ".join(away), problem, "bring it back first", exit_code=Exit.UNREACHABLE)
+
+
+def require_voters_stay(site: Site, actual: Mapping[str, Actual]) -> None:
+    """UserError if etcd or the cache would be left with one member, or with none that has their data."""
+    before = known_members(actual).values()
+    if len(site.servers) == 1 < len(before):
+        problem = f"a site of {len(before)} servers cannot shrink to one; nothing was changed"
+        raise UserError("servers", problem, "keep three; if the others are lost for good: colonnade recover")
+    for role in (Role.ETCD, Role.CACHE) if len(before) == 1 else ():
+        (only,) = before
+        if only.name not in (server.name for server in site.with_role(role)):
+            problem = f"has the only copy of {role}'s data, and would lose that role; nothing was changed"
+            raise UserError(only.name, problem, "grow to three first, and move roles afterwards: colonnade scale all=3")
 
 
 def require_free_ports(design: Design, actual: Mapping[str, Actual]) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual, from_answer
 from colonnade.model.document_versions import read_document
-from colonnade.model.recovery import HAS_DATABASE, LOST
+from colonnade.model.recovery import MARKERS
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -18,7 +18,7 @@ async def read(fleet: Fleet) -> tuple[dict[str, Actual], dict[str, UserError]]:
 
     async def read_server(remote: Remote) -> Any:
         server = remote.server
-        return await ask(remote, "read", address=server.address, public=server.public, markers=(HAS_DATABASE, LOST))
+        return await ask(remote, "read", address=server.address, public=server.public, markers=MARKERS)
 
     answers, failed = await fleet.run_on(read_server)
     # Not above: a failure there means that the server is away, and an apply may go on without it.

@@ -17,6 +17,7 @@ import uvicorn
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components import discover
+from colonnade.components.shared.backup_options import one_server_warning
 from colonnade.dashboard.live_updates import LiveUpdates
 from colonnade.dashboard.refresh import keep_refreshing
 from colonnade.dashboard.routes import application
@@ -58,7 +59,7 @@ async def _serve(session: Session, port: int, browser: bool) -> None:
 
 
 async def _run_together(session: Session, hub: LiveUpdates, web: uvicorn.Server, opened: socket) -> None:
-    shape = make_outline(session.site, discover().values())
+    shape = make_outline(session.site, discover().values(), one_server_warning(session.site))
     async with ssh_source(session.layout()) as source:
         refresh_task = asyncio.create_task(keep_refreshing(hub, shape, source.observation))
         try:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colonnade.components import discover
-from colonnade.components.shared.backup_options import has_own_backups
+from colonnade.components.shared.backup_options import has_own_backups, one_server_warning
 from colonnade.components.shared.postgres_connections import budgets, database_connections
 from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.model.app import App
@@ -36,5 +36,7 @@ def connection_notes(layout: Layout) -> tuple[Note, ...]:
 
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:
+    if warning := one_server_warning(site):
+        return (Note("warning", f"{warning}; `colonnade scale all=3` makes it highly available"),)
     notes = single_points_of_failure(site, discover().values())
     return (*notes, *([SHARED_CA] if vault.shared_ca else []), *([OWN_BACKUPS] if has_own_backups(site) else []))

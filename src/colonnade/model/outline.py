@@ -55,6 +55,8 @@ class Outline:
     clusters: tuple[Cluster, ...]
     components: Mapping[str, tuple[str, ...]]
     """By role: the components that only servers with this role have."""
+    warning: str = ""
+    """What is wrong with the site even while all is well."""
 
     def with_role(self, role: Role) -> tuple[OutlineServer, ...]:
         return tuple(server for server in self.servers if role in server.roles)
@@ -64,7 +66,7 @@ class Outline:
         return tuple(_tier(size, frozenset(healthy.get(size.component, ()))) for size in self.tiers)
 
 
-def make_outline(site: Site, components: Iterable[Component]) -> Outline:
+def make_outline(site: Site, components: Iterable[Component], warning: str = "") -> Outline:
     """Tiers and clusters in the order in which a request meets them."""
     ordered = sorted(
         components, key=lambda component: min((list(Role).index(role) for role in component.roles), default=0)
@@ -77,6 +79,7 @@ def make_outline(site: Site, components: Iterable[Component]) -> Outline:
         tuple(size for component in ordered if (size := _tier_size(site, component))),
         tuple(cluster for component in ordered if (cluster := _cluster(site, component))),
         {str(role): tuple(component.name for component in ordered if role in component.roles) for role in Role},
+        warning,
     )
 
 
@@ -93,6 +96,7 @@ def from_json(data: Mapping[str, Any]) -> Outline:
         tuple(TierSize(**{**tier, "members": tuple(tier["members"])}) for tier in data["tiers"]),
         tuple(Cluster(**cluster) for cluster in data["clusters"]),
         {role: tuple(names) for role, names in data["components"].items()},
+        data.get("warning", ""),
     )
 
 

@@ -10,7 +10,12 @@ from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
 from colonnade.apply.new_bucket import require_bucket
 from colonnade.apply.older_sites.shared_cache import require_same_members
-from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
+from colonnade.apply.preconditions import (
+    require_database_known,
+    require_free_ports,
+    require_supported_debian,
+    require_voters_stay,
+)
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.unfinished_restore import require_no_restore
@@ -43,6 +48,7 @@ async def apply(
         await require_newest(site, session.vault, state.fleet)
         await require_no_restore(site, state.fleet)
         require_database_known(state.design, state.actual)
+        require_voters_stay(site, state.actual)
         plan = state.plan()
         if plan.changes:
             _require_current(session, state, overwrite)

@@ -29,6 +29,8 @@ def place_roles(servers: Sequence[Server], listed: frozenset[Role]) -> tuple[tup
     notes = (_note(role, hosts, before[role]) for role, hosts in chosen.items() if hosts != before[role])
     names = {role: frozenset(host.name for host in hosts) for role, hosts in chosen.items()}
     placed = tuple(_with(server, names) for server in servers)
+    if len(servers) == 1:
+        return placed, ()
     return placed, (*notes, *_advice(servers), *_watch(placed))
 
 

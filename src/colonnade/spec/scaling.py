@@ -182,6 +182,8 @@ def _require_alone(role: str, name: str, listed: Listed) -> None:
 
 def require_enough(before: Site, after: Site) -> None:
     """What the spec's own checks do not refuse: fewer databases than the site's durability was built on."""
+    if len(after.servers) == 1 < len(before.servers):
+        raise _usage(ALL, f"a site of {len(before.servers)} servers cannot shrink to one", "keep three")
     durability = after.option(PatroniOptions).durability
     had, has = (len(site.with_role(Role.DB)) for site in (before, after))
     if durability != "none" and has < min(DURABLE, had):

@@ -43,8 +43,8 @@ class Suggestion:
 def suggest(listing: Listing) -> Suggestion:
     """UserError when there are too few servers for a site."""
     named = _named(listing.servers)
-    if len(named) < LEAST:
-        text = f"{len(named)} servers with an address were found, and a site has three or more"
+    if len(named) in (0, LEAST - 1):
+        text = f"{len(named)} servers with an address were found, and a site has one, or three or more"
         raise UserError("", text, 'a line for each server, like "web1 203.0.113.2"', detail="\n".join(listing.notes))
     roles, notes = _roles(named)
     all_private = all(any(map(is_private, server.addresses)) for server in named.values())
@@ -106,6 +106,8 @@ def _role(name: str, server: ListedServer) -> Role | None:
 
 def _by_number(names: list[str]) -> tuple[dict[str, list[str]], list[str]]:
     """For names that say nothing."""
+    if len(names) == 1:
+        return {EVERY: names}, ["the only server has every role"]
     if len(names) < DATABASES + LEAST:
         return {EVERY: names}, ["every server has every role: any one of them may be lost"]
     front, databases = names[:-DATABASES], names[-DATABASES:]

@@ -22,7 +22,8 @@ def as_text(site: Site, notes: Iterable[Note], findings: Sequence[Finding] | Non
         lines.append("DNS records to set, with a TTL of 60 seconds:")
         lines += [f"  {name:<30} {kind:<4} {address}" for name, kind, address in records]
     lines += [_line(finding) for finding in findings or ()]
-    return "\n".join([*lines, f"{site.name}: the spec is valid; {len(site.servers)} servers{_sum(findings)}"])
+    count = "1 server" if len(site.servers) == 1 else f"{len(site.servers)} servers"
+    return "\n".join([*lines, f"{site.name}: the spec is valid; {count}{_sum(findings)}"])
 
 
 def _line(finding: Finding) -> str:

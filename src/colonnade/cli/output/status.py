@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from colonnade.components import discover
+from colonnade.components.shared.backup_options import one_server_warning
 from colonnade.model.probe import Status
 from colonnade.model.site import Site
 from colonnade.observe.releases import releases_by_app
@@ -28,7 +29,8 @@ SIGNS = {Status.OK: "✓", Status.DEGRADED: "!", Status.DOWN: "✗", Status.UNKN
 
 
 def as_text(site: Site, status: SiteStatus) -> str:
-    lines = [f"{site.name} is {status.verdict}", *(f"  {reason}" for reason in status.reasons), ""]
+    remarks = filter(None, (*status.reasons, one_server_warning(site)))
+    lines = [f"{site.name} is {status.verdict}", *(f"  {remark}" for remark in remarks), ""]
     lines += [_address(site, status, address) for address in site.addresses]
     lines += ["", *_tiers(status), "", *_servers(site, status), "", *_footer(status)]
     return "\n".join(lines).rstrip()

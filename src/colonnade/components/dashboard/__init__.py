@@ -11,6 +11,7 @@ from typing import Any
 from colonnade.components import discover
 from colonnade.components.dashboard.options import DashboardOptions
 from colonnade.components.dashboard.sources import sources
+from colonnade.components.shared.backup_options import one_server_warning
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
@@ -60,7 +61,7 @@ def shared(layout: Layout) -> dict[str, Any]:
     }
     return {
         "host": options.host,
-        "outline": as_json(make_outline(site, discover().values())),
+        "outline": as_json(make_outline(site, discover().values(), one_server_warning(site))),
         "units": layout.monitored_units,
         "users": users,
         "key": vault.derive("dashboard/session").hex(),

@@ -116,6 +116,15 @@ def has_own_backups(site: Site) -> bool:
     return bool(backup_servers(site)) and not site.option(BackupOptions).bucket
 
 
+def one_server_warning(site: Site) -> str:
+    """Empty for a site that has more."""
+    if len(site.servers) > 1:
+        return ""
+    elsewhere = backup_servers(site) and site.option(BackupOptions).bucket
+    backups = "" if elsewhere else ", and without a bucket in [backups] it has no backup elsewhere"
+    return f"one server: the site survives no failure of it{backups}"
+
+
 def backup_servers(site: Site) -> tuple[Server, ...]:
     """The database servers that make backups: two keep their own, so that one can be lost; a bucket is everybody's."""
     options, members = site.option(BackupOptions), site.with_role(Role.DB)

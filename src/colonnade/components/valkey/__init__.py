@@ -31,7 +31,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
-from colonnade.model.recovery import LOST
+from colonnade.model.recovery import LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
 
@@ -108,8 +108,8 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     members = " ".join(member.address for member in layout.with_role(Role.CACHE))
     apps = " ".join(app.name for app in site.apps)
-    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA, "LOST": LOST}
-    yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings)
+    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA}
+    yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings, LOST=LOST, ONLY_SERVER=ONLY_SERVER)
     for path in (DROP_IN, SENTINEL_DROP_IN):
         yield File(path, render("valkey", path, state=STATE))
 

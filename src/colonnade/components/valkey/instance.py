@@ -13,7 +13,7 @@ from colonnade.model import cache
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Unit, User
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Server
 
 ROOT = "/etc/colonnade/valkey"
 ASK = f"{ROOT}/ask"
@@ -46,7 +46,6 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         "server": server,
         "folder": folder,
         "data": data,
-        "members": layout.with_role(Role.CACHE),
         "tls": layout.certificate("valkey", server),
         "users": {name.removeprefix("site-"): name for name in cache.OWN_USERS},
         "hashes": lambda user: hashes(layout, cache.purpose(app, user)),

@@ -36,7 +36,7 @@ PRIVATE = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"
 def notes(site: Site) -> Iterator[Note]:
     """What may be meant, and is a mistake in some networks."""
     if not site.vips and not site.option(HaproxyOptions).front:
-        yield DNS_ONLY
+        yield from [DNS_ONLY] if len(site.servers) > 1 else []
         yield from _private_records(site)
     if site.option(MoverOptions).provider == "hetzner":
         yield HETZNER_TOKEN

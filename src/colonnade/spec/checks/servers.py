@@ -10,7 +10,8 @@ from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.servers import EVERY, PLACEABLE, ServerEntries, ServerEntry
 
 LEAST = 3
-"""Servers of a site: a vote on the primary needs three."""
+"""Servers of a site that survives a loss: a vote on the primary needs three."""
+TWO_SERVERS = "two servers survive no more than one: a vote on the primary would need both"
 
 VOTERS = {Role.ETCD: "etcd members", Role.CACHE: "cache servers"}
 COUNTS = {1: "one", 2: "two", 3: "three", 4: "four", 5: "five", 6: "six"}
@@ -24,11 +25,12 @@ def problems(entries: ServerEntries) -> Iterator[Problem]:
         yield from _one_server(group, entries)
     yield from _shared_addresses(entries)
     yield from _missing_roles(entries)
-    yield from _votes(entries)
+    if len(entries.by_name) == LEAST - 1:
+        yield Problem(("servers",), TWO_SERVERS, "keep one, or add a third: then any one of them may be lost")
+    elif len(entries.by_name) >= LEAST:
+        yield from _votes(entries)
     yield from _active_balancers(entries)
     yield from _balancers_without_public(entries)
-    if len(entries.by_name) < LEAST:
-        yield Problem(("servers",), "fewer than three servers", "add one: with three, any one of them may be lost")
 
 
 def fast_failover(servers: Iterable[Server], requested: bool | None) -> Iterator[Problem]:

@@ -15,6 +15,8 @@ is_pending() {
 former=$(control show-config)
 # `colonnade recover` lets commits go without a replica. `heal` ends that when one streams again.
 case $former in *colonnade_without_replica*) set -- $COMMIT_ALONE ;; esac
+# So does a primary that gets its first replicas: writes would hang until one has copied the database.
+case $former in *"synchronous_mode: false"*) ! grep -q '"synchronous_mode_strict": true' "$DYNAMIC" || set -- $COMMIT_ALONE ;; esac
 control edit-config --force --quiet --replace "$DYNAMIC" "$@"
 is_pending || exit 0
 control restart "$SITE" "$SERVER" --pending --force

@@ -53,6 +53,6 @@ cat "$managed/valkey.conf" "$managed/live.conf" >"$written.new"
 if [ "$primary" != "$ADDRESS" ]; then
     echo "replicaof $primary $(sed -n 's/^tls-port //p' "$managed/valkey.conf")" >>"$written.new"
 fi
-[ ! -e "$LOST" ] || echo "min-replicas-to-write 0" >>"$written.new"
+[ ! -e "$LOST" ] && [ ! -e "$ONLY_SERVER" ] || echo "min-replicas-to-write 0" >>"$written.new"
 chown "valkey-$app:valkey-$app" "$written.new"
 mv "$written.new" "$written"

@@ -7,7 +7,7 @@ here=${0%/*}
 is_down() { "$here/ask-sentinel" SENTINEL PRIMARY "$1" | grep -q s_down; }
 for app in $APPS; do
     needed=$(sed -n 's/^min-replicas-to-write //p' "$here/apps/$app/valkey.conf")
-    [ ! -e "$LOST" ] || needed=0
+    [ ! -e "$LOST" ] && [ ! -e "$ONLY_SERVER" ] || needed=0
     "$here/ask" "$app" CONFIG SET min-replicas-to-write "$needed" >/dev/null
     [ -e "$LOST" ] && is_down "$app" || continue
     for _ in $(seq 30); do

@@ -64,7 +64,8 @@ groups:
 
         - Bring back one server of that tier.
 
-        - If two database servers are lost for good, run `colonnade recover`.
+        - If two database servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`:
+        see Disasters.
 
         - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
   - alert: TierAtMinimum
@@ -779,7 +780,9 @@ groups:
 
         Do:
 
-        - Bring back a majority of the cache servers. The Sentinels then promote one of them within seconds.'
+        - Bring back a majority of the cache servers. The Sentinels then promote one of them within seconds.
+
+        - If they are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
     expr: sum by (app) (redis_instance_info{role="master"}) > 1
     for: 1m

@@ -1,0 +1,50 @@
+"""What a plan says and refuses on a site of one server."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from colonnade.apply.plan import NO_OTHER_SERVER, make_plan
+from colonnade.apply.preconditions import require_voters_stay
+from colonnade.errors import UserError
+from colonnade.model.site import Role
+from tests.apply.machine import Machine
+from tests.apply.world import applied, carry_out, machines, read
+from tests.sites import changed, design_of, example
+
+THREE = replace(example("trio"), vips=())
+ONE = replace(THREE, servers=THREE.servers[:1])
+
+
+def one_server():
+    design = design_of(ONE)
+    world = machines(design)
+    carry_out(make_plan(design, read(world)), world)
+    return world
+
+
+def test_growing_stops_nothing_that_visitors_need():
+    design = design_of(THREE)
+    world = {**one_server(), **{name: Machine(design.servers[name]) for name in "bc"}}
+    require_voters_stay(THREE, read(world))
+    assert {c.component for c in make_plan(design, read(world)).changes if c.stops} == {"alertmanager"}
+
+
+def test_a_restart_is_announced_as_an_interruption():
+    world = one_server()
+    world["a"].manifest["units"]["etcd.service"]["stamps"][0] = "other"
+    assert [change.effect for change in make_plan(design_of(ONE), read(world)).changes] == [NO_OTHER_SERVER]
+
+
+def test_the_only_member_of_etcd_stays_one():
+    first = THREE.servers[0]
+    moved = changed(THREE, "a", replace(first, roles=first.roles - {Role.ETCD}))
+    with pytest.raises(UserError, match="a: has the only copy of etcd's data"):
+        require_voters_stay(moved, read(one_server()))
+
+
+def test_three_servers_do_not_shrink_to_one():
+    with pytest.raises(UserError, match="a site of 3 servers cannot shrink to one"):
+        require_voters_stay(ONE, read(applied("trio")[0]))

@@ -1,0 +1,72 @@
+"""A site starts on one server, grows to three under load, and then survives the loss of the first."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+import pytest
+
+from tests.lab.conftest import example
+from tests.lab.curl import asked
+from tests.lab.database import roles, sql
+from tests.lab.machines import on
+from tests.lab.releases import rewritten
+from tests.lab.sites import LabSite
+from tests.lab.traffic import traffic
+from tests.lab.upgrade.sessions import counted_visits
+from tests.lab.uploaded_files import run
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+
+
+def only_a(site: LabSite) -> None:
+    text = re.sub(r"^vip = .*", "", site.spec.read_text(), flags=re.M)
+    site.spec.write_text(re.sub(r", b = .* }", " }", text).replace("[apps.web]\n", '[apps.web]\nuploads = "media"\n'))
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
+    with example("trio", tmp_path_factory, only_a) as site:
+        yield site
+
+
+def test_one_server_says_what_it_is_and_deploys_without_a_failed_request(site: LabSite) -> None:
+    for command in ("check", "status"):
+        assert "survives no failure of it, and without a bucket" in site.run(command, "-e", "lab").stdout
+    assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+    api = site.spec.parents[1] / "guestbook/guestbook/api.py"
+    with traffic(site) as visitors, rewritten(api, api.read_text().replace('"ok\\n"', '"deployed\\n"')):
+        site.run("deploy", "-e", "lab")
+        assert asked(site, "trio.example.com", "/healthz")[2] == "deployed\n"
+    assert visitors.seen.failures == []
+    site.run("backup", "now", "-e", "lab")
+
+
+def test_it_serves_again_after_a_power_cut(site: LabSite) -> None:
+    site.lab("stop", "a")
+    site.lab("start", "a")
+    site.await_verdict()
+
+
+def test_it_grows_to_three_and_nobody_notices(site: LabSite) -> None:
+    run(site, "a", "sh", "-c", "echo kept >media/photo")
+    with traffic(site) as visitors, counted_visits(site) as visits:
+        print(site.run("scale", "all=3", "-e", "lab", "--yes", timeout=1000).stderr)
+        seen = site.await_verdict()
+    print(f"longest gap between writes: {visitors.seen.longest_gap:.1f} s")
+    assert visitors.seen.failures == []
+    assert visits == list(range(1, len(visits) + 1))
+    assert {tier["alive"] for tier in seen["tiers"].values()} == {3}
+    assert all(tier["can_lose"] for tier in seen["tiers"].values())
+    assert sql(site, roles(site)[0], "SHOW synchronous_standby_names").startswith("ANY 1")
+    assert on(site, "a", "/etc/colonnade/valkey/ask web CONFIG GET min-replicas-to-write").split()[1] == "1"
+    assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+
+
+def test_it_survives_the_loss_of_its_first_server(site: LabSite) -> None:
+    written = sql(site, "a", r"\c web", "SELECT count(*) FROM entries")
+    site.lab("stop", "a")
+    site.await_verdict("degraded")
+    assert sql(site, site.primary("patroni"), r"\c web", "SELECT count(*) FROM entries") == written
+    assert run(site, "b", "cat", "media/photo") == "kept\n"
