@@ -43,7 +43,7 @@ AREAS = {
         "components/app components/pgbouncer observe",
     ),
     "backups": Area(
-        _in("lab/backups", "beside damage dumps restore"),
+        _in("lab/backups", "beside rehearsal damage dumps restore"),
         "components/pgbackrest components/databases/programs/read_dump restore operations/backup operations/restore "
         "operations/import_export operations/database_servers",
     ),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Annotated
 
@@ -11,7 +12,10 @@ import typer
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, lower_priority, open_session, print_json
+from colonnade.cli.output import rehearsal
+from colonnade.errors import Exit
 from colonnade.model.app import App
+from colonnade.operations import rehearse as rehearsing
 from colonnade.operations import deploy as operation
 from colonnade.operations.deploy import Deployed, bundles
 from colonnade.release.build.bundle import Bundle
@@ -22,6 +26,9 @@ ReachableOption = Annotated[
 ]
 AgainOption = Annotated[
     bool, typer.Option("--again", help="start new workers even if nothing has changed since the live release")
+]
+RehearseOption = Annotated[
+    bool, typer.Option("--rehearse", help="only try the migration, on a throwaway copy of the database")
 ]
 VERSION = 1
 
@@ -39,12 +46,15 @@ def deploy(
     app: AppsOption = None,
     reachable: ReachableOption = False,
     again: AgainOption = False,
+    rehearse: RehearseOption = False,
     output: OutputOption = "text",
 ) -> None:
     """Build a release and deploy it, one server at a time. Rolls back if it is unhealthy."""
     session = open_session(file, environment)
     refuse_unanswered(session.loaded.path)
     lower_priority(session)
+    if rehearse:
+        return _rehearse(session, selected_apps(session.site, app), reachable, output)
     deployed = list[Deployed]()
     report = deployed.append if output == "json" else show_deployed
     try:
@@ -54,6 +64,17 @@ def deploy(
         # Also of the apps that are live when the next one fails.
         if output == "json":
             print_json({"version": VERSION, "apps": [asdict(done) for done in deployed]})
+
+
+def _rehearse(session: Session, apps: Sequence[App], reachable: bool, output: str) -> None:
+    built = bundles(session, rehearsing.require_rehearsable(session, apps))
+    results = asyncio.run(rehearsing.rehearse(session, built, reachable=reachable))
+    if output == "json":
+        print_json({"version": VERSION, "rehearsals": [asdict(result) for result in results]})
+    else:
+        print("\n".join(map(rehearsal.as_text, results)))
+    if not all(result.passed for result in results):
+        raise typer.Exit(Exit.FAILED)
 
 
 async def deploy_apps(session: Session, built: list[tuple[App, Bundle]]) -> None:

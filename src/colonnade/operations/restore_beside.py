@@ -22,7 +22,7 @@ async def restore_beside(session: Session, moment: datetime) -> str:
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         backups, past = await read_backups(session.site, fleet), await read_past_restores(fleet)
         require_within(moment, backups, datetime.now(UTC))
-        await _archive(session, fleet)
+        await archive_wal(session, fleet)
         target = target_at(session.site, backups, past, moment)
         await require_all_wal(session.site, fleet, target)
         replica = await find_replica(session, fleet)
@@ -38,7 +38,7 @@ async def end_beside(session: Session) -> None:
         await fleet.run_on(lambda remote: remote.run(f"{ROOT}/beside stop"))
 
 
-async def _archive(session: Session, fleet: Fleet) -> None:
+async def archive_wal(session: Session, fleet: Fleet) -> None:
     """The last minute may be missing in the archive."""
     primary = await find_primary(session, fleet)
     status, _, errors = await primary.run(f"{ROOT}/archive")

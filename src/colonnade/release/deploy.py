@@ -60,6 +60,16 @@ class Releases:
             if not self.again:
                 return None
             bundle = replace(bundle, release=secrets.token_hex(6))
+        record = await self.ship(bundle, state, scratch, sending)
+        async with self._intent(state, "deploy", record) as intent:
+            record["irreversible"] = await Migration(self.servers, self.log).run(state, intent)
+            await self._update(state, intent, self.servers.app.canary if intent.base else 0, judge_pages=True)
+        return bundle.release
+
+    async def ship(
+        self, bundle: Bundle, state: AppState, scratch: Path, sending: AbstractContextManager[UploadProgress]
+    ) -> dict[str, Any]:
+        """Brings the release to the servers, and starts nothing. Returns what they have recorded of it."""
         record: dict[str, Any] = {
             "release": bundle.release,
             "revision": bundle.revision,
@@ -69,16 +79,13 @@ class Releases:
         }
         with sending as sent:
 
-            async def ship(partial: Bundle, server: Server) -> None:
+            async def send(partial: Bundle, server: Server) -> None:
                 await Upload(self.servers, partial, record, scratch, sent, state).run(only=(server,))
 
             cache = self.cache or default_cache()
-            bundle = await Collection(self.servers, self.log, cache, ship, self.again).run(bundle)
+            bundle = await Collection(self.servers, self.log, cache, send, self.again).run(bundle)
             await Upload(self.servers, bundle, record, scratch, sent, state).run()
-        async with self._intent(state, "deploy", record) as intent:
-            record["irreversible"] = await Migration(self.servers, self.log).run(state, intent)
-            await self._update(state, intent, self.servers.app.canary if intent.base else 0, judge_pages=True)
-        return bundle.release
+        return record
 
     async def rollback(self, release: str | None, across: bool) -> str:
         """To a kept release, the one before the live one when none is named; its id."""

@@ -41,7 +41,9 @@ HBA = f"{ROOT}/pg_hba.conf"
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
-PROGRAMS = ("sandbox", "backup", "beside", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
+REHEARSAL_SOCKETS, REHEARSAL_PORT = "/run/colonnade-rehearsal", 5433
+"""Of the copy on which a migration is tried."""
+PROGRAMS = ("sandbox", "backup", "beside", "rehearsal", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 
@@ -49,6 +51,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
     if backup_servers(site):
         clients = (Authority.DATABASE,)
         yield Listener("pgbackrest", "server", server.name, PORT, allow=(Role.DB,), clients=clients)
+        yield Listener("pgbackrest", "rehearsal", server.name, REHEARSAL_PORT, allow=(Role.APP,))
     options = site.option(BackupOptions)
     if options.days and options.bucket and options.port != 443:
         yield OutboundPort("pgbackrest", server.name, options.port)
@@ -82,6 +85,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         SHARED=int(bool(options.bucket)),
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
+        REHEARSAL_PORT=REHEARSAL_PORT,
         # Not the backup's own: this server may lack the library of an extension that was removed since.
         PRELOAD=str(with_preloading(layout.site, layout.site.option(PatroniOptions).settings)[PRELOAD]),
         METRICS=VERIFICATION,

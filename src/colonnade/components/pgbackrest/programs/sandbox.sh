@@ -25,16 +25,17 @@ restore_copy() {
     as_postgres pgbackrest --stanza="$STANZA" --pg1-path="$FOLDER" --archive-mode=off "$@" restore
 }
 
+# start_copy [OPTIONS]: of postgres. A subscription in the copy would take the rows that are meant for the site.
 start_copy() {
     # The site comes first.
     systemd-run --quiet --collect --unit="$UNIT" --uid=postgres --gid=postgres --nice=10 -p CPUWeight=20 -p IOWeight=20 \
         -p RuntimeDirectory="${SOCKET#/run/}" -p KillSignal=SIGINT "$BIN/postgres" -D "$FOLDER" -c listen_addresses= \
         -c unix_socket_directories="$SOCKET" -c hba_file="$HBA" -c ssl=off -c archive_mode=off \
         -c shared_buffers=64MB -c primary_conninfo= -c primary_slot_name= -c synchronous_standby_names= -c fsync=off \
-        -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off \
+        -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off -c max_logical_replication_workers=0 \
         -c max_connections="$(control max_connections)" -c max_worker_processes="$(control max_worker_processes)" \
         -c max_wal_senders="$(control max_wal_senders)" -c max_prepared_transactions="$(control max_prepared_xacts)" \
-        -c max_locks_per_transaction="$(control max_locks_per_xact)"
+        -c max_locks_per_transaction="$(control max_locks_per_xact)" "$@"
 }
 
 # await_copy QUESTION ANSWER: until the copy gives this answer. Fails when it has ended.

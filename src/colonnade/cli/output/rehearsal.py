@@ -1,0 +1,17 @@
+"""The result of `deploy --rehearse` in words."""
+
+from __future__ import annotations
+
+from colonnade.release.rehearsal import LockedTable, Rehearsed
+
+
+def as_text(result: Rehearsed) -> str:
+    verdict = "passed in" if result.passed else "failed after"
+    lines = [f"{result.app}: the migration of {result.release} {verdict} {result.seconds:.1f} s on a copy"]
+    lines += [f"  {_locked(lock)}" for lock in result.locks] or ["  no table was seen locked against reads or writes"]
+    return "\n".join(lines if result.passed else [*lines, result.output.rstrip()])
+
+
+def _locked(lock: LockedTable) -> str:
+    reads = "" if lock.against_reads is None else f", and against reads for {lock.against_reads:.2f} s"
+    return f"{lock.table}: locked against writes for {lock.against_writes:.2f} s{reads}"
