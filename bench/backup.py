@@ -18,8 +18,8 @@ from bench.lab_site import why_not
 from bench.row import Row, at_most, skipped
 from colonnade.cli.common.session import Session, open_session
 from colonnade.components.pgbackrest import ROOT
-from colonnade.components.shared.backup_options import backup_servers
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.pgbackrest.options import backup_servers
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import UserError
 from colonnade.remote.fleet import open_fleet
 

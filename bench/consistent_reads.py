@@ -18,8 +18,8 @@ from bench.lab_site import why_not
 from bench.row import Row, at_most, skipped
 from colonnade.cli.common.session import open_session
 from colonnade.components.app.environment import values
-from colonnade.components.shared.postgres_clients import Client
-from colonnade.components.shared.postgres_options import has_consistent_reads
+from colonnade.components.shared.postgres.clients import Client
+from colonnade.components.shared.postgres.options import has_consistent_reads
 from colonnade.errors import UserError
 from colonnade.model.site import Role
 from colonnade.remote.connection import connect

@@ -16,7 +16,7 @@ from bench.random_failures import random_failure
 from bench.table import SPEC
 from colonnade.cli.common.session import log, open_session
 from colonnade.cli.drill import drill_target
-from colonnade.components.shared.postgres_options import has_fast_failover
+from colonnade.components.shared.postgres.options import has_fast_failover
 from colonnade.drill.campaign import Run, run_with_retries
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.drill.report import recorded

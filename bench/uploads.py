@@ -15,9 +15,9 @@ from bench.command import colonnade
 from bench.lab_site import why_not
 from bench.row import Row, skipped
 from colonnade.cli.common.session import open_session
-from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_unit
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.errors import UserError
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
 from colonnade.remote.fleet import open_fleet
 
 LOCAL = "/var/tmp/colonnade-bench"  # noqa: S108 - the sandbox has one of its own

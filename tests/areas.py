@@ -67,7 +67,7 @@ AREAS = {
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
     "extensions": Area(
         _in("lab/extensions", "extensions valkey"),
-        "components/databases components/shared/postgres_extensions components/valkey/files patch/extensions",
+        "components/databases components/shared/postgres/extensions components/valkey/files patch/extensions",
     ),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
@@ -118,7 +118,7 @@ AREAS = {
     "sessions": Area(
         _in("lab/sessions", "sessions pools migrations"),
         "release/migration onhost/migrate components/app/*migration components/endpoints/*login "
-        "components/shared/postgres_c components/patroni/diagnostics/pooling",
+        "components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),

@@ -9,7 +9,7 @@ from functools import cache
 from pathlib import Path
 
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.design import design
 from colonnade.model.app import Uploads
 from colonnade.model.design import Design

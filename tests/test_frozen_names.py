@@ -13,12 +13,13 @@ import pytest
 from colonnade.apply.new_servers.execute import ROOT
 from colonnade.components import discover
 from colonnade.components.tls.authorities import signer
-from colonnade.model import drain, patch, recovery, revision, textfile
+from colonnade.model import drain, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost import lock, manifest, release_state
 from colonnade.onhost.document_versions import MIGRATIONS
+from colonnade.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
 # Why, and the names.
@@ -106,7 +107,7 @@ STATE = (
     (recovery.LOST, "/etc/colonnade/lost-servers", "A recovered site stops serving."),
     (recovery.UNFINISHED_RESTORE, "/etc/colonnade/unfinished-restore", "An apply starts a partly restored database."),
     (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
-    (patch.BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
+    (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
     (textfile.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),
     (discover()["haproxy"].state_files[0], "/var/lib/colonnade-drained/edge", "Drained web servers get traffic."),
     (discover()["haproxy"].state_files[1], "/var/lib/colonnade-drained/maintenance", "Maintenance ends by itself."),

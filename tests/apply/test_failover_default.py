@@ -6,7 +6,7 @@ import pytest
 
 from colonnade.apply.plan import make_plan
 from colonnade.apply.side_effects import TURNS_OFF, TURNS_ON, failover_default_change
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.actual import Actual
 from colonnade.model.site import Site
 from tests.apply.world import applied, carry_out, machines, read

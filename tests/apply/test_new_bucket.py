@@ -13,7 +13,7 @@ import pytest
 from colonnade.apply import new_bucket
 from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.configuration import CONFIG
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
 from colonnade.observe import bucket as observed
 from colonnade.onhost.try_bucket import signed

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.app.environment import REFERENCES, SET, environment, expanded, unknown, values
-from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.model.app import App
 from tests.sites import VAULT, design_of, example
 

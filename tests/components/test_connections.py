@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from colonnade.components.app.environment import environment, overrides
-from colonnade.components.shared.postgres_clients import Client
-from colonnade.components.shared.postgres_connections import RESERVED, budgets, database_connections
+from colonnade.components.shared.postgres.clients import Client
+from colonnade.components.shared.postgres.connections import RESERVED, budgets, database_connections
 from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.app import Database

@@ -11,7 +11,7 @@ import pytest
 from colonnade.components.endpoints import BARRIER_LUA, CONFIG
 from colonnade.components.positions.programs import position
 from colonnade.components.positions.programs.position import PAGE, SEGMENT, UNKNOWN, Database, may_end_inside_record
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.resources import File
 from colonnade.model.site import Site
 from tests.sites import design_of, example, file_of, with_options, without

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from colonnade.apply.database_notes import differences
-from colonnade.components.shared.postgres_extensions import LIBRARIES, PRELOAD, extensions, with_preloading
+from colonnade.components.shared.postgres.extensions import LIBRARIES, PRELOAD, extensions, with_preloading
 from colonnade.model.app import Database
 from colonnade.model.resources import Package
 from colonnade.model.site import Role, Site

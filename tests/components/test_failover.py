@@ -18,7 +18,7 @@ import pytest
 
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.programs.failover import accepts, can_commit_nothing, voters_for
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
 from tests.failover_model.etcd import Etcd

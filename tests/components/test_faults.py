@@ -11,7 +11,7 @@ from functools import cache
 import pytest
 
 from colonnade.components.base import network_faults
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.result import identity
 from colonnade.model.fault import Fault

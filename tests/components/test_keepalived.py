@@ -12,8 +12,8 @@ from threading import Thread
 import pytest
 
 from colonnade.components.keepalived import CHECK, CONFIG, others, priority
+from colonnade.components.keepalived.moved_connections import MovedConnections, moved_connections
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.moved_connections import MovedConnections, moved_connections
 from colonnade.design import lay_out
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Server, Site, VirtualAddress

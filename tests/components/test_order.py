@@ -15,10 +15,10 @@ from threading import Thread
 import pytest
 from acme import messages
 
+from colonnade.components.public_certificates.names import account_key
 from colonnade.components.public_certificates.programs import order
 from colonnade.components.public_certificates.programs.order import NONCES, retried
 from colonnade.components.shared.private_keys import as_pem
-from colonnade.components.shared.public_certificates import account_key
 from tests.sites import LETSENCRYPT, VAULT
 
 TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}

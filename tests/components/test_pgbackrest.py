@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from colonnade.components.pgbackrest.configuration import BACKUP_CONFIG, CONFIG
-from colonnade.components.shared.backup_options import PASSPHRASE, BackupOptions
+from colonnade.components.pgbackrest.options import PASSPHRASE, BackupOptions
 from colonnade.design.plan_notes import OWN_BACKUPS
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Package

@@ -17,11 +17,11 @@ from cryptography.hazmat.primitives.hashes import SHA256
 
 from colonnade.components.haproxy import CONFIG, CRT_LIST
 from colonnade.components.public_certificates import SETTINGS
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import read_certificate
 from colonnade.components.public_certificates.programs import metrics, order, renew
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.shared.readings import CERTIFICATE_METRIC
 from colonnade.model.probe import Output, Status
-from colonnade.model.public_certificate import METRIC
 from tests.sites import LETSENCRYPT, VAULT, design_of, designed, example, file_of, with_options
 
 NAME = "shop.example.com"
@@ -181,8 +181,8 @@ def test_status_repeats_what_the_ca_said(known: dict[str, object], status: Statu
 def test_metrics_name_the_issuer_and_the_error() -> None:
     known = {"start": 1e9, "end": 2e9, "renewal": 1.7e9, "issuer": 'CN="R3"', "error": "no\tDNS\nrecord"}
     lines = metrics.as_text({NAME: known}).splitlines()
-    assert f'{METRIC}end_timestamp_seconds{{name="{NAME}"}} 2000000000' in lines
-    assert lines[-1] == f'{METRIC}info{{name="{NAME}",issuer="CN=\\"R3\\"",error="no DNS record"}} 1'
+    assert f'{CERTIFICATE_METRIC}end_timestamp_seconds{{name="{NAME}"}} 2000000000' in lines
+    assert lines[-1] == f'{CERTIFICATE_METRIC}info{{name="{NAME}",issuer="CN=\\"R3\\"",error="no DNS record"}} 1'
 
 
 def test_the_account_is_the_same_on_all_load_balancers_and_another_for_another_ca() -> None:

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.shared.backup_options import BackupOptions
-from colonnade.components.shared.web_options import NginxOptions
+from colonnade.components.nginx.options import NginxOptions
+from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.components.uploads.probes import read_mount
 from colonnade.components.uploads.programs.format import environment
 from colonnade.model.app import Bucket, Executable, Uploads

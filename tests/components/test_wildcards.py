@@ -14,9 +14,9 @@ import pytest
 from colonnade.components.haproxy import CRT_LIST
 from colonnade.components.haproxy.host_conditions import is_host, known_hosts
 from colonnade.components.public_certificates import DNS, ROOT, SETTINGS
+from colonnade.components.public_certificates.dns_providers import debian_packages, option_names, provider_names
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.programs.dns_record import reason
-from colonnade.components.shared.certificate_options import CertificateOptions
-from colonnade.components.shared.dns_providers import debian_packages, option_names, provider_names
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Site
 from tests.sites import VAULT, design_of, example, file_of, with_options

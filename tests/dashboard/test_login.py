@@ -13,10 +13,10 @@ from starlette.responses import PlainTextResponse
 from starlette.routing import Route
 from starlette.types import ASGIApp
 
+from colonnade.components.shared.passwords import hashed
 from colonnade.dashboard import login
 from colonnade.dashboard.login import COOKIE, EACH, SECONDS, SESSION_SECONDS, TOGETHER, Attempts, Login, Users
 from colonnade.dashboard.routes import guarded
-from colonnade.model.passwords import hashed
 
 HOST = "status.example.com"
 
@@ -140,6 +140,6 @@ def test_logging_out_takes_the_cookie_away() -> None:
 
 
 def test_passwords_are_hashed_with_their_salt(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("colonnade.model.passwords.COST", 2)
+    monkeypatch.setattr("colonnade.components.shared.passwords.COST", 2)
     assert hashed("a", b"1") == hashed("a", b"1") != hashed("a", b"2")
     assert "right" not in repr(USERS)

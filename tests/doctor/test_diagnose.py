@@ -12,11 +12,11 @@ from urllib.parse import unquote
 
 import pytest
 
+from colonnade.components.exporters.patched import METRIC
 from colonnade.doctor import diagnose as module
 from colonnade.doctor.diagnose import diagnose
 from colonnade.errors import Exit, UserError
 from colonnade.model.finding import Finding
-from colonnade.model.patch import METRIC
 from colonnade.model.site import Role
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from colonnade.components.alertmanager.options import AlertsOptions
+from colonnade.components.exporters.patched import METRIC
 from colonnade.doctor.diagnose import diagnostics_of
 from colonnade.doctor.findings import findings_of
 from colonnade.model.diagnostic import DAY, Diagnostic, Series
-from colonnade.model.patch import METRIC
 from colonnade.model.probe import Output
 from tests.sites import LETSENCRYPT, design_of, example, with_options
 

@@ -7,7 +7,7 @@ from itertools import pairwise
 
 import pytest
 
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.design import lay_out
 from colonnade.drill.applicable import is_applicable, is_promised, keeps_quorum, spares_the_others
 from colonnade.drill.catalogue import CATALOGUE, Drill

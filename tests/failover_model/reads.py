@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from colonnade.components.shared.postgres_options import confirming_servers
+from colonnade.components.shared.postgres.options import confirming_servers
 
 
 class Barrier(NamedTuple):

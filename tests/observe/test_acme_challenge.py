@@ -9,8 +9,8 @@ import dns.name
 import dns.resolver
 import pytest
 
-from colonnade.components.shared.certificate_options import DnsTable
-from colonnade.components.shared.public_certificates import thumbprint
+from colonnade.components.public_certificates.names import thumbprint
+from colonnade.components.public_certificates.options import DnsTable
 from colonnade.model.site import Site, VirtualAddress
 from colonnade.observe.acme_challenge import challenge_problems
 from tests.sites import LETSENCRYPT, VAULT, example, with_options

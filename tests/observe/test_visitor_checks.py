@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.model.site import Site, VirtualAddress
 from colonnade.observe import visitor_checks
 from tests.onhost.bucket import serving

@@ -10,11 +10,12 @@ from pathlib import Path
 from time import time
 from typing import cast
 
-from colonnade.model.patch import BEGUN, METRIC, PATCHED
+from colonnade.components.exporters.patched import METRIC, PATCHED
 from colonnade.model.resources import Task
 from colonnade.model.site import Server
 from colonnade.model.textfile import FOLDER
 from colonnade.patch import marks
+from colonnade.patch.marks import BEGUN
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example

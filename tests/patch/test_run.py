@@ -14,7 +14,6 @@ from colonnade.apply.drain import out_of_service
 from colonnade.apply.drain.out_of_service import IS_CLOSING
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
-from colonnade.model.patch import BEGUN
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Server
 from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
@@ -23,6 +22,7 @@ from colonnade.operations.patch import PatchOutcome, take_turns
 from colonnade.patch import drain, health, read
 from colonnade.patch.connections import Connections
 from colonnade.patch.health import Health
+from colonnade.patch.marks import BEGUN
 from colonnade.patch.server_updates import ServerUpdates, Update
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet

@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.cli.common.session import open_session
 from colonnade.cli.main import VERBS, run
-from colonnade.components.shared.backup_options import PASSPHRASE
+from colonnade.components.pgbackrest.options import PASSPHRASE
 from colonnade.errors import Exit, UserError
 from colonnade.spec import load
 from colonnade.spec.secrets.operator_key import identity

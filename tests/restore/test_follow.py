@@ -8,7 +8,7 @@ from typing import cast
 
 import pytest
 
-from colonnade.components.shared.psql import with_values
+from colonnade.components.shared.postgres.psql import with_values
 from colonnade.errors import UserError
 from colonnade.remote.connection import Remote, Result
 from colonnade.restore.dump_import import Import

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
 from colonnade.observe.backups import Backup
 from colonnade.restore.recovery_target import (

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
 from colonnade.spec import Loaded
 from colonnade.spec.secrets.store import read_vault, set_secret

@@ -15,9 +15,9 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from colonnade.components.haproxy import CRT_LIST
 from colonnade.components.public_certificates.bought import STATE
+from colonnade.components.public_certificates.names import bought_path
 from colonnade.components.public_certificates.probes import read_certificate
 from colonnade.components.shared.private_keys import as_pem
-from colonnade.components.shared.public_certificates import bought_path
 from colonnade.components.tls.authorities import ca_certificate
 from colonnade.errors import UserError
 from colonnade.model.probe import Output

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.app import Process
 from colonnade.model.site import Access, Role
 from colonnade.spec import load, starter

@@ -6,7 +6,7 @@ import pytest
 
 from colonnade.components.patroni.configuration import restart_settings
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
-from colonnade.components.shared.postgres_settings import settings
+from colonnade.components.shared.postgres.settings import settings
 from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.layout import Facts

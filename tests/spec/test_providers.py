@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from colonnade.components.public_certificates.api import provider_settings
+from colonnade.components.public_certificates.options import DnsTable
 from colonnade.components.public_certificates.programs import dns_record
-from colonnade.components.shared.certificate_options import DnsTable
 from tests.sites import VAULT
 from tests.spec.conftest import ALL, APP, HEAD, Loads
 

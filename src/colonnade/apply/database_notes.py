@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Iterator, Mapping
 
-from colonnade.components.databases.roles import SQL, roles_sql
-from colonnade.components.shared.postgres_extensions import LIBRARIES, extensions, extensions_of
-from colonnade.components.shared.postgres_paths import VERSION
-from colonnade.components.shared.psql import psql
+from colonnade.components.databases.api import SQL, roles_sql
+from colonnade.components.shared.postgres.extensions import LIBRARIES, extensions, extensions_of
+from colonnade.components.shared.postgres.paths import VERSION
+from colonnade.components.shared.postgres.psql import psql
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
 from colonnade.model.layout import Layout

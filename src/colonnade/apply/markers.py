@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from colonnade.components.valkey import WITHOUT_MAJORITY
+from colonnade.components.valkey.api import WITHOUT_MAJORITY
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, RETIRE, Change
 from colonnade.model.recovery import HAS_DATABASE, LOST

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from colonnade.components.nftables.api import nat_of
-from colonnade.components.pgbackrest.configuration import CONFIG, bucket_lines
-from colonnade.components.shared.backup_options import BackupOptions, backup_servers
+from colonnade.components.pgbackrest.api import CONFIG, BackupOptions, backup_servers, bucket_lines
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
 from colonnade.apply.markers import has_had_database
-from colonnade.components.patroni.probes import UNIT
+from colonnade.components.patroni.api import UNIT
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from colonnade.components.patroni.guards import FAILOVER_SERVICE
-from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
+from colonnade.components.patroni.api import FAILOVER_SERVICE
+from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site

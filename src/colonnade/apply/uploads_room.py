@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from colonnade.components.shared.backup_options import backup_servers, has_own_backups
-from colonnade.components.shared.psql import psql, with_values
-from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_settings
+from colonnade.components.pgbackrest.api import backup_servers, has_own_backups
+from colonnade.components.shared.postgres.psql import psql, with_values
+from colonnade.components.uploads.api import uploads_settings
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
 from colonnade.model.plan import Plan
 from colonnade.model.scripts import shell_script, sql_script
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 

@@ -10,7 +10,7 @@ import typer
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import log, open_session, print_json
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.operations import backup as operation
 from colonnade.operations.recovery_sheet import confirm_sheet, recovery_sheet

@@ -18,7 +18,7 @@ from colonnade.cli.check import check_apps
 from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.deploy import deploy_apps
-from colonnade.components.shared.public_certificates import ordered_names
+from colonnade.components.public_certificates.api import ordered_names
 from colonnade.lab import front, internet, provider, rough
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package

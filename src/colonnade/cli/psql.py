@@ -11,8 +11,8 @@ import typer
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
-from colonnade.components.pgbackrest import COPY_SOCKETS
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.pgbackrest.api import COPY_SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import UserError
 from colonnade.model.site import Role
 from colonnade.operations.database_servers import find_primary, find_replica

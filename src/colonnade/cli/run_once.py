@@ -9,7 +9,7 @@ import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.run_in_app import AppOption, ServerOption, run_in_app
-from colonnade.components.app.jobs import claim_properties, run_now
+from colonnade.components.app.api import claim_properties, run_now
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.release.run_command import Invocation

@@ -16,8 +16,8 @@ from starlette.responses import HTMLResponse, PlainTextResponse, RedirectRespons
 from starlette.routing import BaseRoute, Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from colonnade.components.shared.passwords import hashed
 from colonnade.dashboard.page import environment
-from colonnade.model.passwords import hashed
 
 COOKIE = "__Host-colonnade"
 SESSION_SECONDS = 12 * 3600

@@ -8,12 +8,11 @@ from typing import Any
 
 from colonnade.components.shared.disks import FREE
 from colonnade.components.shared.generations import active, worker_name
-from colonnade.components.shared.uploaded_files import describe_use
+from colonnade.components.shared.readings import CERTIFICATE_METRIC, describe_certificate, describe_use
 from colonnade.dashboard.snapshot import Link, Load
 from colonnade.dashboard.sources.haproxy_stats import TIERS, endpoint
 from colonnade.model.outline import Outline
 from colonnade.model.probe import Reading, Status
-from colonnade.model.public_certificate import METRIC, describe
 from colonnade.observe.prometheus import Sample
 
 NOW = {
@@ -23,7 +22,7 @@ NOW = {
     "valkey": '{__name__=~"redis_(instance_info|master_link_up)"}',
     "addresses": "node_network_address_info",
     "certificates": "min by (server) (colonnade_certificate_end_timestamp_seconds) - time()",
-    "public": f'{{__name__=~"{METRIC}.+"}}',
+    "public": f'{{__name__=~"{CERTIFICATE_METRIC}.+"}}',
     "releases": "colonnade_release_info",
     "uploads": '{__name__=~"juicefs_(used|total)_space"}',
     "cpu": '100 * (1 - avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[1m])))',
@@ -114,10 +113,10 @@ def _public_certificates(name: str, answers: Answers) -> Iterable[Reading]:
     certificates: dict[str, dict[str, Any]] = {}
     for sample in _server_answers(answers, "public", name):
         certificate = certificates.setdefault(sample.labels["name"], {})
-        key = sample.labels["__name__"].removeprefix(METRIC).removesuffix("_timestamp_seconds")
+        key = sample.labels["__name__"].removeprefix(CERTIFICATE_METRIC).removesuffix("_timestamp_seconds")
         certificate |= sample.labels if key == "info" else {key: sample.value}
     for host, certificate in certificates.items():
-        yield Reading("public_certificates", f"certificate of {host}", *describe(host, certificate))
+        yield Reading("public_certificates", f"certificate of {host}", *describe_certificate(host, certificate))
 
 
 def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answers) -> tuple[dict[str, str], str]:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from colonnade.components import discover
-from colonnade.components.shared.backup_options import has_own_backups
-from colonnade.components.shared.postgres_connections import budgets, database_connections
+from colonnade.components.pgbackrest.api import has_own_backups
+from colonnade.components.shared.postgres.connections import budgets, database_connections
 from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.model.app import App
 from colonnade.model.design import Note

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.haproxy.api import HaproxyOptions
 from colonnade.components.tls.api import issue
 from colonnade.lab import nspawn
 from colonnade.lab.spec import LabSpec

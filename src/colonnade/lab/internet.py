@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.components.tls.api import issue, trusted
 from colonnade.lab import name_server, nspawn
 from colonnade.lab.spec import LabSpec

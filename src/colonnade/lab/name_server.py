@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.public_certificates import ordered_names
+from colonnade.components.public_certificates.api import ordered_names
 from colonnade.model.site import Site, is_ipv6
 from colonnade.spec.lab_site import DNS_KEY
 

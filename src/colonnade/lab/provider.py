@@ -6,7 +6,7 @@ import json
 import shlex
 from pathlib import Path
 
-from colonnade.components.keepalived.options import MoverOptions
+from colonnade.components.keepalived.api import MoverOptions
 from colonnade.lab import host, nspawn
 from colonnade.lab.spec import LabSpec
 from colonnade.model.site import Role, Site

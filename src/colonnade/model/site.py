@@ -198,3 +198,7 @@ def host_port(address: str, port: int | str) -> str:
 
 def addresses(servers: Iterable[Server]) -> tuple[str, ...]:
     return tuple(server.address for server in servers)
+
+
+def apps_with_uploads(site: Site) -> tuple[App, ...]:
+    return tuple(app for app in site.apps if app.uploads)

@@ -5,10 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 
-from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.public_certificates.api import provider_settings
-from colonnade.components.shared.certificate_options import CertificateOptions
-from colonnade.components.shared.public_certificates import ordered_names, thumbprint
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.components.public_certificates.api import (
+    CertificateOptions,
+    ordered_names,
+    provider_settings,
+    thumbprint,
+)
 from colonnade.model.site import Site, host_port, host_under, is_wildcard
 from colonnade.model.vault import Vault
 from colonnade.observe.dns_lookup import look_up

@@ -6,9 +6,8 @@ import json
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from colonnade.components.pgbackrest import INFO, ROOT
-from colonnade.components.shared.backup_options import PASSPHRASE, BackupOptions, backup_servers
-from colonnade.components.shared.postgres_paths import AS_POSTGRES
+from colonnade.components.pgbackrest.api import INFO, PASSPHRASE, ROOT, BackupOptions, backup_servers
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.site import Site
 from colonnade.remote.connection import Remote

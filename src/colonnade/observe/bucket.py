@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import certifi
 
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.haproxy.api import HaproxyOptions
 from colonnade.model.site import Server, Site, is_ipv6
 
 

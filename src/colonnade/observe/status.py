@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from colonnade.components import discover
+from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.model.component import Tier
 from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.probe import PlannedOutage, Reading, Readings, Status
-from colonnade.model.replication import as_primary_sees
 from colonnade.model.site import Site
 from colonnade.observe.releases import mixed_releases
 

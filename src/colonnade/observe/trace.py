@@ -12,7 +12,7 @@ from time import perf_counter, time
 from typing import Any
 from urllib.parse import urlsplit
 
-from colonnade.components.haproxy import RECENT
+from colonnade.components.haproxy.api import RECENT
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe import logs

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import certifi
 
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 

@@ -7,8 +7,8 @@ import ssl
 
 import certifi
 
-from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.model.site import Site, host_under
 from colonnade.observe.dns_lookup import difference, look_up
 from colonnade.observe.external_check import CERTIFICATE_PROBLEMS, TIMEOUT

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from colonnade.components.pgbackrest import ROOT
-from colonnade.components.shared.backup_options import backup_servers
+from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe.backups import Backup, read_backups, read_continuous_since

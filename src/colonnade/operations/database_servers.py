@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from colonnade.components.patroni.probes import role_of
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.patroni.api import role_of
+from colonnade.components.shared.postgres.paths import DATA
 from colonnade.errors import Exit, UserError
 from colonnade.model.probe import Readings
 from colonnade.model.scripts import shell_script

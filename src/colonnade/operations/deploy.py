@@ -9,7 +9,7 @@ from pathlib import Path
 from time import perf_counter
 
 from colonnade.apply.run_metrics import recorded_run
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import silent

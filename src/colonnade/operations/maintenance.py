@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Literal
 
-from colonnade.components.haproxy.maintenance import turn_off, turn_on
+from colonnade.components.haproxy.api import turn_off, turn_on
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.model.site import Role, Site
 from colonnade.operations.opening import open_operation

@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 
 from colonnade.components import discover
 from colonnade.components.alertmanager.api import AlertsOptions
-from colonnade.components.shared.backup_options import BackupOptions, backup_servers
-from colonnade.components.shared.public_certificates import has_public
+from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
+from colonnade.components.public_certificates.api import has_public
 from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.doctor.diagnose import diagnose
 from colonnade.errors import UserError

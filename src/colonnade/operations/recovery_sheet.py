@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from colonnade.components.pgbackrest.configuration import SHEET_KEPT
-from colonnade.components.shared.backup_options import PASSPHRASE, BackupOptions
+from colonnade.components.pgbackrest.api import PASSPHRASE, SHEET_KEPT, BackupOptions
 from colonnade.model.site import Role
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from datetime import UTC, datetime
 
-from colonnade.components.pgbackrest import ROOT
+from colonnade.components.pgbackrest.api import ROOT
 from colonnade.model.site import Role
 from colonnade.observe.backups import read_backups
 from colonnade.operations.database_servers import find_primary, find_replica

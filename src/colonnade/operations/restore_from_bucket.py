@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from colonnade.apply.unfinished_restore import mark_restore
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE

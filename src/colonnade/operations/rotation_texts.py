@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from colonnade.components.shared.backup_options import PASSPHRASE
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.pgbackrest.api import PASSPHRASE
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 from colonnade.spec.secrets.contents import Rotation, Secret

@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from colonnade.apply.new_servers.execute import ROOT
-from colonnade.model.patch import BEGUN
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
 from colonnade.operations import rotation_texts
 from colonnade.operations.session import Session
+from colonnade.patch.marks import BEGUN
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.store import open_contents
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_unit
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.probe import Readings, Status
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.session import Session
 from colonnade.release.transfer_uploads import Transfer

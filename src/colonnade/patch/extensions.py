@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.psql import psql, with_values
+from colonnade.components.shared.postgres.psql import psql, with_values
 from colonnade.model.progress import Report
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role, Site

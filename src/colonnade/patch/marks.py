@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.model.patch import BEGUN, MARK_PATCHED
+from colonnade.components.exporters.api import MARK_PATCHED
 from colonnade.remote.fleet import Fleet
 
+BEGUN = "/var/lib/colonnade-patch"
+"""File on a server from the beginning of its patch until it has succeeded."""
 PROBLEM = "cannot be written to"
 
 

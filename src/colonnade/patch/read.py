@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from typing import Any
 
 from colonnade.model.design import Design
-from colonnade.model.patch import BEGUN
 from colonnade.model.site import Server
+from colonnade.patch.marks import BEGUN
 from colonnade.patch.restarts import packages_of_units, units_to_restart
 from colonnade.patch.server_updates import ServerUpdates, from_answers
 from colonnade.remote.agent import ask

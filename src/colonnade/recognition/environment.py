@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
-from colonnade.components.app.environment import REFERENCES, SET
+from colonnade.components.app.api import REFERENCES, SET
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.interpolation import Unresolved

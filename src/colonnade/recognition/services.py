@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path, PurePosixPath
 
-from colonnade.components.shared.postgres_extensions import OTHER_NAMES, STATISTICS, extensions
+from colonnade.components.shared.postgres.extensions import OTHER_NAMES, STATISTICS, extensions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp

@@ -7,10 +7,9 @@ import shlex
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from colonnade.components import etcd, valkey
-from colonnade.components.patroni import drains
-from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG
-from colonnade.components.patroni.guards import start_command
+from colonnade.components.etcd import api as etcd
+from colonnade.components.patroni.api import COMMIT_ALONE, CONFIG, LINK, WATCH, start_command
+from colonnade.components.valkey.api import WITHOUT_MAJORITY
 from colonnade.model.layout import Layout
 from colonnade.model.recovery import LOST
 from colonnade.model.scripts import shell_script
@@ -42,9 +41,7 @@ class Repair:
             case Action.PROMOTE:
                 # Patroni promotes the member that this key names, unless that is drained.
                 key = shlex.quote(json.dumps({"member": step.servers[0]}))
-                await self._run(
-                    step.servers, f"rm -f {drains.LINK} && {drains.WATCH} && {{ {KV} put failover {key}; }}", step
-                )
+                await self._run(step.servers, f"rm -f {LINK} && {WATCH} && {{ {KV} put failover {key}; }}", step)
             case Action.WITHOUT_REPLICA:
                 await self._run(step.servers, f"{PATRONICTL} edit-config --force --quiet {COMMIT_ALONE}", step)
             case Action.WITHOUT_MAJORITY:
@@ -66,7 +63,7 @@ class Repair:
         for name in step.servers:
             command = f"echo {' '.join(sorted(self.lost))} >{LOST} && sync {LOST}"
             if self.layout.site.by_name[name].has(Role.CACHE):
-                command += f" && {valkey.WITHOUT_MAJORITY} || {{ rm {LOST}; false; }}"
+                command += f" && {WITHOUT_MAJORITY} || {{ rm {LOST}; false; }}"
             await self._run((name,), command, step)
 
     async def _run(self, names: Collection[str], command: str, step: Step) -> None:

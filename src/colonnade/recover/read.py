@@ -8,12 +8,12 @@ from base64 import b64decode
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from colonnade.components import etcd, patroni
-from colonnade.components.etcd.probes import HEALTH_URL
-from colonnade.components.patroni.configuration import POSTGRES_PORT, REST_PORT, rest_url
-from colonnade.components.patroni.probes import PROGRESS
-from colonnade.components.shared.postgres_paths import DATA
-from colonnade.components.shared.psql import psql
+from colonnade.components.etcd import api as etcd
+from colonnade.components.etcd.api import HEALTH_URL
+from colonnade.components.patroni import api as patroni
+from colonnade.components.patroni.api import POSTGRES_PORT, PROGRESS, REST_PORT, rest_url
+from colonnade.components.shared.postgres.paths import DATA
+from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT

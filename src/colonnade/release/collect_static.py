@@ -12,8 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from colonnade.components.app.environment import placeholders
-from colonnade.components.app.sandbox import account, root, unit_properties
+from colonnade.components.app.api import account, placeholders, root, unit_properties
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log

@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from time import monotonic
 
-from colonnade.components.endpoints import GATE_HEADER, gate_password
+from colonnade.components.endpoints.api import GATE_HEADER, gate_password
 from colonnade.components.shared.generations import PLAIN, line_name
 from colonnade.model.app import App
 from colonnade.model.layout import Layout

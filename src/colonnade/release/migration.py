@@ -9,11 +9,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from colonnade.components.app.app_servers import release_command
-from colonnade.components.app.migration_guard import REPORTS, guard_unit
-from colonnade.components.app.sandbox import unit_properties
-from colonnade.components.shared.postgres_clients import Client
-from colonnade.components.shared.reconnect_socket import RECONNECT_SOCKET
+from colonnade.components.app.api import REPORTS, guard_unit, release_command, unit_properties
+from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Server
 from colonnade.release.fleet_state import AppState, Intent

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from importlib import resources
 
-from colonnade.components.app.sandbox import unit_properties
+from colonnade.components.app.api import unit_properties
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import ENTER

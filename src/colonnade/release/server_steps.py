@@ -7,9 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from colonnade.components.app.background import process_units
-from colonnade.components.app.ending import end_command
-from colonnade.components.app.workers import unit
+from colonnade.components.app.api import end_command, process_units, unit
 from colonnade.components.shared.generations import instance
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App

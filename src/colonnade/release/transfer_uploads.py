@@ -12,8 +12,8 @@ from pathlib import Path, PurePosixPath
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from colonnade.components.app.sandbox import account
-from colonnade.components.shared.uploaded_files import uploads_mount
+from colonnade.components.app.api import account
+from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import UploadProgress

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from colonnade.components.app.sandbox import account
+from colonnade.components.app.api import account
 from colonnade.errors import UserError
 from colonnade.model.progress import UploadProgress
 from colonnade.model.site import Role, Server

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from colonnade.apply.drain.execute import drain_servers, without_operator_drains
-from colonnade.components.endpoints import worker_drains
+from colonnade.components.endpoints.api import worker_drains
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
 from colonnade.release.server_steps import AppServers

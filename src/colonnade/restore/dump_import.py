@@ -10,13 +10,11 @@ from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from colonnade.components.databases import APPLY as APPLY_ROLES
-from colonnade.components.databases import READ_DUMP
-from colonnade.components.databases.programs.read_dump import LEFT_OUT, REFUSED
-from colonnade.components.databases.roles import EXTENSIONS
-from colonnade.components.shared.postgres_extensions import CRON, extensions_of
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, IMPORT_DATABASE, SOCKETS
-from colonnade.components.shared.psql import psql, with_values
+from colonnade.components.databases.api import APPLY as APPLY_ROLES
+from colonnade.components.databases.api import EXTENSIONS, LEFT_OUT, READ_DUMP, REFUSED
+from colonnade.components.shared.postgres.extensions import CRON, extensions_of
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE, SOCKETS
+from colonnade.components.shared.postgres.psql import psql, with_values
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, silent

@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Collection, Iterator
 
-from colonnade.components.shared.postgres_extensions import extensions, extensions_of
+from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.errors import UserError
 from colonnade.model.app import App
 

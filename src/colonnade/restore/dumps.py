@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
-from colonnade.components.shared.postgres_extensions import STATISTICS
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.postgres.extensions import STATISTICS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import Exit, UserError
 from colonnade.restore.dump_files import CONTENTS, kind_of
 

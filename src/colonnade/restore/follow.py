@@ -5,8 +5,8 @@ from __future__ import annotations
 import shlex
 from dataclasses import replace
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES
-from colonnade.components.shared.psql import PSQL, psql, with_values
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.components.shared.postgres.psql import PSQL, psql, with_values
 from colonnade.errors import UserError
 from colonnade.model.progress import Log
 from colonnade.model.scripts import sql_script

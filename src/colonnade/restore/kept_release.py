@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from colonnade.components.pgbackrest import ROOT
+from colonnade.components.pgbackrest.api import ROOT
 from colonnade.errors import UserError
 from colonnade.onhost.layers import FOLDER
 from colonnade.release.build.archive import Member, extract

@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 from datetime import datetime
 
-from colonnade.components.pgbackrest.configuration import RESTORES, STATE
+from colonnade.components.pgbackrest.api import RESTORES, STATE
 from colonnade.model.document_versions import read_document
 from colonnade.onhost.document_versions import stamp
 from colonnade.remote.connection import Remote

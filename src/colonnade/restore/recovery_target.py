@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from colonnade.components.shared.backup_options import BackupOptions, backup_servers
+from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Site
 from colonnade.observe.backups import Backup

@@ -7,18 +7,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
 
-from colonnade.components.databases import APPLY as APPLY_ROLES
-from colonnade.components.patroni import RESET
-from colonnade.components.patroni.guards import start_command
-from colonnade.components.patroni.probes import is_unknown, role_of
-from colonnade.components.pgbackrest import ROOT
-from colonnade.components.shared.backup_options import backup_servers
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA
-from colonnade.components.shared.uploaded_files import apps_with_uploads
+from colonnade.components.databases.api import APPLY as APPLY_ROLES
+from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
+from colonnade.components.pgbackrest.api import ROOT, backup_servers
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.progress import Log, server_lines
-from colonnade.model.site import Site
+from colonnade.model.site import Site, apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from colonnade.components.shared.psql import psql
-from colonnade.components.shared.uploaded_files import apps_with_uploads, uploads_unit
+from colonnade.components.shared.postgres.psql import psql
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.model.app import App
 from colonnade.model.scripts import sql_script
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from colonnade.components import discover
-from colonnade.components.app.environment import REFERENCES, unknown
+from colonnade.components.app.api import REFERENCES, unknown
 from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage

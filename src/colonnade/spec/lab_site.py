@@ -7,10 +7,10 @@ from ipaddress import ip_network
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.backup_options import BackupOptions
-from colonnade.components.shared.certificate_options import CertificateOptions, DnsTable
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.components.keepalived.api import MoverOptions
+from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.components.public_certificates.api import CertificateOptions, DnsTable
 from colonnade.model.site import Access, Role, Server, Site, VirtualAddress, is_ipv6
 from colonnade.spec.lab_network import LabNetwork, lab_host_numbers, lab_network
 

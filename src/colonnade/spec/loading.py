@@ -8,9 +8,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
-from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.web_options import NginxOptions
+from colonnade.components.keepalived.api import MoverOptions
+from colonnade.components.nginx.api import NginxOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.catalogue import CATALOGUE, Drill
 from colonnade.drill.fault.available import power_cuts
 from colonnade.drill.judgement.budget import DETECTION_SECONDS, MayFail

@@ -9,7 +9,7 @@ import pytest
 
 from colonnade import lab
 from colonnade.cli.lab import spec_of
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.postgres.paths import DATA
 from colonnade.lab import root_filesystem
 from tests.lab.backups.queries import ask, keys
 from tests.lab.database import PATRONICTL, limited, roles, rows, sql

@@ -7,7 +7,7 @@ import shlex
 import pytest
 
 from colonnade.components.patroni.programs.canary import INTERVAL
-from colonnade.components.shared.postgres_paths import AS_POSTGRES
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until

@@ -14,8 +14,8 @@ from time import sleep, time
 
 import pytest
 
+from colonnade.components.exporters.patched import PATCHED
 from colonnade.errors import Exit
-from colonnade.model.patch import PATCHED
 from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 import pytest
 
 from colonnade.components.endpoints import SOCKET
-from colonnade.components.shared.postgres_clients import PRIMARY_PORT
-from colonnade.components.shared.reconnect_socket import RECONNECT_SOCKET
+from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
+from colonnade.components.shared.postgres.clients import PRIMARY_PORT
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite

@@ -9,7 +9,7 @@ from time import time
 
 import pytest
 
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.postgres.paths import DATA
 from colonnade.onhost.manifest import MANIFEST
 from tests.lab.database import journal, limited, roles, rows, sql
 from tests.lab.machines import on

@@ -16,7 +16,7 @@ from bench.consistent_reads import with_key
 from colonnade.cli.drill import drill_target, selected_drills
 from colonnade.components.positions import NAME as POSITIONS
 from colonnade.components.positions.faults import REPLAY
-from colonnade.components.shared.postgres_clients import PORTS, Client
+from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.drill import campaign
 from colonnade.drill.judgement.verdict import Verdict
 from colonnade.drill.preconditions import require_healthy_site

@@ -9,7 +9,7 @@ from colonnade.apply.drain.plan import drains_of, drains_of_components
 from colonnade.apply.members import known_members, member_order, merge_roles
 from colonnade.apply.plan import make_plan
 from colonnade.components import discover
-from colonnade.components.app.workers import instances, unit
+from colonnade.components.app.api import instances, unit
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.app import App

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 
 from colonnade.apply.drain.execute import drain_servers, wait_until_idle
 from colonnade.apply.safety import stop_objection
-from colonnade.components.app.ending import CLOSING_UNITS, close_connections
+from colonnade.components.app.api import CLOSING_UNITS, close_connections
+from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.progress import Progress
-from colonnade.model.replication import as_primary_sees
 from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.fleet import Fleet

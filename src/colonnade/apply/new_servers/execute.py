@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.app.image_sandbox import adopt_image
-from colonnade.components.app.sandbox import account, restrict_code
+from colonnade.components.app.api import account, adopt_image, restrict_code
 from colonnade.errors import UserError
 from colonnade.model.plan import Change
 from colonnade.model.scripts import shell_script

@@ -11,10 +11,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from colonnade.apply.members import known_members
-from colonnade.components import endpoints
-from colonnade.components.app.sandbox import account
-from colonnade.components.valkey.instance import ASK, DATA
-from colonnade.components.valkey.memory import memory
+from colonnade.components.app.api import account
+from colonnade.components.endpoints import api as endpoints
+from colonnade.components.valkey.api import ASK, DATA, memory
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout

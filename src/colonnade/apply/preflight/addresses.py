@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 
 from colonnade.apply.preflight.facts import ServerFacts
-from colonnade.components.keepalived.options import MoverOptions
+from colonnade.components.keepalived.api import MoverOptions
 from colonnade.model.finding import Finding
 from colonnade.model.site import Role, Server, Site
 from colonnade.spec.checks.networks import is_private

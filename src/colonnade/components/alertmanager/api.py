@@ -1,4 +1,4 @@
-"""What code outside the components may import of this one."""
+"""What other code may import of this component."""
 
 from colonnade.components.alertmanager import CONFIG, PORT, UNIT, config
 from colonnade.components.alertmanager.options import AlertsOptions

@@ -33,7 +33,7 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES, instance
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
-from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render

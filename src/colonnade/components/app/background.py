@@ -14,7 +14,7 @@ from colonnade.components.app.unit_file import Program, unit_file
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import uploads_unit
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.model.app import App, Job, Process
 from colonnade.model.fault import Fault
 from colonnade.model.resources import File, Package, Resource, Unit

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
-from colonnade.components.shared.postgres_clients import PORTS, Client
+from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout

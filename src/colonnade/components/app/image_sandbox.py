@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from colonnade.components.shared.uploaded_files import uploads_folder
+from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.postgres_clients import GUARD, PRIMARY_PORT, Client
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER
+from colonnade.components.shared.postgres.clients import GUARD, PRIMARY_PORT, Client
 from colonnade.components.shared.programs import program
-from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout

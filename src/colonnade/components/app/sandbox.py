@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from colonnade.components.app.image_sandbox import image_properties
-from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
-from colonnade.components.shared.uploaded_files import uploads_folder
+from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
 
 RELEASES = "/srv/colonnade"

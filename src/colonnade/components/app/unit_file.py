@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from colonnade.components.app.sandbox import PATH, RETIRED, WORKERS, apart, environment_path, overrides_path, root
-from colonnade.components.shared.postgres_clients import Client
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import uploads_unit
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.model.app import App
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"

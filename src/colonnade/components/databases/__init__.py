@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
-from colonnade.components.shared.postgres_extensions import extensions, extensions_of
-from colonnade.components.shared.postgres_paths import SOCKETS
+from colonnade.components.shared.postgres.extensions import extensions, extensions_of
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout

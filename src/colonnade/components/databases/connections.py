@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.postgres_clients import GUARD
-from colonnade.components.shared.postgres_connections import budgets
+from colonnade.components.shared.postgres.clients import GUARD
+from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 

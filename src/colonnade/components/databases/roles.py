@@ -7,7 +7,7 @@ import json
 from functools import lru_cache
 
 from colonnade.components.databases.connections import connections_sql
-from colonnade.components.shared.postgres_extensions import extensions_of
+from colonnade.components.shared.postgres.extensions import extensions_of
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout

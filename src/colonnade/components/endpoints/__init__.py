@@ -11,28 +11,28 @@ from colonnade.components.endpoints.options import EndpointsOptions
 from colonnade.components.endpoints.session_logins import SessionLogin, session_logins
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
+from colonnade.components.nginx.api import NginxOptions
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
-from colonnade.components.shared.postgres_clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
-from colonnade.components.shared.postgres_options import confirming_servers
-from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.components.shared.postgres.clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
+from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import apps_with_uploads, file_server_name, mount_port
-from colonnade.components.shared.web_options import NginxOptions
+from colonnade.components.uploads.api import file_server_name, mount_port
+from colonnade.components.valkey.api import HEALTH, purpose
 from colonnade.model.app import App
 from colonnade.model.authority import Authority, trusted_path
-from colonnade.model.cache import HEALTH, purpose
 from colonnade.model.component import Component
 from colonnade.model.drain import Drain
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Certificate, Layout, Listener, Offer
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
 ROOT = "/etc/colonnade/endpoints"
 CONFIG = f"{ROOT}/haproxy.cfg"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from hashlib import sha256
 
-from colonnade.components.shared.postgres_clients import app_logins
+from colonnade.components.shared.postgres.clients import app_logins
 from colonnade.model.layout import Layout
 
 

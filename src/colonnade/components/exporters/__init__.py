@@ -11,17 +11,17 @@ from colonnade.components.exporters.alerts import alerts
 from colonnade.components.exporters.daemons import EXPORTERS, ROOT, VALKEY_PASSWORDS, WEB, Exporter
 from colonnade.components.exporters.diagnostics import diagnostics
 from colonnade.components.exporters.etcd import ETCD, etcd_resources
+from colonnade.components.exporters.patched import MARK_FIRST
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import either
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.components.valkey.api import METRICS, purpose
 from colonnade.model.authority import Authority, trusted_path
-from colonnade.model.cache import METRICS, purpose
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
-from colonnade.model.patch import MARK_FIRST
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, host_port

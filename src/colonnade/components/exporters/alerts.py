@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS
 from colonnade.components.shared.disks import DISKS, FREE
 from colonnade.components.shared.generations import active
 from colonnade.model.layout import Layout
-from colonnade.model.patch import METRIC, OVERDUE_DAYS
 from colonnade.model.rules import AlertRule, Rule, Severity
 
 LOST = """{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. \

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.exporters.full_disks import FREE, read_disks
+from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS, PATCHED
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
-from colonnade.model.patch import METRIC, OVERDUE_DAYS, PATCHED
 from colonnade.model.site import Server
 
 

@@ -6,35 +6,35 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from colonnade.components.haproxy import balancer_health
+from colonnade.components.haproxy import latency_buckets as latency
 from colonnade.components.haproxy.acl_file import make_files
 from colonnade.components.haproxy.alerts import alerts
+from colonnade.components.haproxy.balancer_state import ALIVE_PORT, ENDED
+from colonnade.components.haproxy.balancer_targets import balancer_targets
 from colonnade.components.haproxy.host_conditions import acl, is_host, known_hosts
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.probes import probes
 from colonnade.components.haproxy.proxy_headers import LOOKALIKES
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
-from colonnade.components.shared import latency_buckets as latency
-from colonnade.components.shared.balancer_state import ALIVE_PORT, ENDED
-from colonnade.components.shared.balancer_targets import balancer_targets
-from colonnade.components.shared.bought_certificates import chain_and_key
-from colonnade.components.shared.certificate_options import CertificateOptions
-from colonnade.components.shared.daemon_faults import Daemon, frozen, slowed, stopped, workers_killed
-from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, NOTHING, Backend, Member
-from colonnade.components.shared.haproxy_metrics import VISITOR_METRICS, metrics_path
-from colonnade.components.shared.journals import haproxy_journal
-from colonnade.components.shared.public_certificates import FOLDER as CERTIFICATES
-from colonnade.components.shared.public_certificates import (
+from colonnade.components.nginx.api import NginxOptions
+from colonnade.components.public_certificates.api import FOLDER as CERTIFICATES
+from colonnade.components.public_certificates.api import (
+    CertificateOptions,
     bought_names,
     bought_path,
+    chain_and_key,
     crt_list,
     has_public,
     ordered_names,
     thumbprint,
 )
+from colonnade.components.shared.daemon_faults import Daemon, frozen, slowed, stopped, workers_killed
+from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER, NOTHING, Backend, Member
+from colonnade.components.shared.haproxy_metrics import VISITOR_METRICS, metrics_path
+from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.components.shared.web_options import NginxOptions
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.drain import Drain

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.haproxy.api import ENDED, balancer_targets
 from colonnade.components.keepalived import haproxy_watch, latency_watch, mover
 from colonnade.components.keepalived.alerts import alerts
 from colonnade.components.keepalived.latency_watch import is_latency_watched
+from colonnade.components.keepalived.moved_connections import MARK, TABLE, router_ids
 from colonnade.components.keepalived.mover import is_moved_by_provider
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.probes import probes
-from colonnade.components.shared.balancer_state import ENDED
-from colonnade.components.shared.balancer_targets import balancer_targets
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.haproxy_admin import (
     BACKENDS,
@@ -21,7 +21,6 @@ from colonnade.components.shared.haproxy_admin import (
     NOT_CHECKS,
     nothing_in_flight_anywhere,
 )
-from colonnade.components.shared.moved_connections import MARK, TABLE, router_ids
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model import recovery

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.haproxy.api import ALIVE_PORT
 from colonnade.components.keepalived.haproxy_watch import LOST
 from colonnade.components.keepalived.mover import is_moved_by_provider
-from colonnade.components.shared.balancer_state import ALIVE_PORT
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Listener

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 
+from colonnade.components.keepalived.api import MARK as MOVED_MARK
+from colonnade.components.keepalived.api import MovedConnections, moved_connections
 from colonnade.components.nftables.app_rules import MARK, METADATA, applications, opened_metadata
 from colonnade.components.nftables.nat import Nat, nat_of
 from colonnade.components.nftables.nat import listeners as nat_listeners
 from colonnade.components.nftables.nat import resources as nat_resources
 from colonnade.components.nftables.options import NftablesOptions
-from colonnade.components.shared.moved_connections import MARK as MOVED_MARK
-from colonnade.components.shared.moved_connections import MovedConnections, moved_connections
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import ANYWHERE, OPERATORS, Layout, Limit, Listener

@@ -1,4 +1,4 @@
-"""What code outside the components may import of this one."""
+"""What other code may import of this component."""
 
 from colonnade.components.nftables.nat import UNIT, nat_of, tunnel_peers
 from colonnade.components.nftables.options import NftablesOptions

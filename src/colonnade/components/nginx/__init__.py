@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.nginx import access_log
+from colonnade.components.nginx.options import MAX_BODY, NginxOptions
 from colonnade.components.nginx.probes import probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
@@ -13,13 +14,11 @@ from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.shared.timeouts import LONGEST_SILENCE
-from colonnade.components.shared.uploaded_files import apps_with_uploads
-from colonnade.components.shared.web_options import MAX_BODY, NginxOptions
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
-from colonnade.model.site import Role, Server, Site, host_port
+from colonnade.model.site import Role, Server, Site, apps_with_uploads, host_port
 
 PORT = 8443
 CONFIG = "/etc/nginx/nginx.conf"

@@ -13,22 +13,21 @@ from colonnade.components.patroni.diagnostics import diagnostics
 from colonnade.components.patroni.guards import guards
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, promotable, role_of
-from colonnade.components.shared.backup_options import backup_servers
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
+from colonnade.components.pgbackrest.api import backup_servers
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import Component, Objection, Primary, Tier
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading
-from colonnade.model.replication import as_primary_sees
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
-from colonnade.model.site import Role, Server, Site, host_port
+from colonnade.model.site import Role, Server, Site, apps_with_uploads, host_port
 
 ROOT = "/etc/colonnade/patroni"
 APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"

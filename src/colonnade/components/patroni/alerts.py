@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG
-from colonnade.components.shared.postgres_connections import budgets, database_connections
-from colonnade.components.shared.postgres_disk import reserve
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.connections import budgets, database_connections
+from colonnade.components.shared.postgres.disk import reserve
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 from colonnade.model.site import Role

@@ -7,13 +7,13 @@ from typing import Any
 
 from colonnade.components.patroni.programs.heal import WITHOUT_REPLICA
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
+from colonnade.components.pgbackrest.api import PUSH_WAL, backup_servers
 from colonnade.components.shared import timeouts
-from colonnade.components.shared.backup_options import PUSH_WAL, backup_servers
 from colonnade.components.shared.managed import MANAGED
-from colonnade.components.shared.postgres_clients import GUARD, Client, client_name
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import BIN, DATA, IMPORT_DATABASE, SOCKETS
-from colonnade.components.shared.postgres_settings import needs_restart
+from colonnade.components.shared.postgres.clients import GUARD, Client, client_name
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import BIN, DATA, IMPORT_DATABASE, SOCKETS
+from colonnade.components.shared.postgres.settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout

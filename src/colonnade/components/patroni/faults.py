@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from colonnade.components.shared.daemon_faults import Daemon, frozen, killed, slowed, starved, stopped
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA, SOCKETS
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from typing import Any
 
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
-from colonnade.components.shared.backup_options import STANZA, repositories
-from colonnade.components.shared.postgres_options import PatroniOptions, has_fast_failover
-from colonnade.components.shared.postgres_paths import BIN, DATA, SOCKETS
+from colonnade.components.pgbackrest.api import STANZA, repositories
+from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
+from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout

@@ -8,11 +8,11 @@ from collections.abc import Iterable
 from functools import partial
 
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG, rest_url
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.replication import with_progress
 from colonnade.model.layout import Layout
 from colonnade.model.probe import CURL_TIMED_OUT, TIMED_OUT, Output, Probe, Reading, Status
-from colonnade.model.replication import with_progress
 from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"

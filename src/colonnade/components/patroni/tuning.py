@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.postgres_connections import database_connections
-from colonnade.components.shared.postgres_disk import checkpoint_distance, reserve
-from colonnade.components.shared.postgres_extensions import with_preloading
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.connections import database_connections
+from colonnade.components.shared.postgres.disk import checkpoint_distance, reserve
+from colonnade.components.shared.postgres.extensions import with_preloading
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
 

@@ -17,22 +17,21 @@ from colonnade.components.pgbackrest.configuration import (
     backup_configuration,
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
+from colonnade.components.pgbackrest.options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
-from colonnade.components.shared.backup_options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.postgres_disk import reserve
-from colonnade.components.shared.postgres_extensions import PRELOAD, with_preloading
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.disk import reserve
+from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloading
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program, shell_programs
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
 ROOT = "/etc/colonnade/backups"
 SERVER = "/etc/systemd/system/colonnade-backup-server.service"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.backup_options import BackupOptions, backup_servers
-from colonnade.components.shared.postgres_disk import reserve
+from colonnade.components.pgbackrest.options import BackupOptions, backup_servers
+from colonnade.components.shared.postgres.disk import reserve
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 from colonnade.model.site import Role

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.shared.backup_options import PASSPHRASE, STANZA, BackupOptions, repositories
+from colonnade.components.pgbackrest.options import PASSPHRASE, STANZA, BackupOptions, repositories
 from colonnade.components.shared.managed import MANAGED
-from colonnade.components.shared.postgres_disk import reserve
-from colonnade.components.shared.postgres_paths import DATA, SOCKETS
+from colonnade.components.shared.postgres.disk import reserve
+from colonnade.components.shared.postgres.paths import DATA, SOCKETS
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server

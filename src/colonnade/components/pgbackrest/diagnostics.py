@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.backup_options import backup_servers
+from colonnade.components.pgbackrest.options import backup_servers
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.pgbackrest.configuration import SHEET_KEPT
-from colonnade.components.shared.backup_options import BackupOptions, backup_servers
+from colonnade.components.pgbackrest.options import BackupOptions, backup_servers
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, Status
 from colonnade.model.site import Server

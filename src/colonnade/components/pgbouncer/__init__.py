@@ -7,21 +7,21 @@ from collections.abc import Iterable
 from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
 from colonnade.components.pgbouncer.programs import end_revoked
+from colonnade.components.pgbouncer.scram import scram_verifier
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
-from colonnade.components.shared.postgres_clients import (
+from colonnade.components.shared.postgres.clients import (
     PRIMARY_PORT,
     REPLICA_PORT,
     Client,
     app_logins,
     client_certificate,
 )
-from colonnade.components.shared.postgres_connections import budgets
-from colonnade.components.shared.postgres_options import PatroniOptions
+from colonnade.components.shared.postgres.connections import budgets
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.scram import scram_verifier
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Offer

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.pgbouncer.programs.end_revoked import ADMINISTRATOR, PORT, SOCKETS
 from colonnade.components.shared.programs import program
-from colonnade.components.shared.reconnect_socket import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.model.resources import File, Resource, Unit
 from colonnade.model.site import Site

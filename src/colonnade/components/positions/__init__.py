@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from colonnade.components.positions.faults import delayed_replay
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
-from colonnade.components.shared.postgres_options import has_read_barrier
-from colonnade.components.shared.postgres_paths import SOCKETS
+from colonnade.components.shared.postgres.options import has_read_barrier
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component

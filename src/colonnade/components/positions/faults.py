@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.postgres_paths import DATA
+from colonnade.components.shared.postgres.paths import DATA
 from colonnade.model.fault import Fault
 from colonnade.model.site import Server
 

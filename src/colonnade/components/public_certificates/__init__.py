@@ -8,11 +8,11 @@ from colonnade.components.public_certificates.alerts import alerts
 from colonnade.components.public_certificates.bought import bought_resources
 from colonnade.components.public_certificates.diagnostics import diagnostics
 from colonnade.components.public_certificates.dns import dns_resources
+from colonnade.components.public_certificates.names import FOLDER, account_key, ordered_names
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import probes
-from colonnade.components.shared.certificate_options import CertificateOptions
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.components.shared.programs import json_settings, program
-from colonnade.components.shared.public_certificates import FOLDER, account_key, ordered_names
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout, Offer, OutboundPort

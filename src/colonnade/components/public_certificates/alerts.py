@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.public_certificates import has_public
+from colonnade.components.public_certificates.names import has_public
+from colonnade.components.shared.readings import CERTIFICATE_METRIC
 from colonnade.model.layout import Layout
-from colonnade.model.public_certificate import METRIC
 from colonnade.model.rules import AlertRule, Rule, Severity
 
-START, END = (f"{METRIC}{kind}_timestamp_seconds" for kind in ("start", "end"))
+START, END = (f"{CERTIFICATE_METRIC}{kind}_timestamp_seconds" for kind in ("start", "end"))
 SUMMARY = "the certificate of {{ $labels.name }} is not renewed"
 TEXT = "{{ $value | humanizePercentage }} of its life is left. `colonnade status` says what the CA refuses."
 

@@ -1,5 +1,30 @@
-"""What code outside the components may import of this one."""
+"""What other code may import of this component."""
 
+from colonnade.components.public_certificates.bought import chain_and_key
 from colonnade.components.public_certificates.dns import provider_settings
+from colonnade.components.public_certificates.dns_providers import option_names
+from colonnade.components.public_certificates.names import (
+    FOLDER,
+    bought_names,
+    bought_path,
+    crt_list,
+    has_public,
+    ordered_names,
+    thumbprint,
+)
+from colonnade.components.public_certificates.options import CertificateOptions, DnsTable
 
-__all__ = ["provider_settings"]
+__all__ = [
+    "FOLDER",
+    "CertificateOptions",
+    "DnsTable",
+    "bought_names",
+    "bought_path",
+    "chain_and_key",
+    "crt_list",
+    "has_public",
+    "option_names",
+    "ordered_names",
+    "provider_settings",
+    "thumbprint",
+]

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from pathlib import PurePosixPath
 from typing import Any
 
-from colonnade.components.shared.certificate_options import DnsTable
-from colonnade.components.shared.dns_providers import debian_packages, library_sources
+from colonnade.components.public_certificates.dns_providers import debian_packages, library_sources
+from colonnade.components.public_certificates.options import DnsTable
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.model.resources import Directory, File, Package, Resource
 from colonnade.model.vault import Vault

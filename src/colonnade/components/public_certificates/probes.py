@@ -7,15 +7,15 @@ from collections.abc import Iterable
 from functools import partial
 
 from colonnade.components.public_certificates.bought import STATE as BOUGHT_STATE
-from colonnade.components.shared.public_certificates import FOLDER, bought_names, ordered_names
+from colonnade.components.public_certificates.names import FOLDER, bought_names, ordered_names
+from colonnade.components.shared.readings import describe_certificate
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, Status
-from colonnade.model.public_certificate import describe
 from colonnade.model.site import Server, Site
 
 
 def read_certificate(name: str, output: Output) -> tuple[Status, str, dict[str, str]]:
-    return describe(name, json.loads(output.text or "{}").get(name, {}))
+    return describe_certificate(name, json.loads(output.text or "{}").get(name, {}))
 
 
 def state_commands(site: Site) -> dict[str, str]:

@@ -1,1 +1,1 @@
-"""Helpers of several components: rendering, usual faults, certificates, HAProxy's admin socket, the sandbox."""
+"""What several components need and none owns: rendering, certificates, usual faults, the sandbox, timeouts."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from colonnade.components.shared.latency_buckets import HISTOGRAM
+from colonnade.components.haproxy.api import HISTOGRAM
 from colonnade.components.slo.options import SloOptions
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity

@@ -10,14 +10,8 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.components.shared.uploaded_files import (
-    FILES_HEALTH,
-    UPLOADS_CONFIG,
-    apps_with_uploads,
-    file_server_name,
-    uploads_unit,
-)
 from colonnade.components.uploads.alerts import alerts
+from colonnade.components.uploads.api import FILES_HEALTH, UPLOADS_CONFIG, file_server_name, uploads_unit
 from colonnade.components.uploads.file_server import METRICS_PORT, PORT, file_server
 from colonnade.components.uploads.mount import FORMAT, mount
 from colonnade.components.uploads.probes import probes
@@ -27,7 +21,7 @@ from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Program, Resource
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
 VERSION = "1.4.2"
 PROGRAMS = "/usr/local/lib/colonnade"

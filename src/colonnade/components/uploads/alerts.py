@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.model.site import apps_with_uploads
 
 USED, SIZE = "max by (app) (juicefs_used_space)", "max by (app) (juicefs_total_space)"
 TOMORROW = "max by (app) (predict_linear(juicefs_used_space[6h], 86400))"

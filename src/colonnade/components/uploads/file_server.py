@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import FILES_HEALTH, mount_port, uploads_mount
+from colonnade.components.uploads.api import FILES_HEALTH, mount_port, uploads_mount
 from colonnade.model.app import App
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Layout

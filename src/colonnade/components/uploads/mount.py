@@ -5,11 +5,11 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 
-from colonnade.components.shared.backup_options import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.programs import json_settings
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import (
+from colonnade.components.uploads.api import (
     CACHES,
     UPLOADS_CONFIG,
     mount_port,

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from colonnade.components.shared.uploaded_files import apps_with_uploads, describe_use, uploads_mount, uploads_unit
+from colonnade.components.shared.readings import describe_use
+from colonnade.components.uploads.api import uploads_mount, uploads_unit
 from colonnade.components.uploads.file_server import NAME as FILE_SERVER
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT, Output, Probe, Status, unit_probe
-from colonnade.model.site import Server
+from colonnade.model.site import Server, apps_with_uploads
 
 
 def read_mount(app: str, output: Output) -> tuple[Status, str, dict[str, str]]:

@@ -11,12 +11,11 @@ from colonnade.components.shared.journals import RESTARTS
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.components.valkey import instance
+from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
 from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, DATA, DROP_IN, ROOT
 from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.components.valkey.probes import primaries_on, probes
-from colonnade.model import cache
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import (
     Component,
@@ -99,12 +98,12 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     }
 
     def passwords(user: str) -> dict[str, object]:
-        return {"user": user, "passwords": {app.name: password(cache.purpose(app, user)) for app in site.apps}}
+        return {"user": user, "passwords": {app.name: password(users.purpose(app, user)) for app in site.apps}}
 
     hashes = instance.hashes(layout, "valkey/sentinel")
-    groups = render("valkey", SENTINEL_CONF, **context, **passwords(cache.SENTINEL), sentinel_hashes=hashes)
+    groups = render("valkey", SENTINEL_CONF, **context, **passwords(users.SENTINEL), sentinel_hashes=hashes)
     yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
-    yield File(ASK, render("valkey", ASK, **context, **passwords(cache.OPERATOR)), mode=0o700, secret=True)
+    yield File(ASK, render("valkey", ASK, **context, **passwords(users.OPERATOR)), mode=0o700, secret=True)
     yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     members = " ".join(member.address for member in layout.with_role(Role.CACHE))
     apps = " ".join(app.name for app in site.apps)
@@ -172,5 +171,5 @@ COMPONENT = Component(
     manual_upgrades=("valkey",),
     primary=Primary("cache", required=False),
     loss_budget=loss_budget,
-    reserved_names=cache.OWN_USERS,
+    reserved_names=users.OWN_USERS,
 )

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from functools import partial
 
 from colonnade.components.shared.rendering import render
+from colonnade.components.valkey import users
 from colonnade.components.valkey.memory import memory, text
 from colonnade.components.valkey.options import ValkeyOptions
-from colonnade.model import cache
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Unit, User
@@ -48,9 +48,9 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         "data": data,
         "members": layout.with_role(Role.CACHE),
         "tls": layout.certificate("valkey", server),
-        "users": {name.removeprefix("site-"): name for name in cache.OWN_USERS},
-        "hashes": lambda user: hashes(layout, cache.purpose(app, user)),
-        "replication_password": layout.vault.password(cache.purpose(app, cache.REPLICATION)),
+        "users": {name.removeprefix("site-"): name for name in users.OWN_USERS},
+        "hashes": lambda user: hashes(layout, users.purpose(app, user)),
+        "replication_password": layout.vault.password(users.purpose(app, users.REPLICATION)),
         "memory": text(memory(layout, server)[app.name]),
         "policy": "noeviction" if app.cache.queue else app.cache.policy or layout.site.option(ValkeyOptions).policy,
     }

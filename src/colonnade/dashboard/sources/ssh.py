@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 
-from colonnade.components.endpoints import SOCKET as ENDPOINTS
+from colonnade.components.endpoints.api import SOCKET as ENDPOINTS
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.dashboard.snapshot import Link, Load, Observation, Point, Source
 from colonnade.dashboard.sources.haproxy_stats import EDGE, Counts, counts, links

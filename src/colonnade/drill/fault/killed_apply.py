@@ -14,7 +14,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 
-from colonnade.components.shared.backup_options import backup_servers
+from colonnade.components.pgbackrest.api import backup_servers
 from colonnade.drill.fault.result import Injected, NotInjected, Reverted
 from colonnade.errors import UserError
 from colonnade.model.app import App

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from colonnade.components import discover
-from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.postgres_options import has_fast_failover
+from colonnade.components.keepalived.api import MoverOptions
+from colonnade.components.shared.postgres.options import has_fast_failover
 from colonnade.drill.catalogue import WHOLE_SERVER, Drill
 from colonnade.drill.judgement.budget import BUDGETS, Budget, loosest, named
 from colonnade.drill.schedule import Planned

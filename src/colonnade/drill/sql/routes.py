@@ -9,9 +9,9 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from colonnade.components.patroni.configuration import POSTGRES_PORT
-from colonnade.components.pgbouncer import PORT as PGBOUNCER_PORT
-from colonnade.components.shared.postgres_paths import SOCKETS
+from colonnade.components.patroni.api import POSTGRES_PORT
+from colonnade.components.shared.postgres.clients import PORTS, Client
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.drill.sql.driver import Connection, connect
 from colonnade.drill.sql.relay import PORT, SqlRelay, open_relay
 from colonnade.errors import Exit, UserError
@@ -90,7 +90,7 @@ def _routes(layout: Layout, app: App, folder: Path) -> Routes:
     socket = f"{SOCKETS}/.s.PGSQL.{POSTGRES_PORT}"
 
     def by_app(server: Server) -> Route:
-        relay = SqlRelay(server, access, ("127.0.0.1", PGBOUNCER_PORT), folder / f"app-{server.name}")
+        relay = SqlRelay(server, access, ("127.0.0.1", PORTS[Client.POOLS]), folder / f"app-{server.name}")
         return Route(relay, login.user, app.name, login.password)
 
     def by_database(server: Server) -> Route:

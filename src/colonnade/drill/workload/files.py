@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 from itertools import count
 from typing import Any
 
-from colonnade.components.app.sandbox import account
-from colonnade.components.shared.uploaded_files import uploads_mount
+from colonnade.components.app.api import account
+from colonnade.components.uploads.api import uploads_mount
 from colonnade.drill.clock import Clock
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.target import DrillTarget

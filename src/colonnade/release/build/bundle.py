@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from colonnade.components.app.image_sandbox import ROOT
+from colonnade.components.app.api import ROOT
 from colonnade.model.app import App
 from colonnade.release.build import front_end, ignore, own_package, requirements, uploads
 from colonnade.release.build import packages as dependencies

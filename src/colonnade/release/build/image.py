@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from time import perf_counter
 
-from colonnade.components.app.image_sandbox import ROOT, RUNTIME
-from colonnade.components.shared.uploaded_files import uploads_mount
+from colonnade.components.app.api import ROOT, RUNTIME
+from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL, ContainerImage

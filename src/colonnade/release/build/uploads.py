@@ -7,7 +7,7 @@ from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path, PurePosixPath
 
-from colonnade.components.shared.uploaded_files import uploads_mount
+from colonnade.components.uploads.api import uploads_mount
 from colonnade.model.app import App
 from colonnade.release.build.archive import Member
 

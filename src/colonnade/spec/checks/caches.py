@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from colonnade.components.valkey.memory import shares, size
-from colonnade.components.valkey.options import ValkeyOptions
+from colonnade.components.valkey.api import ValkeyOptions, shares, size
 from colonnade.model.design import Note
 from colonnade.model.site import Site
 from colonnade.spec.checks.problems import Problem

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.model.design import Note
 from colonnade.model.site import Site
 

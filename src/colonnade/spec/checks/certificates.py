@@ -17,8 +17,7 @@ from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
-from colonnade.components.shared.bought_certificates import chain_and_key
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.api import CertificateOptions, chain_and_key
 from colonnade.model.site import Site, covers
 from colonnade.model.vault import Vault
 from colonnade.spec.checks.problems import Problem

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from colonnade.components.shared.postgres_connections import least_limit, needed_connections, stated_connections
+from colonnade.components.shared.postgres.connections import least_limit, needed_connections, stated_connections
 from colonnade.model.site import Site
 from colonnade.spec.checks.problems import Problem
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 from itertools import islice
 
-from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.keepalived.options import MoverOptions
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.model.design import Note
 from colonnade.model.site import Role, Server, Site, is_ipv6

@@ -7,10 +7,10 @@ import re
 from collections.abc import Iterator
 from difflib import get_close_matches
 
-from colonnade.components.shared.postgres_extensions import CRON, OTHER_NAMES, extensions
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import VERSION
-from colonnade.components.shared.postgres_settings import settings
+from colonnade.components.shared.postgres.extensions import CRON, OTHER_NAMES, extensions
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import VERSION
+from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.design import Note
 from colonnade.model.site import Site
 from colonnade.spec.checks.problems import Problem

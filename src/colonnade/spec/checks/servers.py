@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.shared.postgres_options import FAST_FAILOVER_MEMBERS
+from colonnade.components.shared.postgres.options import FAST_FAILOVER_MEMBERS
 from colonnade.model.site import Role, Server
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.servers import EVERY, PLACEABLE, ServerEntries, ServerEntry

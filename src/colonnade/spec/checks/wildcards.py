@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from colonnade.components.shared.certificate_options import CertificateOptions, DnsTable
-from colonnade.components.shared.dns_providers import option_names
-from colonnade.components.shared.public_certificates import ordered_names
+from colonnade.components.public_certificates.api import CertificateOptions, DnsTable, option_names, ordered_names
 from colonnade.model.site import Site, is_wildcard
 from colonnade.spec.checks.problems import Problem, nearest
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from datetime import UTC, datetime
 
-from colonnade.components.shared.backup_options import PASSPHRASE, backup_servers
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.pgbackrest.api import PASSPHRASE, backup_servers
+from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.errors import Exit, UserError
 from colonnade.model.option_values import VARIABLE
 from colonnade.model.vault import Vault

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.components.valkey.options import MEMORY, Policy
+from colonnade.components.valkey.api import MEMORY, Policy
 from colonnade.spec.tables.values import EVENTS, EXTENSION, LOCALE
 
 

@@ -6,8 +6,8 @@ from typing import Annotated, Literal, Self
 
 from pydantic import BeforeValidator, Field, model_validator
 
+from colonnade.components.nginx.api import BODY_SIZE
 from colonnade.components.shared.spec_table import Table
-from colonnade.components.shared.web_options import BODY_SIZE
 from colonnade.model.option_values import Region, SecretName, wrong_value
 from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (

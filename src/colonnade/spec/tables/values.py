@@ -7,8 +7,8 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from colonnade.components.shared.web_options import BODY_SIZE
-from colonnade.components.valkey.options import MEMORY
+from colonnade.components.nginx.api import BODY_SIZE
+from colonnade.components.valkey.api import MEMORY
 from colonnade.model.option_values import VARIABLE, wrong_value
 
 LABEL = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"

@@ -6,7 +6,7 @@ import json
 import shlex
 from typing import Any
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA, SOCKETS
 
 # A catalog that another session has locked is left alone, and no query of these keeps a busy server busy.
 OPTIONS = "-c default_transaction_read_only=on -c statement_timeout=5s -c lock_timeout=1s"

@@ -1,4 +1,4 @@
-"""Where an app server has the files that visitors upload."""
+"""What other code may import: where an app server has the files that visitors upload."""
 
 from __future__ import annotations
 
@@ -38,15 +38,6 @@ def uploads_cache(app: App) -> str:
 def mount_port(app: App) -> int:
     """Where the process behind the mount tells this server its numbers."""
     return 9580 + app.position
-
-
-def apps_with_uploads(site: Site) -> tuple[App, ...]:
-    return tuple(app for app in site.apps if app.uploads)
-
-
-def describe_use(app: str, used: float, size: float) -> tuple[str, dict[str, str]]:
-    """Text and facts of a reading, for `status` and the dashboard. Both numbers are bytes."""
-    return f"{used / 2**30:.1f} of {size / 2**30:.0f} GB used", {"uploads_of": app, "used": f"{used:.0f}"}
 
 
 def file_server_name(site: Site) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 
 PSQL = "psql -AtqX -v ON_ERROR_STOP=1"
 """Prints bare values, and fails at the first error."""

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from colonnade.components.shared.postgres_paths import VERSION
-from colonnade.components.shared.postgres_settings import Value
+from colonnade.components.shared.postgres.paths import VERSION
+from colonnade.components.shared.postgres.settings import Value
 from colonnade.model.app import App
 from colonnade.model.site import Site
 

@@ -7,7 +7,7 @@ import hashlib
 import json
 from typing import TYPE_CHECKING
 
-from colonnade.components.shared.certificate_options import CertificateOptions
+from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.model.site import Role, Site, covers, is_wildcard
 from colonnade.model.vault import Vault
 

@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, ConfigDict, Field
 
-from colonnade.components.shared.dns_providers import provider_names
+from colonnade.components.public_certificates.dns_providers import provider_names
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import SecretName, wrong_value
 

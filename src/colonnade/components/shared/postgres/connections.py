@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_settings import settings
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
 

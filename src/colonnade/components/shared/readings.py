@@ -1,4 +1,4 @@
-"""What is known of a certificate that visitors see, in the words of `status` and of the dashboard."""
+"""Readings that both a probe and the dashboard make. The dashboard on a monitor has no component's code."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import Any
 
 from colonnade.model.probe import Status
 
-METRIC = "colonnade_public_certificate_"
-"""Begins the names of its metrics: `start`, `end` and `renewal` with `_timestamp_seconds`, and `info`."""
+CERTIFICATE_METRIC = "colonnade_public_certificate_"
+"""Of certificates that visitors see. Then `start`, `end` or `renewal` with `_timestamp_seconds`, or `info`."""
 
 
-def describe(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, dict[str, str]]:
+def describe_certificate(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, dict[str, str]]:
     """`certificate` has `start`, `end` and `renewal` (Unix time), `issuer`, and the `error` of a CA that refused it.
 
     Without `renewal`, nothing renews it.
@@ -28,3 +28,8 @@ def describe(name: str, certificate: Mapping[str, Any]) -> tuple[Status, str, di
     if error:
         return Status.DEGRADED, f"{text}, not renewed: {error}", facts
     return Status.OK, f"{text}, renewed from {renewal:%Y-%m-%d} on" if certificate.get("renewal") else text, facts
+
+
+def describe_use(app: str, used: float, size: float) -> tuple[str, dict[str, str]]:
+    """Text and facts of a reading, for `status` and the dashboard. Both numbers are bytes."""
+    return f"{used / 2**30:.1f} of {size / 2**30:.0f} GB used", {"uploads_of": app, "used": f"{used:.0f}"}

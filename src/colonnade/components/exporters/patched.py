@@ -1,4 +1,4 @@
-"""Names and files on which the patch of a server, its alert and `doctor` agree."""
+"""The metric of when a server was last patched: `patch` writes it, an alert and `doctor` read it."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ from colonnade.model.textfile import path_of, write_command
 METRIC = "colonnade_patched_timestamp_seconds"
 PATCHED = path_of("patched")
 """When the server last had every update; before that, when it became part of the site."""
-BEGUN = "/var/lib/colonnade-patch"
-"""File on a server from the beginning of its patch until it has succeeded."""
 OVERDUE_DAYS = 21
 """Three weekly runs."""
 

@@ -1,0 +1,36 @@
+"""What other code may import of this component."""
+
+from colonnade.components.app.app_servers import release_command
+from colonnade.components.app.background import process_units
+from colonnade.components.app.ending import CLOSING_UNITS, close_connections, end_command
+from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown
+from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
+from colonnade.components.app.jobs import claim_properties, run_now
+from colonnade.components.app.migration_guard import REPORTS, guard_unit
+from colonnade.components.app.sandbox import account, restrict_code, root, unit_properties
+from colonnade.components.app.workers import instances, unit
+
+__all__ = [
+    "CLOSING_UNITS",
+    "REFERENCES",
+    "REPORTS",
+    "ROOT",
+    "RUNTIME",
+    "SET",
+    "account",
+    "adopt_image",
+    "claim_properties",
+    "close_connections",
+    "end_command",
+    "guard_unit",
+    "instances",
+    "placeholders",
+    "process_units",
+    "release_command",
+    "restrict_code",
+    "root",
+    "run_now",
+    "unit",
+    "unit_properties",
+    "unknown",
+]

@@ -1,0 +1,5 @@
+"""What other code may import of this component."""
+
+from colonnade.components.endpoints import GATE_HEADER, NAME, SOCKET, gate_password, worker_drains
+
+__all__ = ["GATE_HEADER", "NAME", "SOCKET", "gate_password", "worker_drains"]

@@ -1,0 +1,25 @@
+"""What other code may import of this component."""
+
+from colonnade.components.patroni import RESET, ROOT
+from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG, POSTGRES_PORT, REST_PORT, rest_url
+from colonnade.components.patroni.drains import LINK, WATCH
+from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
+from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
+
+__all__ = [
+    "COMMIT_ALONE",
+    "CONFIG",
+    "FAILOVER_SERVICE",
+    "LINK",
+    "POSTGRES_PORT",
+    "PROGRESS",
+    "RESET",
+    "REST_PORT",
+    "ROOT",
+    "UNIT",
+    "WATCH",
+    "is_unknown",
+    "rest_url",
+    "role_of",
+    "start_command",
+]

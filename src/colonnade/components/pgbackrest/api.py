@@ -1,0 +1,31 @@
+"""What other code may import of this component."""
+
+from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, ROOT
+from colonnade.components.pgbackrest.configuration import CONFIG, RESTORES, SHEET_KEPT, STATE, bucket_lines
+from colonnade.components.pgbackrest.options import (
+    PASSPHRASE,
+    PUSH_WAL,
+    STANZA,
+    BackupOptions,
+    backup_servers,
+    has_own_backups,
+    repositories,
+)
+
+__all__ = [
+    "CONFIG",
+    "COPY_SOCKETS",
+    "INFO",
+    "PASSPHRASE",
+    "PUSH_WAL",
+    "RESTORES",
+    "ROOT",
+    "SHEET_KEPT",
+    "STANZA",
+    "STATE",
+    "BackupOptions",
+    "backup_servers",
+    "bucket_lines",
+    "has_own_backups",
+    "repositories",
+]
