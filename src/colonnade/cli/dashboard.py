@@ -17,7 +17,7 @@ import uvicorn
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components import discover
-from colonnade.components.shared.backup_options import one_server_warning
+from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.dashboard.live_updates import LiveUpdates
 from colonnade.dashboard.refresh import keep_refreshing
 from colonnade.dashboard.routes import application

@@ -15,8 +15,8 @@ from colonnade.cli.common.session import Session, lower_priority, open_session, 
 from colonnade.cli.output import rehearsal
 from colonnade.errors import Exit
 from colonnade.model.app import App
-from colonnade.operations import rehearse as rehearsing
 from colonnade.operations import deploy as operation
+from colonnade.operations import rehearse as rehearsing
 from colonnade.operations.deploy import Deployed, bundles
 from colonnade.release.build.bundle import Bundle
 from colonnade.spec.checks.unanswered import refuse_unanswered

@@ -7,8 +7,7 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from colonnade.components.pgbackrest import ROOT
-from colonnade.components.shared.backup_options import backup_servers
+from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.operations.database_servers import find_replica
@@ -36,7 +35,9 @@ def require_rehearsable(session: Session, apps: Sequence[App]) -> list[App]:
     return migrating
 
 
-async def rehearse(session: Session, built: Sequence[tuple[App, Bundle]], *, reachable: bool = False) -> list[Rehearsed]:
+async def rehearse(
+    session: Session, built: Sequence[tuple[App, Bundle]], *, reachable: bool = False
+) -> list[Rehearsed]:
     """The releases stay on the servers, and serve nothing."""
     layout, results = session.layout(), []
     async with open_operation(session, "deploy --rehearse") as fleet, _copy(session, fleet) as copy:

@@ -8,13 +8,12 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from time import perf_counter
 
-from colonnade.components.app.app_servers import release_command
-from colonnade.components.app.sandbox import unit_properties
-from colonnade.components.endpoints import LOGIN_LUA, USER
-from colonnade.components.pgbackrest import REHEARSAL_PORT, REHEARSAL_SOCKETS
-from colonnade.components.shared.postgres_clients import PORTS, Client
-from colonnade.components.shared.postgres_paths import AS_POSTGRES
-from colonnade.components.shared.psql import PSQL, with_values
+from colonnade.components.app.api import release_command, unit_properties
+from colonnade.components.endpoints.api import LOGIN_LUA, USER
+from colonnade.components.pgbackrest.api import REHEARSAL_PORT, REHEARSAL_SOCKETS
+from colonnade.components.shared.postgres.clients import PORTS, Client
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.components.shared.postgres.psql import PSQL, with_values
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -65,7 +64,9 @@ async def rehearse_migration(layout: Layout, app: App, release: str, server: Rem
 
 def _migration(app: App, release: str) -> Invocation:
     def properties(unit: str) -> tuple[str, ...]:
-        live = (line.partition("=") for line in unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS))
+        live = (
+            line.partition("=") for line in unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)
+        )
         return (
             *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
             f"NetworkNamespacePath=/run/netns/{PROXY}",

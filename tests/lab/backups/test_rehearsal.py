@@ -32,7 +32,12 @@ def live_releases(site):
 
 
 def test_a_rehearsal_shows_locks_and_what_fails_only_on_real_rows(site):
-    ask(site, "CREATE TABLE twins AS SELECT 1 AS n FROM generate_series(1, 2); CREATE TABLE quiet (n int)", "--app", "web")
+    ask(
+        site,
+        "CREATE TABLE twins AS SELECT 1 AS n FROM generate_series(1, 2); CREATE TABLE quiet (n int)",
+        "--app",
+        "web",
+    )
     before = live_releases(site)
 
     done = rehearsed(

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from colonnade.components import discover
-from colonnade.components.shared.backup_options import one_server_warning
+from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.model.probe import Status
 from colonnade.model.site import Site
 from colonnade.observe.releases import releases_by_app
