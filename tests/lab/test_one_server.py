@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from collections.abc import Iterator
 
 import pytest
 
+from colonnade.errors import UserError
+from colonnade.operations.copy_data import copy_data
+from tests.lab.backups.queries import COUNT, ask
 from tests.lab.conftest import example
 from tests.lab.curl import asked
 from tests.lab.database import roles, sql
@@ -62,6 +66,35 @@ def test_it_grows_to_three_and_nobody_notices(site: LabSite) -> None:
     assert sql(site, roles(site)[0], "SHOW synchronous_standby_names").startswith("ANY 1")
     assert on(site, "a", "/etc/colonnade/valkey/ask web CONFIG GET min-replicas-to-write").split()[1] == "1"
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+
+
+def as_staging(site: LabSite) -> None:
+    only_a(site)
+    job = '[apps.web.jobs]\ntick = { command = "touch media/ticked", at = "yearly" }\n'
+    site.spec.write_text(site.spec.read_text().replace('name = "trio-', 'name = "stage-') + job)
+
+
+def test_its_data_is_copied_to_a_staging_site(site: LabSite, tmp_path_factory: pytest.TempPathFactory) -> None:
+    entries = "SELECT count(*), string_agg(DISTINCT name, ',') FROM entries"
+    count, mask = ask(site, COUNT), tmp_path_factory.mktemp("mask") / "mask.sql"
+    with example("trio", tmp_path_factory, as_staging) as staging:
+
+        def copy(sql: str) -> None:
+            mask.write_text(sql)
+            asyncio.run(copy_data(site.session, staging.session, staging.session.site.apps[0], mask, yes=True))
+
+        def files_after_the_job() -> list[str]:
+            on(staging, "a", "systemctl start colonnade-web-tick.service")
+            return run(staging, "a", "ls", "media").split()
+
+        with pytest.raises(UserError, match="sql: failed; nothing was changed"):
+            copy("UPDATE entries SET misspelt = 'x';")
+        assert ask(staging, COUNT) == "0"
+        copy("UPDATE entries SET name = 'größe';")
+        assert (ask(staging, entries), ask(site, entries)) == (f"{count}|größe", f"{count}|test")
+        assert files_after_the_job() == ["photo"]
+        staging.run("db", "start-jobs", "-e", "lab")
+        assert files_after_the_job() == ["photo", "ticked"]
 
 
 def test_it_survives_the_loss_of_its_first_server(site: LabSite) -> None:

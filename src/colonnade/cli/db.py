@@ -13,8 +13,10 @@ from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
+from colonnade.operations import copy_data
 from colonnade.operations import import_export as operation
 from colonnade.restore.dumps import source_of
+from colonnade.spec.environments import PRODUCTION
 
 SourceArgument = Annotated[
     str,
@@ -25,7 +27,7 @@ SourceArgument = Annotated[
 UrlArgument = Annotated[str, typer.Argument(metavar="URL", help="postgresql://USER:PASSWORD@HOST/DATABASE")]
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
 
-app = typer.Typer(help="Import an app's database, or export it to a file.", no_args_is_help=True)
+app = typer.Typer(help="Import, export or copy an app's database.", no_args_is_help=True)
 
 
 @app.command("import")
@@ -87,3 +89,33 @@ def export_database(
     session = open_session(file, environment)
     asyncio.run(operation.export_database(session, selected_app(session.site, app), target))
     print(f"{target}: {target.stat().st_size / 1e6:,.1f} MB")
+
+
+@app.command("copy")
+def copy_database(
+    source: Annotated[str, typer.Option("--from", metavar="ENVIRONMENT", help=f"{PRODUCTION}, or the name for -e")],
+    target: Annotated[str, typer.Option("--to", metavar="ENVIRONMENT", help="the site that is overwritten")],
+    mask: Annotated[
+        Path | None, typer.Option("--mask", metavar="FILE", help="SQL that runs before the app can see the data")
+    ] = None,
+    app: AppOption = None,
+    yes: YesOption = False,
+    file: FileOption = DEFAULT_FILE,
+) -> None:
+    """Copy an app's database and uploaded files to another environment. Its jobs stay off."""
+    origin, session = (open_session(file, None if name == PRODUCTION else name) for name in (source, target))
+    chosen = selected_app(session.site, app)
+    asyncio.run(copy_data.copy_data(origin, session, chosen, mask, yes=yes))
+    print(f"{chosen.name} on {session.site.name} has the data of {origin.site.name}")
+    if chosen.jobs:
+        options = ("" if target == PRODUCTION else f" -e {target}") + (f" --app {app}" if app else "")
+        log(f"its jobs are off: colonnade db start-jobs{options}")
+
+
+@app.command("start-jobs")
+def start_jobs(app: AppOption = None, file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
+    """Let scheduled jobs run on a database that `db copy` has made."""
+    session = open_session(file, environment)
+    chosen = selected_app(session.site, app)
+    asyncio.run(copy_data.start_jobs(session, chosen))
+    print(f"the jobs of {chosen.name} run from their next scheduled time")

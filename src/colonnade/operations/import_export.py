@@ -22,23 +22,27 @@ from colonnade.restore.follow import copied, finish, follow
 
 async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
     """Replaces the app's database all at once, and migrates it. Returns the seconds that it took."""
-    planned = await _plan(session, app, source)
+    planned = await plan_database_import(session, app, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}, all at once.")
         if source.variables:
             session.log("Stop the writes to it first: what is written there from now on stays there.")
         session.operator.confirm("Go on?")
+    return await run_import(session, planned)
+
+
+async def run_import(session: Session, planned: Import) -> float:
     started = perf_counter()
     async with open_operation(session, "db import") as fleet:
         await planned.run(await find_primary(session, fleet), session.log)
         session.log(f"loaded, {perf_counter() - started:.0f} s")
-        await _migrate(session, fleet, app)
+        await _migrate(session, fleet, planned.app)
     return perf_counter() - started
 
 
 async def follow_database(session: Session, app: App, source: Source, *, yes: bool = False) -> str:
     """Begins to copy a running database. Returns how many tables are complete, like `3 of 12`."""
-    planned = await _plan(session, app, source)
+    planned = await plan_database_import(session, app, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
         session.operator.confirm("Go on?")
@@ -72,7 +76,7 @@ async def export_database(session: Session, app: App, target: Path) -> None:
             half.unlink(missing_ok=True)
 
 
-async def _plan(session: Session, app: App, source: Source) -> Import:
+async def plan_database_import(session: Session, app: App, source: Source) -> Import:
     """Changes nothing."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         planned = await plan_import(await find_primary(session, fleet), app, source)

@@ -8,7 +8,7 @@ import secrets
 import shlex
 from collections import deque
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
 from colonnade.components.databases.api import EXTENSIONS, LEFT_OUT, READ_DUMP, REFUSED
@@ -42,12 +42,16 @@ class Import:
     locale: str
     """ICU's, for the new database. Empty for an order by code point."""
     warnings: tuple[str, ...] = ()
+    finishing: Mapping[str, str] = field(default_factory=dict)
+    """SQL by its name for errors. It runs as the app's user, before the app can see the data."""
 
     async def run(self, primary: Remote, log: Log) -> None:
         """Raises UserError with what PostgreSQL says, and whether the app has its old data."""
         try:
             await self._sql(primary, PREPARE, f"has no database for the dump; {UNCHANGED}")
             loaded = await _read(primary, self.app, self.source, "load")
+            for name, sql in self.finishing.items():
+                await _finish(primary, self.app, name, sql)
             # Of a `db follow` that was begun before. A database with a subscription cannot be dropped.
             unfollow = '\\connect :"app"\nDROP SUBSCRIPTION IF EXISTS :"subscription"'
             await self._sql(primary, unfollow, f"still follows another database; {UNCHANGED}")
@@ -130,6 +134,13 @@ async def _read(primary: Remote, app: App, source: Source, step: str) -> Result:
         # pg_restore may stop before the end of the file, where the checksum of a compressed one is.
         deque(pieces, maxlen=0)
     return result
+
+
+async def _finish(primary: Remote, app: App, name: str, sql: str) -> None:
+    command = f"{psql(IMPORT_DATABASE)} -U {app.name} -o /dev/null -f -"
+    result = await primary.run(command, f"SET client_encoding = 'UTF8'; SET statement_timeout = 0; {sql}".encode())
+    if result.status:
+        raise UserError(name, f"failed; {UNCHANGED}", "correct it, then run the command again", detail=result.detail)
 
 
 def _failure(source: Source, result: Result) -> UserError:

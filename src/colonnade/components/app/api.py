@@ -5,7 +5,7 @@ from colonnade.components.app.background import process_units
 from colonnade.components.app.ending import CLOSING_UNITS, close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
-from colonnade.components.app.jobs import claim_properties, run_now
+from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.migration_guard import REPORTS, guard_unit
 from colonnade.components.app.sandbox import account, restrict_code, root, unit_properties
 from colonnade.components.app.workers import instances, unit
@@ -16,6 +16,7 @@ __all__ = [
     "REPORTS",
     "ROOT",
     "RUNTIME",
+    "RUN_JOB",
     "SET",
     "account",
     "adopt_image",

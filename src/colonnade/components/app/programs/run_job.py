@@ -37,6 +37,8 @@ CREATE TABLE IF NOT EXISTS colonnade.runs (
     began timestamptz NOT NULL DEFAULT now(), alive timestamptz NOT NULL DEFAULT now(),
     ended timestamptz, status integer, PRIMARY KEY (job, point))
 """
+# `colonnade db copy` makes this table, and `colonnade db start-jobs` drops it.
+IS_OFF = "SELECT to_regclass('colonnade.jobs_off') IS NOT NULL"
 # One server at a time.
 LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
 CLAIM = """
@@ -64,6 +66,9 @@ def main(job: str, schedule: str, *command: str) -> None:
     scheduled = now if by_hand else latest_time(schedule, now)
     if scheduled is None:
         sys.exit(f"{job}: {schedule} has not been reached in five years")
+    if not by_hand and is_off(job):
+        print(f"{job}: not run, because the database is a copy: colonnade db start-jobs")
+        return
     token = os.urandom(16).hex()
     if claim_run(job, scheduled, token):
         sys.exit(run(token, command))
@@ -93,6 +98,17 @@ def latest_time(schedule: str, now: float, next_times: Callable[[str, float], li
     return None
 
 
+def is_off(job: str) -> bool:
+    return bool(require_rows(job, IS_OFF)[0][0])
+
+
+def require_rows(job: str, /, *statements: str, **values: object) -> list[tuple]:
+    rows = retry_transaction(DATABASE_TIMEOUT, *statements, **values)
+    if rows is None:
+        sys.exit(f"{job}: no database for {DATABASE_TIMEOUT} s: not run, because another server may run it")
+    return rows
+
+
 def claim_run(job: str, scheduled: float, token: str) -> bool:
     """Whether this server runs the job. If not, prints which one does.
 
@@ -100,10 +116,7 @@ def claim_run(job: str, scheduled: float, token: str) -> bool:
     """
     server = os.environ.get("COLONNADE_SERVER") or socket.gethostname()
     values = {"job": job, "point": scheduled, "server": server, "token": token, "silence": SILENCE}
-    rows = retry_transaction(DATABASE_TIMEOUT, LOCK, SCHEMA, CLAIM, DELETE_OLD, LATEST, **values)
-    if rows is None:
-        sys.exit(f"{job}: no database for {DATABASE_TIMEOUT} s: not run, because another server may run it")
-    owner, runner, is_active, when = rows[0]
+    owner, runner, is_active, when = require_rows(job, LOCK, SCHEMA, CLAIM, DELETE_OLD, LATEST, **values)[0]
     if owner != token:
         print(f"{job}: {runner} {'runs' if is_active else 'ran'} it, for {when} UTC")
     return bool(owner == token)
