@@ -44,8 +44,8 @@ AREAS = {
     ),
     "backups": Area(
         _in("lab/backups", "beside damage dumps restore"),
-        "components/pgbackrest components/databases/programs/read_dump restore operations/backup operations/restore "
-        "operations/import_export operations/database_servers",
+        "components/pgbackrest components/databases/programs/read_dump restore backups/listing "
+        "operations/backup operations/restore operations/import_export operations/database_servers",
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
@@ -57,8 +57,8 @@ AREAS = {
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
-        "apply/new_bucket operations/readiness operations/try_alerts "
-        "operations/restore_from_bucket operations/recovery_sheet restore/kept_release",
+        "backups/bucket backups/new_bucket operations/readiness operations/try_alerts "
+        "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
     "disasters": Area(
@@ -130,7 +130,7 @@ AREAS = {
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads release/transfer_uploads onhost/uploads operations/uploads",
+        "components/uploads uploads/ onhost/uploads operations/uploads",
     ),
 }
 

@@ -17,7 +17,7 @@ import colonnade.cli
 COMMANDS = {"logs_of_request": "logs", "request_logs": "logs"}
 # The source does not say which dataclass is printed whole. By path: a part of its module's name, and its own name.
 DATACLASSES = {
-    "backup": {"backups": ("observe", "Backup")},
+    "backup": {"backups": ("backups", "Backup")},
     "deploy": {"apps": ("deploy", "Deployed")},
     "drill": {
         "drills.runs.events": ("drill", "Event"),

@@ -6,9 +6,9 @@ from datetime import UTC, datetime
 
 import pytest
 
+from colonnade.backups.listing import Backup
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
-from colonnade.observe.backups import Backup
 from colonnade.restore.recovery_target import (
     PastRestore,
     RecoveryTarget,

@@ -8,16 +8,16 @@ from time import perf_counter
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
-from colonnade.apply.new_bucket import require_bucket
 from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import require_database_known, require_free_ports, require_supported_debian
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.unfinished_restore import require_no_restore
+from colonnade.backups.bucket import bucket_error
+from colonnade.backups.new_bucket import require_bucket
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
-from colonnade.observe.bucket import bucket_error
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
 from colonnade.operations.session import Session

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from colonnade.backups.listing import Backup, read_backups, read_continuous_since
 from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
-from colonnade.observe.backups import Backup, read_backups, read_continuous_since
 from colonnade.operations.database_servers import find_replica
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote

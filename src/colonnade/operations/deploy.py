@@ -9,6 +9,7 @@ from pathlib import Path
 from time import perf_counter
 
 from colonnade.apply.run_metrics import recorded_run
+from colonnade.backups.kept_release import ReleaseStore
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -21,7 +22,6 @@ from colonnade.release.build.bundle import Bundle, build
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
 from colonnade.remote.fleet import Fleet
-from colonnade.restore.kept_release import ReleaseStore
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,8 @@ import asyncio
 from collections.abc import Awaitable, Iterable, Mapping
 from datetime import UTC, datetime
 
+from colonnade.backups.bucket import bucket_error
+from colonnade.backups.listing import read_backups
 from colonnade.components import discover
 from colonnade.components.alertmanager.api import AlertsOptions
 from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
@@ -17,8 +19,6 @@ from colonnade.model.finding import merge_servers
 from colonnade.model.probe import Status
 from colonnade.model.readiness import Item
 from colonnade.model.site import Role, Site
-from colonnade.observe.backups import read_backups
-from colonnade.observe.bucket import bucket_error
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.visitor_checks import certificate_problems, name_problems
 from colonnade.operations.session import Session

@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 from time import perf_counter
 
 from colonnade.apply.unfinished_restore import mark_restore, unfinished_restore
+from colonnade.backups.listing import read_backups
 from colonnade.errors import UserError
-from colonnade.observe.backups import read_backups
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.maintenance import switch_maintenance
 from colonnade.operations.opening import open_operation
@@ -27,7 +27,7 @@ from colonnade.restore.recovery_target import (
 )
 from colonnade.restore.replace_database import DatabaseReplacement, require_all_wal, restore_commands
 from colonnade.restore.restore_releases import AppRelease, Choice, changed_since, match_release
-from colonnade.restore.uploads_mounts import unmounted_uploads
+from colonnade.uploads.mounts import unmounted_uploads
 
 
 @dataclass(frozen=True)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import shlex
 from datetime import UTC, datetime
 
+from colonnade.backups.listing import read_backups
 from colonnade.components.pgbackrest.api import ROOT
 from colonnade.model.site import Role
-from colonnade.observe.backups import read_backups
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet

@@ -7,20 +7,20 @@ from collections.abc import Callable
 from pathlib import Path
 
 from colonnade.apply.unfinished_restore import mark_restore
+from colonnade.backups.kept_release import ReleaseStore
+from colonnade.backups.listing import read_backups
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
-from colonnade.observe.backups import read_backups
 from colonnade.operations.apply import Applied, apply
 from colonnade.operations.database_servers import database_fleet, primary_by_files
 from colonnade.operations.deploy import Deployed, deploy
 from colonnade.operations.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
-from colonnade.restore.kept_release import ReleaseStore
 from colonnade.restore.replace_database import DatabaseReplacement, recover_commands
-from colonnade.restore.uploads_mounts import unmounted_uploads
+from colonnade.uploads.mounts import unmounted_uploads
 
 
 async def restore_from_bucket(

@@ -21,7 +21,6 @@ from colonnade.apply.last_apply import last_apply, newest_history
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
-from colonnade.apply.uploads_room import require_room_for_uploads
 from colonnade.design import design
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
@@ -32,6 +31,7 @@ from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.spec.environments import LAB
 from colonnade.spec.secrets.store import doubtful_certificates
+from colonnade.uploads.room import require_room_for_uploads
 
 
 @dataclass(frozen=True)

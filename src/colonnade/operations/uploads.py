@@ -11,8 +11,8 @@ from colonnade.model.probe import Readings, Status
 from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.session import Session
-from colonnade.release.transfer_uploads import Transfer
 from colonnade.remote.fleet import open_fleet
+from colonnade.uploads.transfer import Transfer
 
 
 async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: bool) -> int:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from colonnade.backups.listing import Backup
 from colonnade.errors import UserError
-from colonnade.observe.backups import Backup
 
 
 def describe_moment(moment: datetime) -> str:

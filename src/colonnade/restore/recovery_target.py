@@ -9,10 +9,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
+from colonnade.backups.listing import Backup
 from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Site
-from colonnade.observe.backups import Backup
 
 AGAIN = timedelta(days=1)
 """Within this time a restore like one that failed is taken for its next attempt."""

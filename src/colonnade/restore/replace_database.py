@@ -20,7 +20,7 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 from colonnade.restore.recovery_target import RecoveryTarget
-from colonnade.restore.uploads_mounts import skip_numbers
+from colonnade.uploads.mounts import skip_numbers
 
 UNIT = "colonnade-restore"
 # Seconds until a member leads or streams after its start: it replays what its last checkpoint lacks.

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from colonnade.backups.bucket import bucket_error
 from colonnade.components.nftables.api import nat_of
 from colonnade.components.pgbackrest.api import CONFIG, BackupOptions, backup_servers, bucket_lines
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
-from colonnade.observe.bucket import bucket_error
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 from colonnade.apply.plan import make_plan
-from colonnade.apply.uploads_room import DISK, GB, Room, require_room, servers_to_ask
 from colonnade.errors import UserError
 from colonnade.model.app import Uploads
 from colonnade.model.site import Site
+from colonnade.uploads.room import DISK, GB, Room, require_room, servers_to_ask
 from tests.apply.world import carry_out, machines, read
 from tests.sites import design_of, example
 

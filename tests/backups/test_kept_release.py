@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import cast
 
+from colonnade.backups.kept_release import ReleaseStore
 from colonnade.release.build.archive import Member
 from colonnade.release.build.bundle import Bundle
 from colonnade.release.build.layer import layer
 from colonnade.remote.connection import Remote
-from colonnade.restore.kept_release import ReleaseStore
 
 
 @dataclass

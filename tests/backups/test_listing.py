@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from colonnade.backups.listing import Backup, parse
 from colonnade.errors import UserError
-from colonnade.observe.backups import Backup, parse
 from colonnade.restore.moments import require_within
 
 NOON = datetime(2026, 12, 17, 12, tzinfo=UTC)

@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from colonnade.apply import new_bucket
 from colonnade.apply.plan import make_plan
+from colonnade.backups import bucket as observed
+from colonnade.backups import new_bucket
 from colonnade.components.pgbackrest.configuration import CONFIG
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
-from colonnade.observe import bucket as observed
 from colonnade.onhost.try_bucket import signed
 from tests.apply.fleet import fleet_of
 from tests.apply.world import applied, machines, read

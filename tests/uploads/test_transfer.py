@@ -17,9 +17,9 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role, Server
-from colonnade.release import transfer_uploads
-from colonnade.release.transfer_uploads import BYTES, Transfer, batches, missing
 from colonnade.remote.agent import COMMAND, payload
+from colonnade.uploads import transfer as module
+from colonnade.uploads.transfer import BYTES, Transfer, batches, missing
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")
 
@@ -66,9 +66,9 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """The folder on the app server."""
     folder = tmp_path / "site"
     folder.mkdir()
-    monkeypatch.setattr(transfer_uploads, "uploads_mount", lambda app: str(folder))
-    monkeypatch.setattr(transfer_uploads, "account", lambda app: getpass.getuser())
-    monkeypatch.setattr(transfer_uploads, "ask", ask)
+    monkeypatch.setattr(module, "uploads_mount", lambda app: str(folder))
+    monkeypatch.setattr(module, "account", lambda app: getpass.getuser())
+    monkeypatch.setattr(module, "ask", ask)
     return folder
 
 

@@ -20,7 +20,7 @@ from colonnade.remote.fleet import Fleet
 GB = 2**30
 COPIES = 3
 """With backups beside the files: the last one stays until the next is complete."""
-DISK = shell_script("apply", "database-disk")
+DISK = shell_script("uploads", "database-disk")
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ async def require_room_for_uploads(site: Site, fleet: Fleet, actual: Mapping[str
     if not (names := servers_to_ask(site, actual, plan)):
         return
     databases = ",".join(app.uploads_database for app in apps_without_bucket(site))
-    sizes = with_values(sql_script("apply", "database-sizes"), names=databases)
+    sizes = with_values(sql_script("uploads", "database-sizes"), names=databases)
 
     keepers = {server.name for server in backup_servers(site)} if has_own_backups(site) else set()
 

@@ -17,7 +17,7 @@ from colonnade.remote.fleet import Fleet
 async def skip_numbers(primary: Remote, app: App) -> None:
     """After a restore, and before the files are mounted."""
     problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
-    await primary.require(psql(app.uploads_database), problem, sql_script("restore", "skip-upload-numbers").encode())
+    await primary.require(psql(app.uploads_database), problem, sql_script("uploads", "skip-upload-numbers").encode())
 
 
 @asynccontextmanager
