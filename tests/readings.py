@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 
 from colonnade.components import discover
 from colonnade.design import lay_out
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import NO_FACTS, ProbeFacts, Reading, Status
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe.run_probes import probes_of
 from tests.sites import VAULT, measured
@@ -27,38 +26,41 @@ def all_well(site: Site) -> Readings:
     }
 
 
-def _said(site: Site, server: Server, component: str, name: str) -> tuple[str, Mapping[str, str]]:
+def _said(site: Site, server: Server, component: str, name: str) -> tuple[str, ProbeFacts]:
     """Text and facts."""
     held = [vip.address for vip in site.vips if vip.owner == server.name]
     first = {role: site.with_role(role)[:1] == (server,) for role in (Role.DB, Role.CACHE)}
     if name == "patroni.service":
-        return ("primary", {"role": "primary", "wal": "5000"}) if first[Role.DB] else REPLICA
+        return ("primary", ProbeFacts(role="primary", wal=5000)) if first[Role.DB] else REPLICA
     if name.startswith("valkey-server@"):
         app = name.removeprefix("valkey-server@").removesuffix(".service")
         text, facts = CACHE_PRIMARY if first[Role.CACHE] else CACHE_REPLICA
-        return text, {**facts, "app": app}
+        return text, replace(facts, app=app)
     return {
-        "keepalived": (f"holds {', '.join(held)}" if held else "stands by", {"addresses": " ".join(held)}),
-        "app": ("release r1", {"release": "r1"}),
-        "tls": ("certificates expire in 80 days", {"certificate_days": "80"}),
-    }.get(component, ("", {}))
+        "keepalived": (f"holds {', '.join(held)}" if held else "stands by", ProbeFacts(addresses=tuple(held))),
+        "app": ("release r1", ProbeFacts(release="r1")),
+        "tls": ("certificates expire in 80 days", ProbeFacts(certificate_days=80)),
+    }.get(component, ("", NO_FACTS))
 
 
-REPLICA = "replica, streaming", {"role": "replica", "replication": "streaming", "wal": "4990"}
-CACHE_PRIMARY = "primary of 2", {"role": "primary", "replicas": "2"}
-CACHE_REPLICA = "replica", {"role": "replica", "primary": "10.0.0.41"}
+REPLICA = "replica, streaming", ProbeFacts(role="replica", replication="streaming", wal=4990)
+CACHE_PRIMARY = "primary of 2", ProbeFacts(role="primary", details={"replicas": "2"})
+CACHE_REPLICA = "replica", ProbeFacts(role="replica", details={"primary": "10.0.0.41"})
 
 
-def spoiled(readings: Readings, server: str, component: str, status: Status, text: str = "", **facts: str) -> Readings:
+def spoiled(
+    readings: Readings, server: str, component: str, status: Status, text: str = "", **facts: object
+) -> Readings:
     """The same, but for every reading of a component on a server, whose facts are given anew."""
     assert component in discover()
     seen = tuple(
-        replace(r, status=status, text=text, facts=facts) if r.component == component else r for r in readings[server]
+        replace(r, status=status, text=text, facts=ProbeFacts(**facts)) if r.component == component else r
+        for r in readings[server]
     )
     return {**readings, server: seen}
 
 
 def lost(readings: Readings, *servers: str, why: str = "no answer in time") -> Readings:
     """The same, but these servers do not answer."""
-    gone = {n: tuple(replace(r, status=Status.UNKNOWN, text=why, facts={}) for r in readings[n]) for n in servers}
+    gone = {n: tuple(replace(r, status=Status.UNKNOWN, text=why, facts=NO_FACTS) for r in readings[n]) for n in servers}
     return {**readings, **gone}

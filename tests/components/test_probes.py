@@ -13,7 +13,7 @@ from colonnade.components.base.probes import read_disk
 from colonnade.components.etcd.probes import read_health
 from colonnade.components.patroni.probes import read_member
 from colonnade.components.valkey.probes import read_server
-from colonnade.model.probe import Output, Probe, Reading, Status, by_exit_code
+from colonnade.model.probe import Output, Probe, ProbeFacts, Reading, Result, Status, by_exit_code
 from colonnade.observe.run_probes import as_reading, probes_of
 from tests.sites import NAMES, designed
 
@@ -44,7 +44,7 @@ def test_garbled_output_is_a_reading(code: int, text: str) -> None:
         reading = as_reading(probe, Output(code, text))
         assert (reading.component, reading.name) == (probe.component, probe.name)
         assert isinstance(reading.status, Status)
-        assert all(isinstance(each, str) for pair in reading.facts.items() for each in pair)
+        assert isinstance(reading.facts, ProbeFacts)
 
 
 @each_kind
@@ -71,7 +71,7 @@ def test_what_a_probe_does_not_understand_is_quoted() -> None:
 
 
 def test_a_fault_of_ours_is_not_taken_for_the_daemons() -> None:
-    def broken(output: Output) -> tuple[Status, str, dict[str, str]]:
+    def broken(output: Output) -> Result:
         raise AssertionError
 
     with pytest.raises(AssertionError):
@@ -118,7 +118,7 @@ def test_patroni(answer: dict[str, object], status: str, text: str) -> None:
 def test_valkey(text: str, status: str, words: str) -> None:
     assert read_server("web", False, Output(0, text))[:2] == (status, words)
     named = read_server("web", True, Output(0, text))
-    assert (named[1], named[2]["app"]) == (f"{words} (web)", "web")
+    assert (named[1], named[2].app) == (f"{words} (web)", "web")
 
 
 def seen(read: Read, text: str) -> Reading:

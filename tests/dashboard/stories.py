@@ -63,7 +63,7 @@ def sick() -> Observation:
     readings = spoiled(
         dict(observation.readings), "db3", "patroni", Status.DEGRADED, "replica, none", role="replica", wal="90"
     )
-    readings = spoiled(readings, "app1", "base", Status.DOWN, "disk 97 % full", disk="97")
+    readings = spoiled(readings, "app1", "base", Status.DOWN, "disk 97 % full", disk=97)
     readings = spoiled(readings, "lb2", "haproxy", Status.UNKNOWN, "unreadable answer: '#'")
     loads = {**observation.loads, "db2": Load()}
     return replace(observation, readings=readings, loads=loads, alerts=tuple(alerts(3)), diagnosis=findings(2))

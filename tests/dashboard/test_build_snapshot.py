@@ -67,7 +67,7 @@ def test_an_address_leads_to_its_holder_and_is_as_well_as_a_visitor_finds_it() -
 
 
 def test_the_disk_comes_from_its_probe_where_nobody_else_tells() -> None:
-    readings = spoiled(dict(stories.calm().readings), "app1", "base", Status.OK, "disk 41 % full", disk="41")
+    readings = spoiled(dict(stories.calm().readings), "app1", "base", Status.OK, "disk 41 % full", disk=41)
     observation = replace(stories.calm(), readings=readings, loads={})
     row = next(row for row in build_snapshot(stories.shape(), observation).rows if row.name == "app1")
     assert row.load == Load(None, 41.0)

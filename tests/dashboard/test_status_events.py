@@ -15,7 +15,7 @@ def between(before: Observation, after: Observation) -> list[tuple[str, str]]:
     return [(event.kind, event.text) for event in status_events(stories.seen(before), stories.seen(after))]
 
 
-def moved(server: str, component: str, **facts: str) -> Observation:
+def moved(server: str, component: str, **facts: object) -> Observation:
     observation = stories.calm()
     return replace(observation, readings=spoiled(dict(observation.readings), server, component, Status.OK, "", **facts))
 
@@ -39,7 +39,7 @@ def test_a_primary_moves() -> None:
 
 
 def test_an_address_moves_and_a_release_is_new() -> None:
-    both = moved("lb2", "keepalived", addresses="203.0.113.10 203.0.113.11")
+    both = moved("lb2", "keepalived", addresses=("203.0.113.10", "203.0.113.11"))
     assert between(stories.calm(), both) == [("address", "203.0.113.10 is held by lb1 and lb2")]
     assert between(stories.calm(), moved("app2", "app", release="r2")) == [("deploy", "app2 has release r2, before r1")]
 

@@ -9,7 +9,7 @@ import pytest
 
 from colonnade.components.patroni import stop_objection
 from colonnade.components.patroni.probes import UNIT, read_commit, read_member, read_promotion
-from colonnade.model.probe import Output, Reading, Status
+from colonnade.model.probe import Output, ProbeFacts, Reading, Status
 from colonnade.observe.status import judge
 from colonnade.remote import waiting
 from tests.readings import all_well, spoiled
@@ -18,19 +18,19 @@ from tests.sites import example
 SITE = example("trio")
 
 
-def sending(senders):
+def sending(**senders):
     readings = all_well(SITE)
-    primary = (replace(r, facts={**r.facts, "senders": senders}) if r.name == UNIT else r for r in readings["a"])
+    primary = (replace(r, facts=replace(r.facts, senders=senders)) if r.name == UNIT else r for r in readings["a"])
     return {**readings, "a": tuple(primary)}
 
 
 def test_replicas_to_which_the_primary_sends_nothing_are_not_healthy():
-    status = judge(SITE, sending(""), ())
+    status = judge(SITE, sending(), ())
     assert status.verdict == "down" and "database: 1 of 3 healthy, too few to serve" in status.reasons
 
 
 def test_a_replica_that_catches_up_lets_the_other_one_not_stop():
-    readings = sending("b=streaming c=catchup")
+    readings = sending(b="streaming", c="catchup")
     assert judge(SITE, readings, ()).reasons == ("c: patroni.service: replica, catching up",)
     assert stop_objection(SITE, readings, SITE.by_name["b"])
     assert not stop_objection(SITE, readings, SITE.by_name["c"])
@@ -70,7 +70,9 @@ def test_only_progress_renews_the_time_limit(monkeypatch):
 
     def is_over(at, text):
         clock[0] = at
-        return wait.is_over(waiting.progress_of({"b": (Reading("patroni", "", Status.DOWN, "", {"progress": text}),)}))
+        return wait.is_over(
+            waiting.progress_of({"b": (Reading("patroni", "", Status.DOWN, "", ProbeFacts(progress=text)),)})
+        )
 
     assert not any(is_over(at, f"{at} MB") for at in range(50, 5000, 50))
     assert reports[-1] == ("b", "4950 MB")

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from colonnade.model.probe import PlannedOutage, Reading, Status
+from colonnade.model.probe import PlannedOutage, ProbeFacts, Reading, Status
 from colonnade.model.site import Site
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import (
@@ -57,11 +57,11 @@ DEGRADING: dict[str, tuple[tuple[str, str, Status, str, dict[str, str]], tuple[s
         ("app2: certificates: certificates expire in 9 days",),
     ),
     "an address held by nobody": (
-        ("lb2", "keepalived", OK, "stands by", {"addresses": ""}),
+        ("lb2", "keepalived", OK, "stands by", {"addresses": ()}),
         ("203.0.113.11 is held by no reachable server",),
     ),
     "an address held twice": (
-        ("lb2", "keepalived", OK, "holds both", {"addresses": "203.0.113.10 203.0.113.11"}),
+        ("lb2", "keepalived", OK, "holds both", {"addresses": ("203.0.113.10", "203.0.113.11")}),
         ("203.0.113.10 is held by lb1 and lb2",),
     ),
     "two primaries": (
@@ -149,9 +149,9 @@ def test_the_worst_reason_comes_first() -> None:
 def test_lag_is_the_distance_to_the_primary() -> None:
     readings = all_well(example("guestbook"))
     assert replication_lag(readings) == {"db2": 10, "db3": 10}
-    ahead = spoiled(readings, "db2", "patroni", OK, role="replica", wal="5007")
+    ahead = spoiled(readings, "db2", "patroni", OK, role="replica", wal=5007)
     assert replication_lag(ahead)["db2"] == 0
-    assert "db3" not in replication_lag(spoiled(readings, "db3", "patroni", OK, role="replica", wal="?"))
+    assert "db3" not in replication_lag(spoiled(readings, "db3", "patroni", OK, role="replica", wal=None))
     assert replication_lag(spoiled(readings, "db1", "patroni", DOWN)) == {}
 
 
@@ -185,7 +185,7 @@ def judged(name: str, component: str, servers: tuple[str, ...]) -> SiteStatus:
 
 
 def from_outside(site: Site) -> tuple[Reading, ...]:
-    return tuple(Reading("outside", vip.address, OK, "200 in 12 ms", {"status": "200"}) for vip in site.vips)
+    return tuple(Reading("outside", vip.address, OK, "200 in 12 ms", ProbeFacts(status=200)) for vip in site.vips)
 
 
 def test_a_drained_server_is_told_and_counted_out() -> None:
@@ -213,7 +213,7 @@ def database(status: SiteStatus) -> tuple[bool, int]:
 
 def test_maintenance_is_told_and_its_answers_are_not_taken_for_a_failure() -> None:
     site = example("guestbook")
-    refused = tuple(replace(r, status=DOWN, facts={"status": "503"}) for r in from_outside(site))
+    refused = tuple(replace(r, status=DOWN, facts=ProbeFacts(status=503)) for r in from_outside(site))
     assert judge(site, all_well(site), refused).verdict == "down"
     status = judge(site, all_well(site), refused, PlannedOutage(maintenance=("web",)))
     assert status.verdict == "degraded"

@@ -7,12 +7,14 @@ import json
 import pytest
 
 from colonnade.cli.output.status import as_text
-from colonnade.model.probe import Status
+from colonnade.design import lay_out
+from colonnade.model.probe import Output, Status
+from colonnade.observe.run_probes import as_reading, probes_of
 from colonnade.observe.status import judge
 from colonnade.observe.status_json import VERSION, as_document, dashboard_url
 from tests.observe.test_status import from_outside
 from tests.readings import all_well, lost, spoiled
-from tests.sites import NAMES, example
+from tests.sites import NAMES, VAULT, example
 
 WELL = """\
 guestbook is serving
@@ -133,3 +135,55 @@ def test_a_primary_that_is_not_one_is_null() -> None:
 )
 def test_addresses_are_urls(address: str, expected: str) -> None:
     assert dashboard_url(address) == expected
+
+
+PRIMARY = {"role": "primary", "state": "running", "timeline": 2, "xlog": {"location": 50}}
+SENDERS = [{"application_name": "b", "state": "streaming"}, {"application_name": "c", "state": "catchup"}]
+BACKUPS = ("oldest_timestamp_seconds 7", "gap 0", "verified 0", "verification_timestamp_seconds 9", "sheet 0")
+
+
+@pytest.mark.parametrize(
+    ("probe", "output", "facts"),
+    [
+        (
+            "patroni.service",
+            json.dumps({**PRIMARY, "replication": SENDERS}),
+            {"role": "primary", "timeline": "2", "wal": "50", "senders": "b=streaming c=catchup"},
+        ),
+        (
+            "patroni.service",
+            json.dumps({"role": "replica", "state": "starting", "tags": {"nofailover": True}}) + "\ncopying",
+            {
+                "role": "replica",
+                "timeline": "?",
+                "wal": "?",
+                "replication": "none",
+                "promotion": "never",
+                "progress": "copying",
+            },
+        ),
+        (
+            "backups",
+            "".join(f"colonnade_backup_{line}\n" for line in BACKUPS) + "end\n",
+            {"oldest": "7", "gap": "0", "verified": "0", "verification": "9", "sheet": "0"},
+        ),
+        ("haproxy.service", f"web,a{',' * 16}UP", {"a": "UP"}),
+        ("keepalived.service", "active\n", {"addresses": ""}),
+        ("disk", "41% /", {"disk": "41"}),
+        (
+            "colonnade-web@1.service",
+            "HTTP=200\nRELEASE=r1\nOOM=17.5 killed",
+            {"app": "web", "release": "r1", "out_of_memory_at": "17"},
+        ),
+        (
+            "valkey-server@web.service",
+            "role:master\nconnected_slaves:0",
+            {"app": "web", "role": "primary", "replicas": "0", "serves": "alone"},
+        ),
+    ],
+)
+def test_facts_are_strings_under_the_keys_that_scripts_know(probe: str, output: str, facts: dict[str, str]) -> None:
+    site = example("trio")
+    probes = {each.name: each for each in probes_of(lay_out(site, VAULT, {}), site.by_name["a"])}
+    readings = {**all_well(site), "a": (as_reading(probes[probe], Output(0, output)),)}
+    assert as_document(site, judge(site, readings, ()), "ca.pem")["servers"]["a"][0]["facts"] == facts

@@ -9,7 +9,7 @@ import pytest
 
 from colonnade.cli.common.session import Session, terminal
 from colonnade.errors import Exit, UserError
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.observe.run_probes import Readings
 from colonnade.operations import database_servers
 from colonnade.operations.database_servers import find_primary, find_replica
@@ -32,7 +32,7 @@ def probe(monkeypatch: pytest.MonkeyPatch) -> list[list[dict[str, str]]]:
     async def run_probes(*_: object) -> Readings:
         facts = looks.pop(0) if len(looks) > 1 else looks[0]
         return {
-            name: (Reading("patroni", "patroni.service", Status.OK, "", f),)
+            name: (Reading("patroni", "patroni.service", Status.OK, "", ProbeFacts(**f)),)
             for name, f in zip(NAMES, facts, strict=True)
         }
 

@@ -34,8 +34,8 @@ def test_where_every_server_has_every_role_the_primary_is_last() -> None:
 def test_a_standby_balancer_goes_before_the_one_that_holds_an_address() -> None:
     site = example("guestbook")
     waiting = {"lb1": PENDING, "lb2": PENDING}
-    held = spoiled(all_well(site), "lb1", "keepalived", Status.OK, addresses="10.0.0.1 10.0.0.2")
-    stands_by = spoiled(held, "lb2", "keepalived", Status.OK, addresses="")
+    held = spoiled(all_well(site), "lb1", "keepalived", Status.OK, addresses=("10.0.0.1", "10.0.0.2"))
+    stands_by = spoiled(held, "lb2", "keepalived", Status.OK, addresses=())
     assert next_server(site, stands_by, waiting).name == "lb2"
 
 

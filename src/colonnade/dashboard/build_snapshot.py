@@ -70,7 +70,7 @@ def _rows(
             # Of a lost server every probe says the same.
             (readings[0].text if readings else "not seen") if state is Status.UNKNOWN else summary(readings),
             tuple(_marks(outline, clusters, holders, server)),
-            next((r.facts["release"] for r in readings if r.facts.get("release")), ""),
+            next((r.facts.release for r in readings if r.facts.release), ""),
             _load(observation, server.name, readings),
             behind.get(server.name),
         )
@@ -79,7 +79,7 @@ def _rows(
 def _load(observation: Observation, name: str, readings: Iterable[Reading]) -> Load:
     """The disk as its probe read it, where no other source knows."""
     load = observation.loads.get(name, Load())
-    disk = next((float(r.facts["disk"]) for r in readings if r.facts.get("disk", "").isdigit()), None)
+    disk = next((float(r.facts.disk) for r in readings if r.facts.disk is not None), None)
     return Load(load.cpu, disk if load.disk is None else load.disk)
 
 
@@ -124,9 +124,10 @@ def _from_primary(
             reading
             for reading in observation.readings.get(server.name, ())
             if reading.component == part.cluster.component
-            and reading.facts.get("role")
-            and reading.facts.get("app", part.app) == part.app
+            and reading.facts.role
+            and reading.facts.app in (None, part.app)
         ]
         if server.name not in part.servers and replicas:
-            text = f"{volume(lag[server.name])} behind" if "wal" in replicas[0].facts and server.name in lag else ""
+            has_lag = replicas[0].facts.wal is not None and server.name in lag
+            text = f"{volume(lag[server.name])} behind" if has_lag else ""
             yield Link(f"{role}:{part.servers[0]}", f"{role}:{server.name}", replicas[0].status, None, text, True)

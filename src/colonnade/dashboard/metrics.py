@@ -12,7 +12,7 @@ from colonnade.components.shared.readings import CERTIFICATE_METRIC, describe_ce
 from colonnade.dashboard.snapshot import Link, Load
 from colonnade.dashboard.sources.haproxy_stats import TIERS, endpoint
 from colonnade.model.outline import Outline
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import NO_FACTS, ProbeFacts, Reading, Status
 from colonnade.observe.prometheus import Sample
 
 NOW = {
@@ -33,6 +33,7 @@ NOW = {
 # The units of an app's Valkey and of its uploads end with the app's name.
 CACHE = "valkey-server@"
 MOUNT = "colonnade-uploads-"
+UNLINKED = "link down"
 # A certificate that ends within so many days degrades the status, as in the probe over SSH.
 STARTUP_SECONDS = 30
 
@@ -91,9 +92,9 @@ def _of(server: _Server, units: Mapping[str, str], outline: Outline, answers: An
             yield Reading(component, unit, Status.DOWN, "is not running")
         elif component in server.silent and component != "exporters":
             yield Reading(component, unit, Status.DOWN, "does not answer")
-        elif facts.get("replication") == "none":
+        elif facts.replication == "none":
             yield Reading(component, unit, Status.DOWN, "replica, receives no WAL", facts)
-        elif facts.get("linked") == "no":
+        elif facts.replication == UNLINKED:
             yield Reading(component, unit, Status.DEGRADED, "replica without its primary", facts)
         else:
             yield Reading(component, unit, Status.OK, word, facts)
@@ -105,7 +106,7 @@ def _days(name: str, answers: Answers) -> Iterable[Reading]:
     for sample in _server_answers(answers, "certificates", name):
         days = int(sample.value // 86400)
         status = Status.OK if days > STARTUP_SECONDS else Status.DEGRADED if days > 0 else Status.DOWN
-        facts = {"certificate_days": str(days)}
+        facts = ProbeFacts(certificate_days=days)
         yield Reading("tls", "certificates", status, f"certificates expire in {days} days", facts)
 
 
@@ -119,7 +120,7 @@ def _public_certificates(name: str, answers: Answers) -> Iterable[Reading]:
         yield Reading("public_certificates", f"certificate of {host}", *describe_certificate(host, certificate))
 
 
-def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answers) -> tuple[dict[str, str], str]:
+def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answers) -> tuple[ProbeFacts, str]:
     """Facts, and the word for them."""
     if component == "patroni":
         return _patroni(name, answers)
@@ -127,46 +128,46 @@ def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answ
         return _valkey(unit.removeprefix(CACHE).removesuffix(".service"), name, answers)
     if component == "keepalived":
         present = {sample.labels.get("address", "") for sample in _server_answers(answers, "addresses", name)}
-        held = [address for address in outline.addresses if address in present]
-        return {"addresses": " ".join(held)}, f"holds {', '.join(held)}" if held else "stands by"
+        held = tuple(address for address in outline.addresses if address in present)
+        return ProbeFacts(addresses=held), f"holds {', '.join(held)}" if held else "stands by"
     if component == "haproxy":
         fixed = next((server.addresses for server in outline.servers if server.name == name), ())
-        return ({"addresses": " ".join(fixed)}, "") if fixed else ({}, "")
+        return ProbeFacts(addresses=tuple(fixed) or None), ""
     if component == "uploads" and unit.startswith(MOUNT):
         return _uploads(unit.removeprefix(MOUNT).removesuffix(".service"), name, answers)
     if component == "app":
         current = [sample.labels.get("release", "") for sample in _server_answers(answers, "releases", name)]
-        return ({"release": current[0]}, f"release {current[0]}") if current else ({}, "")
-    return {}, ""
+        return (ProbeFacts(release=current[0]), f"release {current[0]}") if current else (NO_FACTS, "")
+    return NO_FACTS, ""
 
 
-def _patroni(name: str, answers: Answers) -> tuple[dict[str, str], str]:
+def _patroni(name: str, answers: Answers) -> tuple[ProbeFacts, str]:
     values = {sample.labels.get("__name__"): sample.value for sample in _server_answers(answers, "patroni", name)}
     if "patroni_primary" not in values:
-        return {}, ""
+        return NO_FACTS, ""
     if values["patroni_primary"] == 1:
-        return {"role": "primary", "wal": f"{values.get('patroni_xlog_location', 0):.0f}"}, "primary"
+        return ProbeFacts(role="primary", wal=round(values.get("patroni_xlog_location", 0))), "primary"
     streams = values.get("patroni_postgres_streaming") == 1
-    facts = {"role": "replica", "replication": "streaming" if streams else "none"}
-    return {**facts, "wal": f"{values.get('patroni_xlog_replayed_location', 0):.0f}"}, "replica, streaming"
+    wal = round(values.get("patroni_xlog_replayed_location", 0))
+    return ProbeFacts(role="replica", replication="streaming" if streams else "none", wal=wal), "replica, streaming"
 
 
-def _valkey(app: str, name: str, answers: Answers) -> tuple[dict[str, str], str]:
+def _valkey(app: str, name: str, answers: Answers) -> tuple[ProbeFacts, str]:
     app_samples = (sample for sample in _server_answers(answers, "valkey", name) if sample.labels.get("app") == app)
     samples = {sample.labels.get("__name__"): sample for sample in app_samples}
     if "redis_instance_info" not in samples:
-        return {"app": app}, ""
+        return ProbeFacts(app=app), ""
     if samples["redis_instance_info"].labels.get("role") == "master":
-        return {"app": app, "role": "primary"}, "primary"
+        return ProbeFacts(app=app, role="primary"), "primary"
     linked = samples["redis_master_link_up"].value if "redis_master_link_up" in samples else 1.0
-    return {"app": app, "role": "replica", "linked": "yes" if linked else "no"}, "replica"
+    return ProbeFacts(app=app, role="replica", replication=None if linked else UNLINKED), "replica"
 
 
-def _uploads(app: str, name: str, answers: Answers) -> tuple[dict[str, str], str]:
+def _uploads(app: str, name: str, answers: Answers) -> tuple[ProbeFacts, str]:
     samples = (sample for sample in _server_answers(answers, "uploads", name) if sample.labels.get("app") == app)
     values = {sample.labels.get("__name__"): sample.value for sample in samples}
     if len(values) < 2:
-        return {}, ""
+        return NO_FACTS, ""
     text, facts = describe_use(app, values["juicefs_used_space"], values["juicefs_total_space"])
     return facts, text
 

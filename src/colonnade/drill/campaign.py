@@ -71,7 +71,7 @@ def faults_of(target: DrillTarget) -> tuple[Fault, ...]:
 def readings_of(app: App, readings: Readings) -> Readings:
     """Without those of other apps: their caches may have their primaries elsewhere."""
     return {
-        name: tuple(reading for reading in server_readings if reading.facts.get("app", app.name) == app.name)
+        name: tuple(reading for reading in server_readings if reading.facts.app in (None, app.name))
         for name, server_readings in readings.items()
     }
 

@@ -100,13 +100,13 @@ def _has(readings: Readings, server: str, component: str) -> bool:
 
 def _fits(step: FaultStep, readings: tuple[Reading, ...]) -> bool:
     if step.where is TargetRule.HOLDER:
-        return any(reading.facts.get("addresses") for reading in readings)
+        return any(reading.facts.addresses for reading in readings)
     facts = [reading.facts for reading in readings if reading.component == step.subject]
     match step.where:
         case TargetRule.PRIMARY:
-            return any(f.get("role") == "primary" for f in facts)
+            return any(f.role == "primary" for f in facts)
         case TargetRule.STANDBY | TargetRule.STANDBYS:
-            return any(f.get("role") not in (None, "primary") for f in facts)
+            return any(f.role not in (None, "primary") for f in facts)
     return True
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import Literal
 
 
 class Status(StrEnum):
@@ -42,19 +43,68 @@ class PlannedOutage:
         return frozenset(server for name, server in self.drained if name == component)
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProbeFacts:
+    """What a probe found out; None where it says nothing. The names are keys in the JSON of `status`."""
+
+    app: str | None = None
+    release: str | None = None
+    addresses: tuple[str, ...] | None = None
+    """Those of visitors that a load balancer holds."""
+    serves: str | None = None
+    """How. It proves that its tier serves, however few of its servers are left."""
+    progress: str | None = None
+    """Changes for as long as what is unhealthy gets closer to healthy."""
+    status: int | None = None
+    """Of an HTTP answer."""
+    disk: int | None = None
+    """Percent used."""
+    out_of_memory_at: int | None = None
+    """Unix time."""
+    uploads_of: str | None = None
+    """The app whose uploaded files it is about."""
+    certificate_of: str | None = None
+    """The host name whose certificate it is about."""
+    certificate_days: int | None = None
+
+    # Of a member of a cluster.
+    role: str | None = None
+    replication: str | None = None
+    """Of a replica: `streaming`, `none`, or another state in its daemon's words."""
+    senders: Mapping[str, str] | None = None
+    """Of a primary: that state of each replica."""
+    wal: int | None = None
+    """Bytes written or replayed."""
+    promotion: Literal["never"] | None = None
+
+    # Of backups.
+    oldest: int | None = None
+    """Unix time from which on the database can be restored."""
+    verification: int | None = None
+    """Unix time of the last restore as a test."""
+    verified: bool | None = None
+    recovery_seconds: int | None = None
+    sheet: Literal[False] | None = None
+    """False while a recovery sheet is needed and not kept."""
+
+    details: Mapping[str, str] = field(default_factory=dict)
+    """More keys for that JSON. No code decides by them."""
+
+
+NO_FACTS = ProbeFacts()
+Result = tuple[Status, str, ProbeFacts]
+"""What a probe makes of its output: the rest of a Reading."""
+
+
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What one probe saw. `facts` are for the reader and for other components: role, lag, leader, release.
-
-    The fact `progress` is a text that changes for as long as what is unhealthy gets closer to healthy. The
-    fact `serves` proves that its tier serves, however few of its servers are left.
-    """
+    """What one probe saw."""
 
     component: str
     name: str
     status: Status
     text: str = ""
-    facts: Mapping[str, str] = field(default_factory=dict)
+    facts: ProbeFacts = NO_FACTS
 
 
 # For a server that has not been probed yet.
@@ -63,9 +113,9 @@ NOT_CHECKED = "not reached yet"
 Readings = Mapping[str, tuple[Reading, ...]]
 
 
-def by_exit_code(output: Output) -> tuple[Status, str, Mapping[str, str]]:
+def by_exit_code(output: Output) -> Result:
     """Healthy when the command succeeds."""
-    return (Status.OK if output.code == 0 else Status.DOWN), output.text.strip()[:200], {}
+    return (Status.OK if output.code == 0 else Status.DOWN), output.text.strip()[:200], NO_FACTS
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +125,7 @@ class Probe:
     component: str
     name: str
     command: str
-    read: Callable[[Output], tuple[Status, str, Mapping[str, str]]] = by_exit_code
+    read: Callable[[Output], Result | tuple[Status, str, dict[str, str]]] = by_exit_code
 
 
 def unit_probe(component: str, unit: str) -> Probe:

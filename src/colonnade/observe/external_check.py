@@ -6,7 +6,7 @@ import asyncio
 import ssl
 from time import perf_counter
 
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.model.site import Site
 from colonnade.observe.https import get
 from colonnade.observe.routes import unrouted_addresses
@@ -47,4 +47,4 @@ async def _check_address(address: str, domain: str, path: str, context: ssl.SSLC
         return Reading("outside", address, Status.DOWN, str(error))
     milliseconds = f"{(perf_counter() - started) * 1000:.0f}"
     state = Status.OK if 200 <= status < 400 else Status.DOWN
-    return Reading("outside", address, state, f"{status} in {milliseconds} ms", {"status": str(status)})
+    return Reading("outside", address, state, f"{status} in {milliseconds} ms", ProbeFacts(status=status))

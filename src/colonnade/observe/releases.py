@@ -12,19 +12,16 @@ def releases_by_app(readings: Readings) -> dict[str, tuple[str, ...]]:
     servers_by_release: dict[str, set[str]] = {}
     for name, server_readings in readings.items():
         for reading in server_readings:
-            if release := reading.facts.get("release"):
+            if release := reading.facts.release:
                 servers_by_release.setdefault(release, set()).add(name)
     return {release: tuple(sorted(names)) for release, names in sorted(servers_by_release.items())}
 
 
 def mixed_releases(readings: Readings) -> Iterable[str]:
     """Apps whose servers have different releases: a deploy has failed, or is running."""
-    for app in sorted(
-        {r.facts["app"] for server_readings in readings.values() for r in server_readings if "app" in r.facts}
-    ):
+    for app in sorted({r.facts.app for server_readings in readings.values() for r in server_readings if r.facts.app}):
         app_readings = {
-            name: tuple(r for r in readings_there if r.facts.get("app") == app)
-            for name, readings_there in readings.items()
+            name: tuple(r for r in readings_there if r.facts.app == app) for name, readings_there in readings.items()
         }
         if len(current := releases_by_app(app_readings)) > 1:
             text = ", ".join(f"{release} on {' and '.join(names)}" for release, names in current.items())

@@ -58,7 +58,7 @@ def verdict(
 
 def _says_something(reading: Reading, planned: PlannedOutage) -> bool:
     """Not where this computer could not ask, nor what the balancers answer themselves during maintenance."""
-    answered_by_balancer = bool(planned.maintenance) and reading.facts.get("status") == "503"
+    answered_by_balancer = bool(planned.maintenance) and reading.facts.status == 503
     return reading.status is not Status.UNKNOWN and not answered_by_balancer
 
 
@@ -84,9 +84,7 @@ def _tiers(site: Site, readings: Readings, planned: PlannedOutage) -> tuple[Tier
             )
             in_rotation = alive - planned.drained_servers(component.name)
             tier = component.survives(site, alive if component.serves_while_drained else in_rotation)
-            if tier and any(
-                "serves" in r.facts for name in alive for r in readings[name] if r.component == component.name
-            ):
+            if tier and any(r.facts.serves for name in alive for r in readings[name] if r.component == component.name):
                 # As after `recover`.
                 tier = replace(tier, serving=True)
             tiers.append(tier and replace(tier, can_lose=min(tier.can_lose, max(0, len(in_rotation) - 1))))
@@ -98,8 +96,8 @@ def primaries(readings: Readings, component: str, app: str = "") -> tuple[str, .
 
     def leads(reading: Reading) -> bool:
         facts = reading.facts
-        matches = reading.component == component and (not app or facts.get("app") == app)
-        return matches and reading.status is Status.OK and facts.get("role") == "primary"
+        matches = reading.component == component and (not app or facts.app == app)
+        return matches and reading.status is Status.OK and facts.role == "primary"
 
     return tuple(
         name for name, server_readings in readings.items() if any(leads(reading) for reading in server_readings)
@@ -114,7 +112,7 @@ def apps_of(readings: Readings, component: str) -> dict[str, str]:
         for reading in server_readings
         if reading.component == component
     )
-    apps = sorted({fact["app"] for fact in facts if "app" in fact})
+    apps = sorted({fact.app for fact in facts if fact.app})
     return {app: f" of {app}" for app in apps} if len(apps) > 1 else dict.fromkeys(apps or [""], "")
 
 
@@ -142,7 +140,7 @@ def address_holders(readings: Readings, address: str) -> tuple[str, ...]:
     return tuple(
         name
         for name, server_readings in readings.items()
-        if any(address in r.facts.get("addresses", "").split() for r in server_readings)
+        if any(address in (r.facts.addresses or ()) for r in server_readings)
     )
 
 
@@ -211,21 +209,27 @@ def summary(readings: Iterable[Reading]) -> str:
     """What is wrong on a server, or else what is worth knowing: roles, addresses, releases."""
     read = list(readings)
     bad = [f"{r.name}: {r.text or r.status}" for r in read if r.status is not Status.OK]
-    good = [f"{r.component}: {r.text}" for r in read if {"role", "addresses", "release"} & set(r.facts)]
+    good = [
+        f"{r.component}: {r.text}" for r in read if r.facts.role or r.facts.release or r.facts.addresses is not None
+    ]
     return "; ".join(dict.fromkeys(bad or good)) or "healthy"
 
 
+def _all(readings: Readings) -> Iterable[Reading]:
+    return (reading for server_readings in readings.values() for reading in server_readings)
+
+
 def _has(readings: Readings, component: str) -> bool:
-    return any(r.component == component for server_readings in readings.values() for r in server_readings)
+    return any(r.component == component for r in _all(readings))
 
 
 def replication_lag(readings: Readings) -> dict[str, int]:
     """Bytes of WAL that each replica has yet to replay, as far as one look at different moments can tell."""
     positions = {
-        name: (r.facts.get("role"), int(r.facts["wal"]))
+        name: (r.facts.role, r.facts.wal)
         for name, server_readings in readings.items()
         for r in server_readings
-        if r.component == "patroni" and r.facts.get("wal", "").isdigit()
+        if r.component == "patroni" and r.facts.wal is not None
     }
     ahead = max((at for role, at in positions.values() if role == "primary"), default=None)
     if ahead is None:
@@ -235,53 +239,38 @@ def replication_lag(readings: Readings) -> dict[str, int]:
 
 def public_certificates(readings: Readings) -> dict[str, str]:
     """Of each name that visitors use, what is known of its certificate: of the load balancer that has the worst."""
-    certificates = [r for server_readings in readings.values() for r in server_readings if "certificate_of" in r.facts]
-    return {r.facts["certificate_of"]: r.text for r in sorted(certificates, key=lambda r: ORDER.index(r.status))}
+    worst_last = sorted(_all(readings), key=lambda r: ORDER.index(r.status))
+    return {r.facts.certificate_of: r.text for r in worst_last if r.facts.certificate_of}
 
 
 def uploaded_files(readings: Readings) -> dict[str, str]:
     """Of each app with uploads, how much room they take."""
-    return {
-        r.facts["uploads_of"]: r.text
-        for server_readings in readings.values()
-        for r in server_readings
-        if "uploads_of" in r.facts
-    }
+    return {r.facts.uploads_of: r.text for r in _all(readings) if r.facts.uploads_of}
 
 
 def recoverable_since(readings: Readings) -> datetime | None:
     """To this moment and every later one the database can go back; None where no backup is known."""
-    timestamps = [
-        int(r.facts["oldest"]) for server_readings in readings.values() for r in server_readings if "oldest" in r.facts
-    ]
+    timestamps = [r.facts.oldest for r in _all(readings) if r.facts.oldest is not None]
     return datetime.fromtimestamp(min(timestamps), UTC) if timestamps else None
 
 
 def lacks_recovery_sheet(readings: Readings) -> bool:
     """Whether the operator has yet to confirm that the recovery sheet is stored outside the site."""
-    backup_readings = [
-        r for server_readings in readings.values() for r in server_readings if r.component == "pgbackrest"
-    ]
-    return bool(backup_readings) and all(r.facts.get("sheet") == "0" for r in backup_readings)
+    backup_readings = [r for r in _all(readings) if r.component == "pgbackrest"]
+    return bool(backup_readings) and all(r.facts.sheet is False for r in backup_readings)
 
 
 def last_verification(readings: Readings) -> tuple[datetime, int] | None:
     """When a backup was last restored and checked, and the seconds that its recovery took."""
     verifications = [
-        (int(r.facts["verification"]), int(r.facts["recovery_seconds"]))
-        for server_readings in readings.values()
-        for r in server_readings
-        if r.facts.get("verified") == "1"
+        (r.facts.verification, r.facts.recovery_seconds or 0)
+        for r in _all(readings)
+        if r.facts.verified and r.facts.verification is not None
     ]
     return (datetime.fromtimestamp(max(verifications)[0], UTC), max(verifications)[1]) if verifications else None
 
 
 def certificate_days(readings: Readings) -> int | None:
     """Days until the first certificate of the site ends; None when none could be read."""
-    days = [
-        int(r.facts["certificate_days"])
-        for server_readings in readings.values()
-        for r in server_readings
-        if "certificate_days" in r.facts
-    ]
+    days = [r.facts.certificate_days for r in _all(readings) if r.facts.certificate_days is not None]
     return min(days, default=None)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import fields
 from typing import Any
 
 from colonnade.components import discover
-from colonnade.model.probe import Reading
+from colonnade.model.probe import ProbeFacts, Reading
 from colonnade.model.site import Site, host_port
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import (
@@ -79,5 +81,22 @@ def _reading(reading: Reading) -> dict[str, Any]:
         "name": reading.name,
         "status": str(reading.status),
         "text": reading.text,
-        "facts": dict(reading.facts),
+        "facts": _facts(reading.facts),
     }
+
+
+def _facts(facts: ProbeFacts) -> dict[str, str]:
+    values = {field.name: getattr(facts, field.name) for field in fields(facts) if field.name != "details"}
+    return {**{name: _fact(value) for name, value in values.items() if value is not None}, **facts.details}
+
+
+def _fact(value: object) -> str:
+    """In the JSON each is a string."""
+    match value:
+        case bool():
+            return str(int(value))
+        case tuple():
+            return " ".join(value)
+        case Mapping():
+            return " ".join(f"{key}={item}" for key, item in value.items())
+    return str(value)

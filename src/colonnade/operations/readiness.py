@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Iterable, Mapping
+from collections.abc import Awaitable, Iterable
 from datetime import UTC, datetime
 
 from colonnade.backups.bucket import bucket_error
@@ -16,7 +16,7 @@ from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.doctor.diagnose import diagnose
 from colonnade.errors import UserError
 from colonnade.model.finding import merge_servers
-from colonnade.model.probe import Status
+from colonnade.model.probe import ProbeFacts, Status
 from colonnade.model.readiness import Item
 from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
@@ -93,22 +93,22 @@ async def _bucket(session: Session, fleet: Fleet) -> tuple[str, str]:
     return f"{keepers[0].name} wrote, read and deleted an object in {bucket}", ""
 
 
-async def _backup_facts(session: Session, fleet: Fleet) -> list[Mapping[str, str]]:
+async def _backup_facts(session: Session, fleet: Fleet) -> list[ProbeFacts]:
     """Of each database server, as `status` reads them."""
     readings = await run_probes(session.layout(), fleet, fleet.reached(session.site.with_role(Role.DB)))
     backups = (reading for server in readings.values() for reading in server if reading.name == "backups")
     return [reading.facts for reading in backups if reading.status is not Status.UNKNOWN]
 
 
-async def _restore(site: Site, fleet: Fleet, facts: Iterable[Mapping[str, str]]) -> tuple[str, str]:
+async def _restore(site: Site, fleet: Fleet, facts: Iterable[ProbeFacts]) -> tuple[str, str]:
     if not (backups := await read_backups(site, fleet)):
         return "there is no backup", "colonnade backup now"
-    tests = [(int(server["verification"]), server["verified"]) for server in facts if "verification" in server]
-    tested_at, passed = max(tests, default=(0, ""))
+    tests = [(server.verification, bool(server.verified)) for server in facts if server.verification is not None]
+    tested_at, passed = max(tests, default=(0, False))
     # An earlier test was one of another storage. A backup's end is rounded up.
     if tested_at + 1 < backups[0].end.timestamp():
         return "no backup has been restored as a test", "colonnade backup verify"
-    if passed != "1":
+    if not passed:
         return "the last test of a backup failed", "colonnade backup verify"
     return f"a backup was restored as a test on {datetime.fromtimestamp(tested_at, UTC):%Y-%m-%d}", ""
 
@@ -129,10 +129,10 @@ async def _doctor(session: Session, fleet: Fleet) -> tuple[str, str]:
     return f"found nothing that breaks within 14 days{warnings}", ""
 
 
-def _sheet(site: Site, facts: Iterable[Mapping[str, str]]) -> Item:
+def _sheet(site: Site, facts: Iterable[ProbeFacts]) -> Item:
     if not (backup_servers(site) and site.option(BackupOptions).bucket):
         return Item("sheet", "there is no recovery sheet without a bucket", BUCKET)
-    if any("sheet" not in server for server in facts):
+    if any(server.sheet is None for server in facts):
         return Item("sheet", "the recovery sheet is kept")
     return Item("sheet", "the recovery sheet is not kept", "colonnade backup sheet, then colonnade backup sheet --kept")
 

@@ -128,7 +128,7 @@ class Recovery:
             readings = await run_probes(self.layout, self.fleet, names)
             primary = server_with_role(readings, ("primary",)) or ""
             commits = next((reading for reading in readings.get(primary, ()) if reading.name == "commits"), None)
-            if commits and (commits.status is Status.OK or "serves" in commits.facts):
+            if commits and (commits.status is Status.OK or commits.facts.serves):
                 return primary
             problem = commits.text if commits else "there is no primary"
             await wait.pause_or_raise(UserError(primary, problem, "colonnade status"))

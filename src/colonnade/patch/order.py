@@ -57,5 +57,5 @@ def primaries_on(readings: Readings, server: Server) -> tuple[Primary, ...]:
 
 def _rank(readings: Readings, server: Server) -> tuple[int, bool, int]:
     led = primaries_on(readings, server)
-    addresses = [reading for reading in readings.get(server.name, ()) if reading.facts.get("addresses")]
+    addresses = [reading for reading in readings.get(server.name, ()) if reading.facts.addresses]
     return TIERS.index(tier_of(server)), any(primary.required for primary in led), len(led) + len(addresses)

@@ -55,4 +55,4 @@ class Wait:
 
 
 def progress_of(readings: Readings) -> dict[str, str]:
-    return {name: r.facts["progress"] for name, own in readings.items() for r in own if "progress" in r.facts}
+    return {name: r.facts.progress for name, own in readings.items() for r in own if r.facts.progress}

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from colonnade.drill.checker.undisturbed import alerts, failovers, slow_clients
 from colonnade.drill.judgement.verdict import Verdict
-from colonnade.model.probe import Reading, Readings, Status
+from colonnade.model.probe import ProbeFacts, Reading, Readings, Status
 from tests.drill.checker.histories import history, ok
 
 
 def cache_on(primary: str) -> Readings:
     roles = {server: "primary" if server == primary else "replica" for server in "ab"}
-    return {server: (Reading("valkey", "web", Status.OK, facts={"role": role}),) for server, role in roles.items()}
+    return {
+        server: (Reading("valkey", "web", Status.OK, facts=ProbeFacts(role=role)),) for server, role in roles.items()
+    }
 
 
 def test_one_cut_fails_and_no_client_proves_nothing() -> None:

@@ -80,8 +80,8 @@ def _footer(status: SiteStatus) -> Iterable[str]:
 def _memory_kills(status: SiteStatus) -> Iterable[str]:
     for server, readings in status.servers.items():
         for reading in readings:
-            if seconds := reading.facts.get("out_of_memory_at"):
-                at = datetime.fromtimestamp(int(seconds), UTC).astimezone()
+            if seconds := reading.facts.out_of_memory_at:
+                at = datetime.fromtimestamp(seconds, UTC).astimezone()
                 yield f"  {reading.name} on {server} ran out of memory and was restarted on {at:%Y-%m-%d at %H:%M}"
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from functools import partial
 
 from colonnade.components.app.background import process_units
@@ -14,21 +15,19 @@ from colonnade.components.app.workers import port, serves, unit
 from colonnade.components.shared.generations import SUFFIXES
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
 
 # A process that was started anew and has not lived this long yet may be about to end again.
 SETTLED = 10
 OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
 
-Result = tuple[Status, str, dict[str, str]]
-
 
 def read_worker(app: str, output: Output) -> Result:
     """`HTTP=CODE` of the worker's health path, then `RELEASE=ID` of what is current on the server."""
     properties = dict(word.split("=", 1) for word in output.text.split())
     release, code = properties.get("RELEASE", ""), properties["HTTP"]
-    facts = {"app": app, "release": release} if release else {}
+    facts = ProbeFacts(app=app, release=release) if release else NO_FACTS
     if code.startswith(("2", "3")):
         return Status.OK, f"release {release}", facts
     if not release:
@@ -40,23 +39,23 @@ def read_process(output: Output) -> Result:
     """`ActiveState`, restarts, seconds since it was started. Pages are served without it: never worse than degraded."""
     state, restarts, started, now = output.text.split()
     if state == "inactive":
-        return Status.DEGRADED, "does not run: no release yet, or stopped by hand", {}
+        return Status.DEGRADED, "does not run: no release yet, or stopped by hand", NO_FACTS
     since = float(now) - int(started) / 1e6
     if state != "active" or (restarts != "0" and since < SETTLED):
-        return Status.DEGRADED, f"does not stay up: restarted {restarts} times", {}
-    return Status.OK, "runs", {}
+        return Status.DEGRADED, f"does not stay up: restarted {restarts} times", NO_FACTS
+    return Status.OK, "runs", NO_FACTS
 
 
 def read_job(output: Output) -> Result:
     """The timer's state and how the last run on this server ended."""
     timer, result = output.text.split()
     if timer != "active":
-        return Status.DEGRADED, "its timer does not run", {}
+        return Status.DEGRADED, "its timer does not run", NO_FACTS
     if result == "oom-kill":
-        return Status.DEGRADED, "its last run here ran out of memory", {}
+        return Status.DEGRADED, "its last run here ran out of memory", NO_FACTS
     if result != "success":
-        return Status.DEGRADED, f"its last run here failed: {result}", {}
-    return Status.OK, "waits for its next run", {}
+        return Status.DEGRADED, f"its last run here failed: {result}", NO_FACTS
+    return Status.OK, "waits for its next run", NO_FACTS
 
 
 def last_memory_kill(name: str) -> str:
@@ -69,7 +68,7 @@ def read_with_memory_kill(read: Callable[[Output], Result], output: Output) -> R
     """A unit that runs again is healthy: apply, patch and run must not wait for a day."""
     status, text, facts = read(Output(output.code, OUT_OF_MEMORY.sub("", output.text)))
     if kill := OUT_OF_MEMORY.search(output.text):
-        facts["out_of_memory_at"] = kill[1]
+        facts = replace(facts, out_of_memory_at=int(kill[1]))
     return status, text, facts
 
 

@@ -182,7 +182,7 @@ def loss_budget(reading: Reading, fault: Fault) -> str | None:
     """One that receives nothing claims every address until it notices."""
     if fault.name in ONE_WAY_PARTITIONS:
         return "balancer-deaf"
-    return "balancer-lost" if reading.facts.get("addresses") else None
+    return "balancer-lost" if reading.facts.addresses else None
 
 
 COMPONENT = Component(

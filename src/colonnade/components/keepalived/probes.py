@@ -10,29 +10,29 @@ from colonnade.components.keepalived.latency_watch import SLOW
 from colonnade.components.keepalived.mover import SERVICE, is_moved_by_provider
 from colonnade.components.keepalived.programs.mover import HERE, STATE, YIELDED
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
 
 
-def read_addresses(addresses: frozenset[str], output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_addresses(addresses: frozenset[str], output: Output) -> Result:
     """Which virtual addresses this balancer holds, from `ip -o addr`; `slow` follows if it has given them up."""
     if not output.text.startswith("active"):
-        return Status.DOWN, "keepalived is not running", {}
+        return Status.DOWN, "keepalived is not running", NO_FACTS
     present = {word.partition("/")[0] for word in output.text.split()}
-    held = sorted(addresses & present)
+    held = tuple(sorted(addresses & present))
     if output.text.rstrip().endswith("\nslow"):
-        return Status.DEGRADED, "HAProxy is slow: it has given up its addresses", {"addresses": " ".join(held)}
-    return Status.OK, f"holds {', '.join(held)}" if held else "stands by", {"addresses": " ".join(held)}
+        return Status.DEGRADED, "HAProxy is slow: it has given up its addresses", ProbeFacts(addresses=held)
+    return Status.OK, f"holds {', '.join(held)}" if held else "stands by", ProbeFacts(addresses=held)
 
 
-def read_state(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_state(output: Output) -> Result:
     """Of the addresses that this balancer holds: whether the provider sends their packets here."""
     active, _, state = output.text.partition("\n")
     if active != "active":
-        return Status.DOWN, "the mover does not run", {}
+        return Status.DOWN, "the mover does not run", NO_FACTS
     texts = {address: text for address, text in json.loads(state or "{}").items() if text}
     wrong = [f"{address}: {text}" for address, text in texts.items() if text not in (HERE, YIELDED)]
-    return (Status.DEGRADED, "; ".join(wrong), texts) if wrong else (Status.OK, "", texts)
+    return Status.DEGRADED if wrong else Status.OK, "; ".join(wrong), ProbeFacts(details=texts)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

@@ -178,7 +178,7 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
 
 
 def loss_budget(reading: Reading, fault: Fault) -> str | None:
-    return "primary-lost" if reading.facts.get("role") == "primary" else None
+    return "primary-lost" if reading.facts.role == "primary" else None
 
 
 COMPONENT = Component(

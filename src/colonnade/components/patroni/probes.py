@@ -5,14 +5,26 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterable
+from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG, rest_url
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.postgres.replication import with_progress
 from colonnade.model.layout import Layout
-from colonnade.model.probe import CURL_TIMED_OUT, TIMED_OUT, Output, Probe, Reading, Status
+from colonnade.model.probe import (
+    CURL_TIMED_OUT,
+    NO_FACTS,
+    TIMED_OUT,
+    Output,
+    Probe,
+    ProbeFacts,
+    Reading,
+    Result,
+    Status,
+)
 from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"
@@ -29,61 +41,66 @@ TRY_COMMIT = (
 )
 KILLED = 137
 
-Read = tuple[Status, str, dict[str, str]]
 
-
-def read_member(output: Output) -> Read:
+def read_member(output: Output) -> Result:
     """Patroni's own word on this member, from `GET /patroni`, and a line of progress while it does not run."""
     if output.code in (TIMED_OUT, CURL_TIMED_OUT):
-        return Status.UNKNOWN, "patroni does not answer in time", {}
-    answer, _, progress = output.text.partition("\n")
-    working = {"progress": progress.strip()} if progress.strip() else {}
+        return Status.UNKNOWN, "patroni does not answer in time", NO_FACTS
+    answer, _, rest = output.text.partition("\n")
+    progress = rest.strip() or None
     try:
         member = json.loads(answer)
     except ValueError:
-        return Status.DOWN, working.get("progress", "patroni does not answer"), working
-    role = "primary" if member.get("role") in ("primary", "master") else str(member.get("role", "unknown"))
-    facts = {"role": role, "timeline": str(member.get("timeline", "?"))}
-    if role != "primary":
-        facts["replication"] = str(member.get("replication_state", "none"))
-    if member.get("tags", {}).get("nofailover"):
-        facts["promotion"] = "never"
-    wal = member.get("xlog", {})
-    facts["wal"] = str(wal.get("location", wal.get("replayed_location", "?")))
+        return Status.DOWN, progress or "patroni does not answer", ProbeFacts(progress=progress)
+    facts = _member_facts(member)
     if member.get("state") != "running":
-        return Status.DOWN, working.get("progress", f"{role}, {member.get('state')}"), facts | working
-    if role == "primary":
-        senders = (f"{sender['application_name']}={sender['state']}" for sender in member.get("replication", ()))
-        return Status.OK, "primary", facts | {"senders": " ".join(senders)}
-    if facts["replication"] != "streaming":
-        return Status.DOWN, f"{role}, receives no WAL", with_progress(facts)
-    return Status.OK, f"{role}, streaming" + (", never promoted" if "promotion" in facts else ""), facts
+        return Status.DOWN, progress or f"{facts.role}, {member.get('state')}", replace(facts, progress=progress)
+    if facts.role == "primary":
+        senders = {sender["application_name"]: sender["state"] for sender in member.get("replication", ())}
+        return Status.OK, "primary", replace(facts, senders=senders)
+    if facts.replication != "streaming":
+        return Status.DOWN, f"{facts.role}, receives no WAL", with_progress(facts)
+    return Status.OK, f"{facts.role}, streaming" + (", never promoted" if facts.promotion else ""), facts
 
 
-def read_commit(needs_replica: bool, output: Output) -> Read:
+def _member_facts(member: dict[str, Any]) -> ProbeFacts:
+    role = "primary" if member.get("role") in ("primary", "master") else str(member.get("role", "unknown"))
+    xlog = member.get("xlog", {})
+    wal = str(xlog.get("location", xlog.get("replayed_location", "?")))
+    return ProbeFacts(
+        role=role,
+        replication=None if role == "primary" else str(member.get("replication_state", "none")),
+        promotion="never" if member.get("tags", {}).get("nofailover") else None,
+        wal=int(wal) if wal.isdigit() else None,
+        # The JSON has `wal` also where it is not known.
+        details={"timeline": str(member.get("timeline", "?")), "wal": wal},
+    )
+
+
+def read_commit(needs_replica: bool, output: Output) -> Result:
     words = output.text.split()
     if not words:
-        return Status.UNKNOWN, "PostgreSQL does not answer in time", {}
+        return Status.UNKNOWN, "PostgreSQL does not answer in time", NO_FACTS
     if output.code in (TIMED_OUT, KILLED):
         if "unconfirmed" in words:
-            return Status.DOWN, "writes hang: no replica confirms commits", {}
-        return Status.DEGRADED, "writes hang or are slow: a commit takes more than 2 s", {}
+            return Status.DOWN, "writes hang: no replica confirms commits", NO_FACTS
+        return Status.DEGRADED, "writes hang or are slow: a commit takes more than 2 s", NO_FACTS
     if output.code:
-        return Status.DOWN, f"writes fail: {output.text.strip().splitlines()[-1]}", {}
+        return Status.DOWN, f"writes fail: {output.text.strip().splitlines()[-1]}", NO_FACTS
     if needs_replica and "asynchronous" in words:
-        return Status.DEGRADED, "commits are on this server only", {"serves": "alone"}
-    return Status.OK, "", {}
+        return Status.DEGRADED, "commits are on this server only", ProbeFacts(serves="alone")
+    return Status.OK, "", NO_FACTS
 
 
-def read_promotion(server: str, output: Output) -> Read:
+def read_promotion(server: str, output: Output) -> Result:
     """From `GET /cluster`, which has the lag that Patroni judges by, also after the primary is lost."""
     if output.code:
-        return Status.UNKNOWN, "patroni does not say how far it is behind", {}
+        return Status.UNKNOWN, "patroni does not say how far it is behind", NO_FACTS
     lag = next((member.get("lag") for member in json.loads(output.text)["members"] if member["name"] == server), None)
     if isinstance(lag, int) and lag > ASYNCHRONOUS_LAG:
         text = f"{lag / 1e6:,.0f} MB behind, which blocks its promotion; without a primary: colonnade recover"
-        return Status.DEGRADED, text, {}
-    return Status.OK, "", {}
+        return Status.DEGRADED, text, NO_FACTS
+    return Status.OK, "", NO_FACTS
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
@@ -101,13 +118,13 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 
 def promotable(readings: tuple[Reading, ...]) -> bool:
-    return all("promotion" not in reading.facts for reading in readings)
+    return not any(reading.facts.promotion for reading in readings)
 
 
 def role_of(readings: tuple[Reading, ...]) -> str:
     for reading in readings:
         if reading.name == UNIT and reading.status is Status.OK:
-            return "primary" if reading.facts.get("role") == "primary" else reading.facts.get("replication", "")
+            return "primary" if reading.facts.role == "primary" else reading.facts.replication or ""
     return ""
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.pgbackrest.configuration import SHEET_KEPT
 from colonnade.components.pgbackrest.options import BackupOptions, backup_servers
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
 from colonnade.model.textfile import path_of
 
@@ -16,19 +16,28 @@ END = "end"
 PREFIX = "colonnade_backup_"
 
 
-def read_backups(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_backups(output: Output) -> Result:
     """From the files for the monitors. Before the first look there are none."""
     if output.code or not output.text.endswith(f"{END}\n"):
-        return Status.UNKNOWN, "its metrics cannot be read", {}
+        return Status.UNKNOWN, "its metrics cannot be read", NO_FACTS
     lines = (line.split() for line in output.text.splitlines() if line.startswith(PREFIX))
     metrics = {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
+    numbers = {name: int(metrics[name]) for name in ("oldest", "verification", "recovery_seconds") if name in metrics}
+    facts = ProbeFacts(
+        oldest=numbers.get("oldest"),
+        verification=numbers.get("verification"),
+        verified=metrics["verified"] == "1" if "verified" in metrics else None,
+        recovery_seconds=numbers.get("recovery_seconds"),
+        sheet=False if "sheet" in metrics else None,
+        details=metrics,
+    )
     if metrics.get("storage_up") == "0":
-        return Status.DEGRADED, "the storage of the backups does not answer", metrics
-    if metrics.get("verified") == "0":
-        return Status.DEGRADED, "the newest backup could not be restored", metrics
-    if "storage_up" in metrics and "oldest" not in metrics:
-        return Status.DEGRADED, "no backup yet", metrics
-    return Status.OK, "", metrics
+        return Status.DEGRADED, "the storage of the backups does not answer", facts
+    if facts.verified is False:
+        return Status.DEGRADED, "the newest backup could not be restored", facts
+    if "storage_up" in metrics and facts.oldest is None:
+        return Status.DEGRADED, "no backup yet", facts
+    return Status.OK, "", facts
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

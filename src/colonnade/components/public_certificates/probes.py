@@ -10,11 +10,11 @@ from colonnade.components.public_certificates.bought import STATE as BOUGHT_STAT
 from colonnade.components.public_certificates.names import FOLDER, bought_names, ordered_names
 from colonnade.components.shared.readings import describe_certificate
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import Output, Probe, Result
 from colonnade.model.site import Server, Site
 
 
-def read_certificate(name: str, output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_certificate(name: str, output: Output) -> Result:
     return describe_certificate(name, json.loads(output.text or "{}").get(name, {}))
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
 
 # Days before the end of the site's CA, and so of all certificates, from which on it has to be replaced.
@@ -19,13 +19,13 @@ def first_end(text: str) -> datetime | None:
     return min((datetime.strptime(end, "%b %d %H:%M:%S %Y GMT").replace(tzinfo=UTC) for end in ends), default=None)
 
 
-def read_expiry(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_expiry(output: Output) -> Result:
     """Days until the first certificate on the server ends."""
     if (first := first_end(output.text)) is None:
-        return Status.UNKNOWN, "no certificate could be read", {}
+        return Status.UNKNOWN, "no certificate could be read", NO_FACTS
     days = (first - datetime.now(UTC)).days
     status = Status.DOWN if days < 0 else Status.DEGRADED if days < RENEW_BELOW else Status.OK
-    return status, f"certificates expire in {days} days", {"certificate_days": str(days)}
+    return status, f"certificates expire in {days} days", ProbeFacts(certificate_days=days)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

@@ -9,15 +9,15 @@ from colonnade.components.shared.readings import describe_use
 from colonnade.components.uploads.api import uploads_mount, uploads_unit
 from colonnade.components.uploads.file_server import NAME as FILE_SERVER
 from colonnade.model.layout import Layout
-from colonnade.model.probe import TIMED_OUT, Output, Probe, Status, unit_probe
+from colonnade.model.probe import NO_FACTS, TIMED_OUT, Output, Probe, Result, Status, unit_probe
 from colonnade.model.site import Server, apps_with_uploads
 
 
-def read_mount(app: str, output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_mount(app: str, output: Output) -> Result:
     if output.code == TIMED_OUT:
-        return Status.UNKNOWN, "the storage of uploaded files does not answer", {}
+        return Status.UNKNOWN, "the storage of uploaded files does not answer", NO_FACTS
     if output.code:
-        return Status.DOWN, "not mounted: the app cannot read or write uploaded files here", {}
+        return Status.DOWN, "not mounted: the app cannot read or write uploaded files here", NO_FACTS
     used, size = (int(number) for number in output.text.split()[-2:])
     return Status.OK, *describe_use(app, used, size)
 

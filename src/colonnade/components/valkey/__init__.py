@@ -149,7 +149,7 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
 
 
 def loss_budget(reading: Reading, fault: Fault) -> str | None:
-    return "cache-lost" if reading.facts.get("role") == "primary" else None
+    return "cache-lost" if reading.facts.role == "primary" else None
 
 
 COMPONENT = Component(

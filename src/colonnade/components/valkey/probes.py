@@ -3,37 +3,42 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from functools import partial
 
 from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, unit
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Reading, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Reading, Result, Status
 from colonnade.model.site import Server
 
 
-def read_server(app: str, several: bool, output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_server(app: str, several: bool, output: Output) -> Result:
     """From `INFO replication` of the app's Valkey. Its name is in the text where the site has several apps."""
     status, text, facts = _replication(output)
-    return status, f"{text} ({app})" if several else text, {**facts, "app": app}
+    return status, f"{text} ({app})" if several else text, replace(facts, app=app)
 
 
-def _replication(output: Output) -> tuple[Status, str, dict[str, str]]:
+def _replication(output: Output) -> Result:
     info = dict(line.split(":", 1) for line in output.text.splitlines() if ":" in line)
     role = info.get("role", "").strip()
     if not role:
-        return Status.DOWN, "valkey does not answer", {}
+        return Status.DOWN, "valkey does not answer", NO_FACTS
     if role == "master":
         replicas = info.get("connected_slaves", "0").strip()
-        alone = {"serves": "alone"} if replicas == "0" and "min_slaves_good_slaves" not in info else {}
-        return Status.OK, f"primary of {replicas}", {"role": "primary", "replicas": replicas, **alone}
+        alone = "alone" if replicas == "0" and "min_slaves_good_slaves" not in info else None
+        return (
+            Status.OK,
+            f"primary of {replicas}",
+            ProbeFacts(role="primary", serves=alone, details={"replicas": replicas}),
+        )
     linked = info.get("master_link_status", "").strip() == "up"
-    facts = {"role": "replica", "primary": info.get("master_host", "").strip()}
+    facts = ProbeFacts(role="replica", details={"primary": info.get("master_host", "").strip()})
     return (Status.OK if linked else Status.DEGRADED), "replica" if linked else "replica without its primary", facts
 
 
-def read_sentinel(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_sentinel(output: Output) -> Result:
     answers = "PONG" in output.text
-    return (Status.OK, "healthy", {}) if answers else (Status.DOWN, "sentinel does not answer", {})
+    return (Status.OK, "healthy", NO_FACTS) if answers else (Status.DOWN, "sentinel does not answer", NO_FACTS)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
@@ -47,4 +52,4 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 def primaries_on(readings: Iterable[Reading]) -> tuple[str, ...]:
     """Apps whose cache has its primary on the server of these readings."""
     all_facts = (reading.facts for reading in readings if reading.component == "valkey")
-    return tuple(facts.get("app", "") for facts in all_facts if facts.get("role") == "primary")
+    return tuple(facts.app or "" for facts in all_facts if facts.role == "primary")

@@ -30,10 +30,10 @@ def failovers(before: Readings, after: Readings, history: History) -> Finding:
 
 def _primaries(readings: Readings) -> set[tuple[str, str, str]]:
     return {
-        (reading.component, reading.facts.get("app", ""), server)
+        (reading.component, reading.facts.app or "", server)
         for server, server_readings in readings.items()
         for reading in server_readings
-        if reading.facts.get("role") == "primary"
+        if reading.facts.role == "primary"
     }
 
 
