@@ -124,7 +124,7 @@ AREAS = {
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
-    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit"), "components/etcd"),
+    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit ports"), "components/etcd design/ports"),
     "upgrade": Area(
         "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
     ),

@@ -1,4 +1,4 @@
-"""Ports of workers follow the order of the apps in the spec: what that does is said before an apply."""
+"""An apply warns before it moves an app's workers to other ports."""
 
 from __future__ import annotations
 

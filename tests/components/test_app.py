@@ -155,3 +155,16 @@ def read_by_systemd(text: str) -> dict[str, str]:
         assert text[position + 1] == "\n"
         found[name[1]], position = value, position + 2
     return found
+
+
+@pytest.mark.parametrize(("instance", "at"), [("1", 8301), ("1b", 8351)])
+def test_a_probe_asks_the_port_that_the_server_has(tmp_path: Path, instance: str, at: int) -> None:
+    layout = designed("trio").layout
+    probe = next(iter(probes(layout, layout.site.by_name["a"])))
+    (tmp_path / "web/workers" / instance).mkdir(parents=True)
+    (tmp_path / f"web-{instance}.env").write_text(f'PORT="{at}"\nCOLONNADE_WORKER="1"\n')
+    command = probe.command.replace("/etc/colonnade/apps", str(tmp_path)).replace("/srv/colonnade", str(tmp_path))
+    script = f'curl() {{ echo "$*"; }}; systemctl() {{ echo "$*" >&2; echo 0; }}; {command}'
+    done = subprocess.run(["/bin/sh", "-c", script], text=True, capture_output=True)
+    assert f":{at} https://" in done.stdout
+    assert f"colonnade-web@{instance}.service" in done.stderr

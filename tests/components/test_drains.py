@@ -14,7 +14,7 @@ import pytest
 from colonnade.apply.drain.lease import drain_script, drained_by_operator, lease_unit, undrain_script
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
-from colonnade.components.endpoints import CONFIG, worker_drains
+from colonnade.components.endpoints import CONFIG, DRAINED, worker_drains
 from colonnade.components.keepalived import CHECK
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.design import design
@@ -152,6 +152,19 @@ def test_out_is_told_and_written_down_once_however_often(shell: Shell, backend: 
         "set server app-web/app1-1 state drain; set server app-web/app1-2 state drain"
         in (tmp_path / "commands").read_text()
     )
+
+
+def test_the_port_of_a_worker_is_the_one_that_haproxy_has(shell: Shell, backend: Backend, tmp_path: Path) -> None:
+    """A checkout that has measured nothing takes the second app for the one on 8101."""
+    site = example("pair")
+    second = site.apps[1]
+    facts = {name: replace(found, worker_ports={second.name: 8301}) for name, found in measured(site).items()}
+    (tmp_path / "haproxy.cfg").write_text(file_of(design(site, VAULT, facts), "a", CONFIG))
+    drain, *_ = worker_drains(designed("pair").layout, site.by_name["a"], second)
+    script = drain.drain.replace(CONFIG, str(tmp_path / "haproxy.cfg")).replace(DRAINED, backend.file)
+    assert " 8101 " in script and shell(script) == 0
+    ports = {words[3]: words[18] for words in map(str.split, Path(backend.file).read_text().splitlines()[1:])}
+    assert [port for name, port in ports.items() if name.startswith("a-1")] == ["8301", "8351"]
 
 
 def test_back_leaves_others_out(shell: Shell, backend: Backend) -> None:

@@ -32,10 +32,9 @@ def failover_default_change(site: Site, actual: Mapping[str, Actual]) -> str | N
 
 
 def moved_workers(layout: Layout, actual: Mapping[str, Actual]) -> Iterator[str]:
-    """Ports of workers follow the order of the apps. Web servers use a new port before its worker is there."""
+    """Where servers disagree about an app's ports. Web servers use a new port before its worker is there."""
     for app in layout.site.apps:
         first = min(listener.port for listener in layout.listeners_of("app", app.name))
         ports = {state.facts.worker_ports.get(app.name, first) for state in actual.values()}
         if ports - {first}:
-            move = f"{app.name} does not serve until its workers have restarted: they move to port {first}"
-            yield f"{move}, since other apps come before it than at the last apply. Add apps last to avoid this"
+            yield f"{app.name} does not serve until its workers have restarted: they move to port {first}"

@@ -41,10 +41,11 @@ def check(
     """Validate the spec and its apps. Connects to the servers only with --connect or --live."""
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
-    require_distinct_ports(session.site)
+    layout = session.layout()
+    require_distinct_ports(session.site, layout.facts)
     check_apps(session)
     findings = _inspect(session) if connect else None
-    notes = (*session.loaded.notes, *plan_notes(session.site, session.vault), *connection_notes(session.layout()))
+    notes = (*session.loaded.notes, *plan_notes(session.site, session.vault), *connection_notes(layout))
     items = _read_readiness(session) if live else []
     if output == "json":
         print_json({**as_document(session.site, notes, findings), "live": readiness_document(items) if live else None})

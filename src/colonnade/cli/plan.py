@@ -36,8 +36,8 @@ def plan(
 
 async def _plan(session: Session, output: str, exit_code: bool) -> int:
     started = perf_counter()
-    require_distinct_ports(session.site)
     async with read_site_state(session) as state:
+        require_distinct_ports(session.site, state.design.layout.facts)
         require_supported_debian(state.design, state.actual)
         plan = state.plan()
         await require_room(session, state, plan)

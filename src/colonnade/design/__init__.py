@@ -11,6 +11,7 @@ from typing import TypeVar
 from colonnade.components import discover
 from colonnade.design.monitored_units import monitored_units
 from colonnade.design.plan_notes import plan_notes
+from colonnade.design.ports import with_ports
 from colonnade.design.start_order import phases
 from colonnade.design.tier_alerts import tier_rules
 from colonnade.model.component import Component
@@ -31,6 +32,7 @@ RANKS: dict[type[Resource], int] = {kind: rank for rank, kind in enumerate(KINDS
 
 def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
     """Pass 1: every component's offers, for every server that has it."""
+    site = with_ports(site, facts)
     offers = [
         offer
         for server in site.servers

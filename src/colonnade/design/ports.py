@@ -1,16 +1,44 @@
-"""No two listeners of a server have the same port. Those of an app's workers follow from its place in the spec."""
+"""Ports are given out by the app's name, and no two listeners of a server have the same one."""
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import replace
+from itertools import count
+
 from colonnade.components import discover
+from colonnade.components.app.api import CROWDED, position_of
 from colonnade.errors import UserError
-from colonnade.model.layout import Listener
+from colonnade.model.layout import Facts, Listener
 from colonnade.model.site import Site
 
 
-def require_distinct_ports(site: Site) -> None:
+def with_ports(site: Site, facts: Mapping[str, Facts]) -> Site:
+    """Each app keeps the ports that it has on the servers. A new one gets the first that no server uses: the workers
+    of a removed app are stopped last."""
+    claims = [
+        (server, (app, position))
+        for server, measured in sorted(facts.items())
+        for app, port in sorted(measured.worker_ports.items())
+        if (position := position_of(port)) is not None
+    ]
+    # Where servers disagree, most of the site's own decide. Others have left it, or are about to.
+    votes = Counter(claim for server, claim in claims if server in site.by_name)
+    names, kept = {app.name for app in site.apps}, dict[str, int]()
+    for _, (app, position) in sorted(claims, key=lambda pair: -votes[pair[1]]):
+        if app in names and position not in kept.values():
+            kept.setdefault(app, position)
+    taken = {CROWDED, *(position for _, (_, position) in claims)}
+    free = (position for position in count() if position not in taken)
+    apps = tuple(replace(app, position=kept[app.name] if app.name in kept else next(free)) for app in site.apps)
+    return site if apps == site.apps else replace(site, apps=apps)
+
+
+def require_distinct_ports(site: Site, facts: Mapping[str, Facts]) -> None:
     """UserError names both. Not part of the design: `status` and `drain` must work on a site that has such a pair."""
     holders: dict[tuple[str, str, int], Listener] = {}
+    site = with_ports(site, facts)
     for server in site.servers:
         offers = (offer for c in discover().values() if c.on(server) for offer in c.listen(site, server))
         for listener in (offer for offer in offers if isinstance(offer, Listener)):

@@ -177,7 +177,7 @@ class App:
     uploads: Uploads | None = None
     drill: Pages = field(default_factory=Pages)
     position: int = 0
-    """Rank among the apps of the site; ports are derived from it."""
+    """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""
 
     @property
     def cache_port(self) -> int:

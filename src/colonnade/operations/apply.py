@@ -36,9 +36,9 @@ async def apply(
 ) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
     site, started = session.site, perf_counter()
-    require_distinct_ports(site)
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
+        require_distinct_ports(site, state.design.layout.facts)
         require_supported_debian(state.design, state.actual)
         await require_newest(site, session.vault, state.fleet)
         await require_no_restore(site, state.fleet)

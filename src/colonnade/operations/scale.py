@@ -7,6 +7,7 @@ from dataclasses import replace
 from difflib import unified_diff
 from pathlib import Path
 
+from colonnade.apply.facts import known_facts
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
@@ -29,7 +30,7 @@ def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, 
         return path, False
     scaled = _drafted(file, loaded.environment, {path.name: after})
     require_enough(loaded.site, scaled)
-    require_distinct_ports(scaled)
+    require_distinct_ports(scaled, known_facts(loaded.state, {}))
     operator.log(
         "\n".join(unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm=""))
     )

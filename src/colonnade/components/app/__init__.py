@@ -27,7 +27,7 @@ from colonnade.components.app.sandbox import (
     root,
 )
 from colonnade.components.app.unit_file import TRANSLATE_PORT, Program, unit_file
-from colonnade.components.app.workers import instances, link_workers, port, serves, unit
+from colonnade.components.app.workers import environment_of, instances, link_workers, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES, instance
@@ -118,7 +118,7 @@ def _workers(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
     worker_program = Program(f"{app.name}, worker %i", start, runtime, numbered=True, is_list=is_list(app.command))
     yield File(template, unit_file(app, worker_program), prepare=link)
     for worker, generation in instances(app):
-        worker_file = f"/etc/colonnade/apps/{app.name}-{instance(worker, generation)}.env"
+        worker_file = environment_of(app, instance(worker, generation))
         at = str(port(app, worker, generation))
         pairs = [("PORT", at), ("COLONNADE_WORKER", str(worker)), ("COLONNADE_SERVER", server.name)]
         yield File(worker_file, render("app", FILE, variables=pairs), prepare=link)

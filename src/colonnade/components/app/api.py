@@ -8,10 +8,11 @@ from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import claim_properties, run_now
 from colonnade.components.app.migration_guard import REPORTS, guard_unit
 from colonnade.components.app.sandbox import account, restrict_code, root, unit_properties
-from colonnade.components.app.workers import instances, unit
+from colonnade.components.app.workers import CROWDED, instances, position_of, unit
 
 __all__ = [
     "CLOSING_UNITS",
+    "CROWDED",
     "REFERENCES",
     "REPORTS",
     "ROOT",
@@ -25,6 +26,7 @@ __all__ = [
     "guard_unit",
     "instances",
     "placeholders",
+    "position_of",
     "process_units",
     "release_command",
     "restrict_code",

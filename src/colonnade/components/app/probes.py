@@ -11,7 +11,7 @@ from functools import partial
 from colonnade.components.app.background import process_units
 from colonnade.components.app.jobs import job_unit
 from colonnade.components.app.sandbox import RELEASES, WORKERS, root
-from colonnade.components.app.workers import port, serves, unit
+from colonnade.components.app.workers import environment_of, serves, unit
 from colonnade.components.shared.generations import SUFFIXES
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -77,9 +77,10 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
         name = layout.site.worker_name(app)
         ca = layout.certificate(f"app-{app.name}", server).ca_path
         for worker in range(1, app.workers + 1):
-            first, second = (port(app, worker, generation) for generation in (0, 1))
             worker_path = f"{root(app)}/{WORKERS}/{worker}"
-            at = f"port={first}; {serves(worker_path)} || port={second}"
+            # Only an apply knows the ports. Without the file there is no worker, and nothing listens on port 9.
+            read_port = f"grep -s ^PORT= {environment_of(app, f'{worker}$suffix')} | tr -dc 0-9"
+            at = f"suffix=; {serves(worker_path)} || suffix={SUFFIXES[1]}; port=$({read_port}); port=${{port:-9}}"
             ask = f"curl -s -m 2 -o /dev/null -w 'HTTP=%{{http_code}}\\n' --cacert {ca}"
             # Frameworks refuse names that they do not know.
             host = f"-H 'Host: {layout.site.host_of(app)}'"
@@ -89,8 +90,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
             # Of two answers the last counts.
             answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
             current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
-            suffix = f"$([ $port = {first} ] || echo {SUFFIXES[1]})"
-            kill = last_memory_kill(f"colonnade-{app.name}@{worker}{suffix}.service")
+            kill = last_memory_kill(f"colonnade-{app.name}@{worker}$suffix.service")
             read = partial(read_with_memory_kill, partial(read_worker, app.name))
             yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
         yield from _background_probes(app)

@@ -247,7 +247,7 @@ def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[i
         if app_server.name == server.name and generation(member.name) in generations
     )
     if members:
-        backend = Backend(f"app-{app.name}", members, SOCKET, DRAINED)
+        backend = Backend(f"app-{app.name}", members, SOCKET, DRAINED, CONFIG)
         for web in layout.with_role(Role.WEB):
             yield Drain("app", server.name, web.name, *backend.commands, app=app.name)
 

@@ -48,6 +48,8 @@ class Backend:
     members: tuple[Member, ...]
     socket: str
     file: str
+    config: str = ""
+    """HAProxy's configuration, where its ports count instead of the members': only an apply knows those of workers."""
 
     @property
     def commands(self) -> tuple[str, str, str, str]:
@@ -82,6 +84,8 @@ class Backend:
             FILE=self.file,
             PATTERN=f"^0 {self.name} 0 ({'|'.join(m.name for m in self.members)}) ",
             STATES=lines,
+            CONFIG=self.config,
+            BACKEND=self.name,
             SOCKET=self.socket,
             COMMANDS="; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members),
         )

@@ -1,6 +1,14 @@
 #!/bin/sh
 # Replaces the lines of the state FILE that match PATTERN by STATES, then sends COMMANDS to the admin SOCKET.
 mkdir -p "$FOLDER" || exit
+if [ -n "$STATES" ] && [ -e "$CONFIG" ]; then
+    # A server that CONFIG has in BACKEND gets its port from there: field 19.
+    STATES=$(echo "$STATES" | awk -v backend="$BACKEND" '
+        !is_state && /^[a-z]/ { is_inside = $1 == "backend" && $2 == backend }
+        !is_state && is_inside && $1 == "server" { sub(/.*:/, "", $3); ports[$2] = $3 }
+        is_state { if ($4 in ports) $19 = ports[$4]; print }
+    ' "$CONFIG" is_state=1 -) || exit
+fi
 {
     # The first line of the file is the version of its format.
     grep -vE "$PATTERN" "$FILE" 2>/dev/null || echo 1
