@@ -5,7 +5,7 @@ from __future__ import annotations
 from math import exp, log
 from random import Random
 
-from colonnade.drill.catalogue import Drill, FaultStep, TargetRule
+from colonnade.drill.definition import Drill, FaultStep, TargetRule
 
 # The server crashes, is paused, or is partitioned from some or all of the others.
 LOSSES = (

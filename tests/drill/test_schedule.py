@@ -10,7 +10,8 @@ import pytest
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.design import lay_out
 from colonnade.drill.applicable import is_applicable, is_promised, keeps_quorum, spares_the_others
-from colonnade.drill.catalogue import CATALOGUE, Drill
+from colonnade.drill.catalogue import CATALOGUE
+from colonnade.drill.definition import Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed, recovered
 from colonnade.drill.fault.rough_lab import roughness

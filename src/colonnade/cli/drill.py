@@ -19,7 +19,8 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
 from colonnade.drill.applicable import is_applicable, is_promised, spares_the_others
 from colonnade.drill.campaign import Run, faults_of, run_all
-from colonnade.drill.catalogue import CATALOGUE, Drill
+from colonnade.drill.catalogue import CATALOGUE
+from colonnade.drill.definition import Drill
 from colonnade.drill.error_budget import USUAL
 from colonnade.drill.judgement.outcome import Campaign, Outcome
 from colonnade.drill.judgement.verdict import Verdict

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from colonnade.components import discover
 from colonnade.components.shared.postgres.options import has_consistent_reads
-from colonnade.drill.catalogue import Drill, FaultStep, TargetRule
+from colonnade.drill.definition import Drill, FaultStep, TargetRule
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role, Server, Site
 

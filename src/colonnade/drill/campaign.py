@@ -11,7 +11,7 @@ from time import perf_counter
 
 from colonnade.apply.lock import site_lock
 from colonnade.apply.run_metrics import run_samples, write_metrics
-from colonnade.drill.catalogue import Drill
+from colonnade.drill.definition import Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.inject import Injector
 from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from enum import StrEnum
+from dataclasses import replace
+
+from colonnade.drill.definition import Drill, FaultStep, TargetRule
 
 # How long something stays broken, in seconds. A killed process is started again by systemd, and by nothing else.
 # A lost server is known to be in 2 s.
@@ -17,84 +18,6 @@ BEHIND = 5.0
 RECOVERY = 150.0
 # A replica is back in rotation 10 s after it has caught up. A lost server has to boot first.
 BACK_IN_ROTATION, BOOTED = 14.0, 40.0
-
-
-# Faults of these components are a whole server's: its power, its network, its disk, its clock.
-WHOLE_SERVER = ("server", "base")
-
-
-class TargetRule(StrEnum):
-    """Which of the servers that offer a fault have it."""
-
-    ONE = "one"
-    """One of them, by the seed."""
-    PRIMARY = "primary"
-    STANDBY = "standby"
-    STANDBYS = "standbys"
-    """All replicas at once."""
-    ALL = "all"
-    HOLDER = "holder"
-    """A balancer that holds an address of visitors."""
-    MAJORITY = "majority"
-    """One more than half of them: those that are left cannot vote."""
-    TIERS = "tiers"
-    """One server of each tier, one after another, each back before the next."""
-
-
-@dataclass(frozen=True, slots=True)
-class FaultStep:
-    """One thing to break."""
-
-    component: str
-    fault: str
-    where: TargetRule
-    duration: float
-    """Seconds until it is undone."""
-    of: str = ""
-    """The component whose primary or holder is meant; `component` itself when empty."""
-    after: float = 0.0
-    """Seconds since the drill's first fault; in a drill `in_turn`, since the fault before it was undone."""
-
-    @property
-    def subject(self) -> str:
-        return self.of or self.component
-
-    @property
-    def whole_server(self) -> bool:
-        """Whether it takes everything that its server has."""
-        return self.component in WHOLE_SERVER
-
-
-@dataclass(frozen=True, slots=True)
-class Drill:
-    """What `drill run NAME` does."""
-
-    name: str
-    title: str
-    steps: tuple[FaultStep, ...]
-    """All of them together; `tiers` in turn."""
-    budget: str
-    """Name of the limits in budget.py; promise.py has what else holds where a whole server is lost."""
-    holds_connections: bool = False
-    """WebSockets and event streams are open all the while."""
-    before: float = 5.0
-    """Seconds of load before the first fault: enough for a p99, at some ten requests per second."""
-    after: float = 3.0
-    """Seconds of load after the site has recovered."""
-    data: int = 0
-    """Bytes with which the database is filled. With any, a bulk writer runs beside the usual load."""
-    ends_quorum: bool = False
-    """It takes more servers than a site can lose, and the site has to come back from that."""
-    in_turn: bool = False
-    """Each step is undone before the next begins, so two may take the same server."""
-    needs_consistent_reads: bool = False
-    """It shows stale reads on a site without `reads = "consistent"`, and fails there."""
-    disturbs_nothing: bool = False
-    """Slow clients run all the while. None may be cut, no primary may move, and no alert may fire."""
-
-    def held(self, seconds: float) -> Drill:
-        """The same, with every fault reverted after as many seconds."""
-        return replace(self, steps=tuple(replace(step, duration=seconds) for step in self.steps))
 
 
 def lose(of: str, where: TargetRule, hold: float = WHILE) -> FaultStep:

@@ -29,10 +29,6 @@ class Recorder:
     def operation(self, operation: Operation) -> None:
         self.operations += as_session(operation)
 
-    def add_event(self, text: str, server: str = "") -> None:
-        """Something that the drill itself did."""
-        self.events.append(Event(self.clock.now(), "drill", server, text))
-
     def history(self) -> History:
         return History(
             tuple(self.operations),

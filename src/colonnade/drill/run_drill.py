@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from colonnade.components.shared.postgres.options import has_read_barrier
-from colonnade.drill.catalogue import Drill
+from colonnade.drill.definition import Drill
 from colonnade.drill.error_budget import within_budget
 from colonnade.drill.fault.inject import FaultRun, Injector, injected_fault
 from colonnade.drill.fault.result import Injected

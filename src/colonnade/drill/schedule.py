@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from random import Random
 
 from colonnade.drill.applicable import keeps_quorum
-from colonnade.drill.catalogue import WHOLE_SERVER, Drill, FaultStep, TargetRule
+from colonnade.drill.definition import WHOLE_SERVER, Drill, FaultStep, TargetRule
 from colonnade.drill.history import Injection
 from colonnade.errors import Exit, UserError
 from colonnade.model.fault import Fault

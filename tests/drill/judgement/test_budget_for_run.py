@@ -8,7 +8,8 @@ import pytest
 
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.drill.catalogue import CATALOGUE, Drill
+from colonnade.drill.catalogue import CATALOGUE
+from colonnade.drill.definition import Drill
 from colonnade.drill.fault.available import power_cuts
 from colonnade.drill.judgement.budget import DETECTION_SECONDS, MayFail
 from colonnade.drill.judgement.budget_for_run import budget_for_run

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from colonnade.components import discover
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.shared.postgres.options import has_fast_failover
-from colonnade.drill.catalogue import WHOLE_SERVER, Drill
+from colonnade.drill.definition import WHOLE_SERVER, Drill
 from colonnade.drill.judgement.budget import BUDGETS, Budget, loosest, named
 from colonnade.drill.schedule import Planned
 from colonnade.model.fault import Fault

@@ -1,7 +1,7 @@
 """Reads HTTP/1.1 answers from bytes. No I/O.
 
-By hand, because the usual answer (one piece, Content-Length) then costs a few microseconds, and because bodies that end
-with their connection need no second look.
+Not h11: it takes fifteen times as long for the usual answer, which is most of the processor time that bench/load.py
+allows for a whole request.
 """
 
 from __future__ import annotations
