@@ -10,8 +10,8 @@ from hashlib import sha256
 
 import pytest
 
-from colonnade.apply.new_servers.execute import ROOT
 from colonnade.components import discover
+from colonnade.components.app.api import RELEASES
 from colonnade.components.tls.authorities import signer
 from colonnade.model import drain, recovery, revision, textfile
 from colonnade.model.authority import Authority
@@ -100,7 +100,7 @@ AUTHORITIES = {
 STATE = (
     (manifest.MANIFEST, "/var/lib/colonnade/manifest.json", "Everything is installed and restarted once more."),
     (release_state.ROOT, "/srv/colonnade", "Servers seem to have no release, and a rollback finds none."),
-    (ROOT, "/srv/colonnade", "New servers get no release."),
+    (RELEASES, "/srv/colonnade", "New servers get no release."),
     (lock.PATH, "/run/colonnade.lock", "Operators with two versions apply at the same time."),
     (revision.PATH, "/etc/colonnade/secrets-revision", "An old secrets file brings revoked passwords back."),
     (recovery.HAS_DATABASE, "/etc/colonnade/has-database", "Blank servers start an empty database."),

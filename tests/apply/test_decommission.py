@@ -157,7 +157,7 @@ def test_a_vote_that_moves_is_a_leave_of_that_role_alone() -> None:
     _, _, (removal,) = part(replace(example("guestbook"), servers=servers), world)
     assert (removal.whole_server, removal.components) == (False, ("etcd",))
     assert [change.target for change in removal.stops] == ["etcd.service"]
-    assert [change.step["op"] for change in removal.deletions] == ["put-aside"]
+    assert [change.step["op"] for change in removal.deletions] == ["archive-data"]
 
 
 def test_a_server_under_another_name_is_not_taken_for_one_that_left() -> None:

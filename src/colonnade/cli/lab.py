@@ -123,8 +123,8 @@ def _converge(session: Session) -> Session:
 def _start_machines(session: Session, bare: tuple[str, ...] = ()) -> Session:
     """The servers, and the machines that play what is outside the site. Returns what is known of the site now."""
     spec = spec_of(session)
-    strangers = lab.removed_machines(spec, host_numbers_of(session))
-    lab.up(replace(spec, machines=(*spec.machines, *strangers), bare=bare), log)
+    removed = lab.removed_machines(spec, host_numbers_of(session))
+    lab.up(replace(spec, machines=(*spec.machines, *removed), bare=bare), log)
     if ordered_names(session.site):
         session = _with_internet(session, spec)
     provider.remove_routes(spec)
@@ -145,8 +145,8 @@ def _with_internet(session: Session, spec: lab.LabSpec) -> Session:
 def host_numbers_of(session: Session) -> dict[str, str]:
     """The address of every name that the lab has had."""
     network = lab_network(session.site.name)
-    seats = lab_host_numbers(session.loaded.state, ())
-    return {name: network.server(seat) for name, seat in seats.items()}
+    numbers = lab_host_numbers(session.loaded.state, ())
+    return {name: network.server(number) for name, number in numbers.items()}
 
 
 @app.command()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import ssl
 from contextlib import suppress
@@ -19,6 +18,7 @@ from colonnade.observe import logs
 from colonnade.observe.https import Answer, get
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
 
 TIMEOUT = 30.0
 # nginx writes its buffer within 0.25 s; a busy server may take longer.
@@ -87,12 +87,11 @@ def _status_and_id(answer: Answer) -> tuple[int, str]:
 
 async def _wait_for_records(site: Site, fleet: Fleet, request_id: str) -> list[dict[str, Any]]:
     """The log records of the request; polls until all hops have logged it."""
-    since, deadline = time() - RECENTLY, perf_counter() + LOG_SECONDS
+    since, wait = time() - RECENTLY, Wait(LOG_SECONDS, 0.2)
     while True:
         request_records = await records(site, fleet, request_id, since)
-        if is_complete(request_records) or perf_counter() > deadline:
+        if is_complete(request_records) or not await wait.pause():
             return request_records
-        await asyncio.sleep(0.2)
 
 
 def is_complete(records: list[dict[str, Any]]) -> bool:

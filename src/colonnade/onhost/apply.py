@@ -206,7 +206,7 @@ DO = {
     "marker": marker,
     "record-apply": record_apply,
     "retire": remove_site,
-    "put-aside": archive_data,
+    "archive-data": archive_data,
     "install": install,
     "upgrade": upgrade,
     "check": check_files,

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from colonnade.apply.new_servers.execute import ROOT
+from colonnade.components.app.api import RELEASES
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
 from colonnade.operations import rotation_texts
@@ -16,7 +16,7 @@ from colonnade.patch.marks import BEGUN
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.store import open_contents
 
-READ = shell_script("operations", "unfinished", RESTORE=UNFINISHED_RESTORE, PATCH=BEGUN, APPS=ROOT)
+READ = shell_script("operations", "unfinished", RESTORE=UNFINISHED_RESTORE, PATCH=BEGUN, APPS=RELEASES)
 
 
 @dataclass(frozen=True)

@@ -135,7 +135,7 @@ def _deletions(server: Server, whole_server: bool, components: tuple[str, ...], 
         yield Change(server.name, RETIRE, "remove", f"all {count} files of the site", step={"op": "retire", **step})
     elif data:
         yield Change(
-            server.name, RETIRE, "remove", f"data of {', '.join(components)}", step={"op": "put-aside", **step}
+            server.name, RETIRE, "remove", f"data of {', '.join(components)}", step={"op": "archive-data", **step}
         )
 
 

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.app.api import account, adopt_image, restrict_code
+from colonnade.components.app.api import RELEASES, account, adopt_image, restrict_code
 from colonnade.errors import UserError
 from colonnade.model.plan import Change
 from colonnade.model.scripts import shell_script
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-
-ROOT = "/srv/colonnade"
 
 
 def pack_script(folder: str, release: str, parts: Iterable[str]) -> str:
@@ -44,8 +42,8 @@ async def copy_files(fleet: Fleet, change: Change) -> None:
     """UserError names the server that did not give or take it."""
     source, target = fleet.remotes[change.step["source"]], fleet.remotes[change.server]
     app, release = change.step["app"], change.step["release"]
-    give = pack_script(f"{ROOT}/{app}", release, change.step["parts"])
-    take = unpack_script(f"{ROOT}/{app}", release, f"{restrict_code(account(app))}; {adopt_image(account(app))}")
+    give = pack_script(f"{RELEASES}/{app}", release, change.step["parts"])
+    take = unpack_script(f"{RELEASES}/{app}", release, f"{restrict_code(account(app))}; {adopt_image(account(app))}")
     async with source.connection.create_process(source.shell(give), encoding=None) as packed:
         done = await target.connection.run(target.shell(take), stdin=packed.stdout, encoding=None)
         error = await packed.stderr.read()

@@ -7,13 +7,14 @@ from colonnade.components.app.environment import REFERENCES, SET, placeholders, 
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import claim_properties, run_now
 from colonnade.components.app.migration_guard import REPORTS, guard_unit
-from colonnade.components.app.sandbox import account, restrict_code, root, unit_properties
+from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
 from colonnade.components.app.workers import CROWDED, instances, position_of, unit
 
 __all__ = [
     "CLOSING_UNITS",
     "CROWDED",
     "REFERENCES",
+    "RELEASES",
     "REPORTS",
     "ROOT",
     "RUNTIME",

@@ -8,20 +8,13 @@ from functools import partial
 from colonnade.components.base.mirrors import MIRRORS, read_mirrors
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server
 
 UNITS = "systemctl list-units --state=failed --plain --no-legend"
 PACKAGES = "dpkg-query -W -f '${db:Status-Abbrev} ${Package}\\n'"
-# Debian's packages name themselves in the first file. /vmlinuz is the newest kernel that is installed. A container has
-# no modules of the kernel that runs, which is its host's.
-REBOOT = """if [ -e /run/reboot-required ]; then sort -u /run/reboot-required.pkgs 2>/dev/null || echo an update; fi
-if [ -L /vmlinuz ] && [ -d "/lib/modules/$(uname -r)" ]; then
-    readlink /vmlinuz | sed 's,.*/,,' | grep -vxF "vmlinuz-$(uname -r)" || true
-fi"""
-# An update replaces a file: who runs the old one maps a deleted file.
-OLD_PROGRAMS = """grep -lsE '^[^ ]+ ..x. .* /usr/.* \\(deleted\\)$' /proc/[0-9]*/maps | while read -r maps; do
-    sed -n 's,.*/\\([^/]*\\.service\\).*,\\1,p' "${maps%maps}cgroup" 2>/dev/null
-done | sort -u"""
+REBOOT = shell_script("components/base", "needs-reboot")
+OLD_PROGRAMS = shell_script("components/base", "old-programs")
 # A restart of these ends sessions or cuts others off: they wait for the next reboot.
 UNTIL_REBOOT = ("dbus", "getty@", "console-getty", "serial-getty@", "systemd-logind", "systemd-networkd", "user@")
 # In a container chrony does not run: the clock is that of its host.

@@ -25,13 +25,12 @@ from colonnade.model.probe import (
     Result,
     Status,
 )
+from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"
 PROGRESS = "/etc/colonnade/patroni/progress"
-REPLICAS = """SELECT CASE WHEN current_setting('synchronous_standby_names') = '' THEN 'asynchronous'
-    WHEN EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum'))
-    THEN 'confirmed' ELSE 'unconfirmed' END"""
+REPLICAS = sql_script("components/patroni", "confirming-replicas")
 COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'status')"
 # On SIGINT psql cancels its query. Otherwise each look would leave a session behind that waits for a replica.
 TRY_COMMIT = (

@@ -179,4 +179,4 @@ class Operator:
 
 
 async def _spoil(remote: Remote) -> None:
-    await remote.run(f"/bin/sh -c '{SPOIL}'")
+    await remote.run(SPOIL)

@@ -18,6 +18,7 @@ from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote, connect
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.login import unreachable
+from colonnade.remote.waiting import Wait
 
 # Time for the answer to leave before the network is gone.
 DELAY = 0.2
@@ -97,14 +98,13 @@ async def _connect(stack: AsyncExitStack, remote: Remote, access: Access, inject
         await asyncio.sleep(max(0.0, injected.until - time.monotonic()))
     elif await _is_running(remote):
         return remote
-    deadline = time.monotonic() + RETURN_SECONDS
+    wait = Wait(RETURN_SECONDS, PAUSE)
     while True:
         try:
             return await stack.enter_async_context(connect(remote.server, access))
         except UserError:
-            if time.monotonic() > deadline:
+            if not await wait.pause():
                 raise
-            await asyncio.sleep(PAUSE)
 
 
 async def _is_running(remote: Remote) -> bool:

@@ -7,36 +7,19 @@ from itertools import pairwise
 
 from colonnade.components.patroni.diagnostics.query import rows
 from colonnade.model.diagnostic import DAY, Answer, Problem
+from colonnade.model.scripts import sql_script
 
-SLOTS = """SELECT json_build_object('slot', slot_name, 'lost', wal_status = 'lost', 'room', safe_wal_size,
-    'kept', pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn), 'idle', extract(epoch FROM now() - inactive_since))
-FROM pg_replication_slots WHERE NOT temporary AND (NOT active OR wal_status IN ('unreserved', 'lost'))"""
+SLOTS = sql_script("components/patroni", "idle-slots")
 # A shorter absence gives no reliable rate.
 HOUR = 3600.0
 
-# Vacuum can freeze no row that one of these may still read.
-WRAPAROUND = """SELECT json_build_object('age', (SELECT max(greatest(age(datfrozenxid), mxid_age(datminmxid)))
-    FROM pg_database), 'holder', holder, 'held', held)
-FROM (SELECT 'none', 0
-    UNION ALL SELECT format('process %s of %s, whose transaction began on %s', pid, usename, xact_start::date),
-        greatest(age(backend_xid), age(backend_xmin)) FROM pg_stat_activity
-        WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()
-    UNION ALL SELECT format('prepared transaction %s', gid), age(transaction) FROM pg_prepared_xacts
-    UNION ALL SELECT format('replication slot %s', slot_name), greatest(age(xmin), age(catalog_xmin))
-        FROM pg_replication_slots
-    UNION ALL SELECT format('a query on %s', application_name), age(backend_xmin) FROM pg_stat_replication
-) AS holders (holder, held) WHERE held IS NOT NULL ORDER BY held DESC LIMIT 1"""
+WRAPAROUND = sql_script("components/patroni", "wraparound")
 # Autovacuum freezes from 200 million on. PostgreSQL refuses writes 3 million before 2^31.
 LATE, LAST = 400_000_000, (1 << 31) - 3_000_000
 # Younger rows are frozen by no vacuum (vacuum_freeze_min_age): their readers hold nothing back.
 YOUNG = 50_000_000
 
-TRANSACTIONS = """SELECT json_build_object('what', format('process %s of %s', pid, usename), 'seconds',
-    extract(epoch FROM now() - xact_start), 'end', format('SELECT pg_terminate_backend(%s)', pid))
-FROM pg_stat_activity WHERE backend_type = 'client backend' AND xact_start < now() - interval '1 day'
-UNION ALL SELECT json_build_object('what', format('prepared transaction %s', gid), 'seconds',
-    extract(epoch FROM now() - prepared), 'end', format('ROLLBACK PREPARED %L in database %s', gid, database))
-FROM pg_prepared_xacts WHERE prepared < now() - interval '1 day'"""
+TRANSACTIONS = sql_script("components/patroni", "open-transactions")
 
 
 def read_slots(answer: Answer) -> Iterable[Problem]:
