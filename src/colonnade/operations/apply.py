@@ -8,7 +8,6 @@ from time import perf_counter
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.apply.last_apply import record_apply
-from colonnade.apply.new_bucket import require_bucket
 from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import (
     require_database_known,
@@ -19,10 +18,11 @@ from colonnade.apply.preconditions import (
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.unfinished_restore import require_no_restore
+from colonnade.backups.bucket import bucket_error
+from colonnade.backups.new_bucket import require_bucket
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
-from colonnade.observe.bucket import bucket_error
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
 from colonnade.operations.session import Session
@@ -41,9 +41,9 @@ async def apply(
 ) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
     site, started = session.site, perf_counter()
-    require_distinct_ports(site)
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
+        require_distinct_ports(site, state.design.layout.facts)
         require_supported_debian(state.design, state.actual)
         await require_newest(site, session.vault, state.fleet)
         await require_no_restore(site, state.fleet)
