@@ -6,6 +6,7 @@ import pytest
 
 from colonnade.apply.safety import newly_unhealthy, objection
 from colonnade.components import discover
+from colonnade.components.valkey import hand_over
 from colonnade.model.component import Objection
 from colonnade.model.plan import Change
 from colonnade.model.probe import Reading, Status
@@ -46,9 +47,7 @@ def test_the_primary_hands_over_first() -> None:
 def test_the_caches_primary_hands_over_first() -> None:
     site = example("guestbook")
     objection = asked(site, all_well(site), "db1", "valkey")
-    assert objection == Objection(
-        "db1 is the cache's primary", "/etc/colonnade/valkey/ask-sentinel SENTINEL FAILOVER web"
-    )
+    assert objection == Objection("db1 is the cache's primary", hand_over(site.by_name["db1"], "web"))
 
 
 def test_a_cache_of_two_hands_over_too() -> None:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from colonnade.components.valkey import hand_over
 from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
@@ -25,6 +27,21 @@ try:
 except valkey.exceptions.OutOfMemoryError:
     print("refused", written == len(client.keys("job:*")) > 0)
 client.flushdb()
+"""
+COUNTS = """
+import os, time, valkey
+client, numbers = valkey.from_url(os.environ["VALKEY_URL"]), []
+client.delete("counter", "end")
+print("ready", flush=True)
+while True:
+    try:
+        numbers.append(client.incr("counter"))
+        if client.get("end"):
+            break
+    except valkey.exceptions.ValkeyError:
+        pass
+    time.sleep(0.002)
+print("repeated", len(numbers) - len(set(numbers)))
 """
 
 
@@ -52,3 +69,18 @@ def test_libraries_get_the_same_answers_but_nothing_of_the_server(site: LabSite)
 
 def test_a_full_queue_refuses_writes_and_drops_no_key(site: LabSite) -> None:
     assert python(site, FILL).strip() == "refused True"
+
+
+def test_a_switchover_loses_no_write(site: LabSite) -> None:
+    primary = site.await_verdict()["primary"]["valkey"]
+    command = (site.command, "exec", "-e", "lab", "--on", "a", "--", "python", "-c", COUNTS)
+    with subprocess.Popen(command, cwd=site.spec.parent, stdout=subprocess.PIPE, text=True) as counting:
+        try:
+            assert counting.stdout.readline() == "ready\n"
+            on(site, primary, hand_over(site.session.site.by_name[primary], "web"))
+            successor = site.await_verdict()["primary"]["valkey"]
+            assert successor != primary
+            on(site, successor, "/etc/colonnade/valkey/ask web SET end 1")
+            assert counting.stdout.readline() == "repeated 0\n"
+        finally:
+            counting.terminate()

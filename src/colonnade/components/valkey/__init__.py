@@ -32,6 +32,7 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
 from colonnade.model.recovery import LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site
 
 SENTINEL_PORT = 26379
@@ -144,8 +145,14 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
     if not apps or not healthy - {server.name}:
         return None
     of = f" of {' and '.join(apps)}" if len(site.apps) > 1 else ""
-    remedy = "; ".join(f"{ASK_SENTINEL} SENTINEL FAILOVER {app}" for app in apps)
+    remedy = "; ".join(hand_over(server, app) for app in apps)
     return Objection(f"{server.name} is the cache's primary{of}", remedy)
+
+
+def hand_over(server: Server, app: str) -> str:
+    """Sent with the command: the server may have the programs of an earlier version."""
+    variables = {"APP": app, "ADDRESS": server.address, "ASK": ASK, "ASK_SENTINEL": ASK_SENTINEL}
+    return shell_script("components/valkey", "hand-over", **variables)
 
 
 def loss_budget(reading: Reading, fault: Fault) -> str | None:
