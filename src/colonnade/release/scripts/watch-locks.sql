@@ -4,7 +4,7 @@
 SELECT coalesce(jsonb_object_agg(c.oid, coalesce(i.indrelid, c.oid)::regclass::text), '{}') AS table_names
 FROM pg_class AS c
 LEFT JOIN pg_index AS i ON c.oid = i.indexrelid
-WHERE c.relkind IN ('r', 'p', 'm', 'v', 'i', 'I') AND c.relnamespace::regnamespace::text !~ '^(pg_|information_schema$)' \gset
+WHERE c.relnamespace::regnamespace::text !~ '^(pg_|information_schema$)' \gset
 \connect postgres
 CREATE TABLE ended ();
 CREATE TEMPORARY TABLE seen (relation oid, holder text, blocks_reads boolean, seconds interval);
