@@ -62,7 +62,7 @@ class Servers:
 def servers(monkeypatch):
     servers = Servers()
 
-    async def run_probes(*_):
+    async def run_probes(*_, **__):
         return all_well(SITE)
 
     async def all_drains(fleet, drains):

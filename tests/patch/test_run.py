@@ -66,7 +66,9 @@ class World:
     async def reboot(self, server: Server) -> None:
         self.note("reboot", server.name)
 
-    async def run_probes(self, layout: object, fleet: Fleet, names: Iterable[str] | None = None) -> Readings:
+    async def run_probes(
+        self, layout: object, fleet: Fleet, names: Iterable[str] | None = None, **_: object
+    ) -> Readings:
         return {name: self.readings[name] for name in names or self.readings}
 
     async def check_status(self, fleet: Fleet) -> SiteStatus:

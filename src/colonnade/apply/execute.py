@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Collection, Mapping
+from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import chain, groupby
@@ -74,7 +74,7 @@ class Execution:
         if not any(change.stops for server in changes.values() for change in server):
             ranked = sorted(changes, key=lambda n: site.by_name[n].domain)
             return [tuple(group) for _, group in groupby(ranked, key=lambda n: site.by_name[n].domain)]
-        readings = await self._run_probes()
+        readings = await run_probes(self.design.layout, self.fleet, components=_components(changes))
         late = {n for n in changes if objection(site, readings, site.by_name[n], changes[n])}
         # Not even two servers of one domain together: each was asked whether it may stop while the other runs.
         return [(n,) for n in sorted(changes, key=lambda n: (n in late, site.by_name[n].domain))]
@@ -104,11 +104,11 @@ class Execution:
         finally:
             await undrain_servers(self.fleet, drains)
 
-    async def _run_probes(self, names: Collection[str] | None = None) -> Readings:
-        return await run_probes(self.design.layout, self.fleet, names)
+    async def _run_probes(self, changes: Changes) -> Readings:
+        return await run_probes(self.design.layout, self.fleet, changes, _components(changes))
 
     async def _wait_until_recovered(self, before: Readings, changes: Changes) -> None:
-        components = {change.component for server_changes in changes.values() for change in server_changes}
+        components = _components(changes)
         wait = Wait(RECOVERY_SECONDS, POLL_SECONDS, self.progress.activity)
         while bad := self._first_unhealthy(before, after := await self._run_probes(changes), components):
             name, reading = bad
@@ -121,6 +121,10 @@ class Execution:
             (name, reading) for name in after for reading in newly_unhealthy(before[name], after[name], components)
         )
         return next(unhealthy, None)
+
+
+def _components(changes: Changes) -> set[str]:
+    return {change.component for server_changes in changes.values() for change in server_changes}
 
 
 def split_unused(changes: Changes) -> tuple[Changes, Changes]:

@@ -21,24 +21,29 @@ ANSWER_SECONDS = 8.0
 Readings = dict[str, tuple[Reading, ...]]
 
 
-def probes_of(layout: Layout, server: Server) -> tuple[Probe, ...]:
-    component_probes = (c.probes(layout, server) for c in discover().values() if c.on(server))
-    return tuple(probe for probes in component_probes for probe in probes)
+def probes_of(layout: Layout, server: Server, components: Collection[str] | None = None) -> tuple[Probe, ...]:
+    probes = (probe for c in discover().values() if c.on(server) for probe in c.probes(layout, server))
+    return tuple(probe for probe in probes if components is None or probe.component in components)
 
 
-async def run_probes(layout: Layout, fleet: Fleet, names: Collection[str] | None = None) -> Readings:
-    """One round trip to each server, or to each that is named, all at once."""
+async def run_probes(
+    layout: Layout, fleet: Fleet, names: Collection[str] | None = None, components: Collection[str] | None = None
+) -> Readings:
+    """One round trip to each server, or to each that is named, all at once.
+
+    Each probe is a process on the server, so a caller that polls names the components that it looks at.
+    """
     servers = [server for server in layout.site.servers if names is None or server.name in names]
 
     async def probe_server(remote: Remote) -> tuple[Reading, ...]:
-        return await readings(remote, probes_of(layout, remote.server))
+        return await readings(remote, probes_of(layout, remote.server, components))
 
     results, failed = await fleet.run_on(probe_server, [s.name for s in servers if s.name in fleet.remotes])
     failures: Mapping[str, UserError] = {**fleet.failures, **failed}
     return {
         server.name: results[server.name]
         if server.name in results
-        else unknown(probes_of(layout, server), failures[server.name].problem)
+        else unknown(probes_of(layout, server, components), failures[server.name].problem)
         for server in servers
     }
 

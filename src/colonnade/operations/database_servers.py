@@ -34,7 +34,7 @@ async def _find(session: Session, fleet: Fleet, roles: tuple[str, ...]) -> Remot
     names, wait = fleet.reached(session.site.with_role(Role.DB)), Wait(FAILOVER, 1)
 
     async def look() -> str | None:
-        return server_with_role(await run_probes(session.layout(), fleet, names), roles)
+        return server_with_role(await run_probes(session.layout(), fleet, names, ("patroni",)), roles)
 
     name = await look()
     if names and not name:

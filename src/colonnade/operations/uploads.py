@@ -20,7 +20,7 @@ async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: boo
     async with open_fleet(session.site.with_role(Role.APP), session.site.access) as fleet:
         for error in fleet.failures.values():
             session.log(f"warning: {error}")
-        server = mounted_server(app, await run_probes(session.layout(), fleet))
+        server = mounted_server(app, await run_probes(session.layout(), fleet, components=("uploads",)))
         with session.operator.upload_progress() as progress:
             transfer = Transfer(fleet.remotes[server], app, folder, progress)
             return await (transfer.import_files() if to_site else transfer.export_files())

@@ -103,6 +103,7 @@ def test_sessions_outlive_a_reload_and_end_when_a_lost_primary_is_replaced(site)
 
 def test_a_rotation_ends_the_sessions_of_the_old_password(site):
     with running(site, "a", "listens", LISTENS) as old:
-        rotate(site, "database")
+        # Otherwise it waits for this client.
+        rotate(site, "database", "--now")
         old.await_line("ended")
     assert on(site, "a", as_worker("print(ask(new(), 'SELECT user'))", "DATABASE_SESSION_URL")) == "[('web',)]\n"

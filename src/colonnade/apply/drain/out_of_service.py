@@ -73,7 +73,7 @@ class OutOfService:
         wait = Wait(RECOVERY_SECONDS, POLL_SECONDS, self.progress.activity)
         outputs: dict[str, str] = {}
         while objection := stop_objection(
-            site, readings := await run_probes(self.layout, fleet), self.server, self.stopping
+            site, readings := await run_probes(self.layout, fleet, components=self.stopping), self.server, self.stopping
         ):
             if objection.remedy and objection.reason not in outputs:
                 self.progress.step(name, f"{objection.reason}: switchover first")

@@ -40,7 +40,7 @@ async def _run(session: Session, app: App, on: str | None, command: Invocation) 
             raise fleet.failures[on]
         if on:
             return await _attended(fleet.remotes[on], app, command)
-        readings = await run_probes(session.layout(), fleet, [server.name for server in servers])
+        readings = await run_probes(session.layout(), fleet, [server.name for server in servers], ("app",))
         return await _attended(fleet.remotes[healthy_server(app, readings)], app, command)
 
 
