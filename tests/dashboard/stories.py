@@ -61,7 +61,7 @@ def sick() -> Observation:
     """A full disk, a replica behind, a metric that makes no sense; no monitor to be asked."""
     observation = without(calm(), "web2")
     readings = spoiled(
-        dict(observation.readings), "db3", "patroni", Status.DEGRADED, "replica, none", role="replica", wal="90"
+        dict(observation.readings), "db3", "patroni", Status.DEGRADED, "replica, none", role="replica", wal=90
     )
     readings = spoiled(readings, "app1", "base", Status.DOWN, "disk 97 % full", disk=97)
     readings = spoiled(readings, "lb2", "haproxy", Status.UNKNOWN, "unreadable answer: '#'")

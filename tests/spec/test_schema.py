@@ -73,7 +73,7 @@ def patterns(node: object) -> Iterator[str]:
             "apps",
             ["  NAME.health        path that answers 200 while the app is healthy; its prefix when not set"],
         ),
-        ("", ["  balance            how the edge spreads requests and what it refuses"]),
+        ("", ["  balance            how the load balancers spread requests, and what they refuse"]),
     ],
 )
 def test_explanations(key: str, lines: list[str]) -> None:
