@@ -11,6 +11,7 @@ import typer
 from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
+from colonnade.components.haproxy.own_requests import own_headers
 from colonnade.observe.trace import Hop, Trace
 from colonnade.observe.trace import trace as follow
 from colonnade.remote.fleet import open_fleet
@@ -42,7 +43,7 @@ def hop_line(hop: Hop) -> str:
 
 async def _trace(session: Session, url: str) -> Trace:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
-        trace = await follow(session.site, fleet, url, session.visitor_cas)
+        trace = await follow(session.site, fleet, url, session.visitor_cas, own_headers(session.site, session.vault))
         # Afterwards: the servers' work for it would be in the times of the request.
         if error := await revision_error(session.site, session.vault, fleet):
             log(f"warning: {error}")

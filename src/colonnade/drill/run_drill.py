@@ -93,7 +93,7 @@ class DrillRun:
             yield
             return
         self.log("opening connections")
-        async with open_connections(held(self.target.site, self.target.app, self.target.ca_cert), findings):
+        async with open_connections(held(self.target), findings):
             yield
 
     async def _under_load(self) -> Finding:
@@ -104,7 +104,9 @@ class DrillRun:
             await prepare(routes, [bulk.TABLES, *(workload.tables for workload in self._chosen_workloads())])
             try:
                 await bulk.fill(routes, self.drill.data, self.log)
-                visitors = load(site, self._loaded_app(), self.target.ca_cert, clock.origin, self.seed)
+                visitors = load(
+                    site, self._loaded_app(), self.target.ca_cert, clock.origin, self.seed, self.target.headers
+                )
                 async with (
                     running(visitors, self.recorder.operation) as process,
                     self._workloads(routes),

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.load.load import Load, Request, Stream, Visitors
 from colonnade.model.app import App
 from colonnade.model.site import Site
+from colonnade.observe.https import NO_HEADERS
 from colonnade.observe.routes import routed_addresses
 
 # Of the reads: half over HTTP/2 as browsers do, most of the rest over connections that stay open, and some that connect
@@ -20,15 +21,16 @@ VISITORS = 6
 PATIENCE = 70.0
 
 
-def load(site: Site, app: App, ca_cert: str, origin: float, seed: int) -> Load:
+def load(site: Site, app: App, ca_cert: str, origin: float, seed: int, headers: Mapping[str, str] = NO_HEADERS) -> Load:
     """Everything that one drill asks for through the virtual addresses, until it is stopped."""
+    fields = tuple(headers.items())
     return Load(
         domain=site.host_of(app),
         addresses=routed_addresses(site),
         ca_cert=ca_cert,
         origin=origin,
-        streams=(*_reads(app), *_writes(app)),
-        visitors=_sessions(app),
+        streams=tuple(replace(stream, headers=fields) for stream in (*_reads(app), *_writes(app))),
+        visitors=_sessions(app, fields),
         seed=seed,
     )
 
@@ -58,12 +60,12 @@ def _writes(app: App) -> Iterator[Stream]:
     yield replace(page, rate=page.rate / 2)
 
 
-def _sessions(app: App) -> tuple[Visitors, ...]:
+def _sessions(app: App, headers: tuple[tuple[str, str], ...]) -> tuple[Visitors, ...]:
     if not app.drill.session:
         return ()
     capture = f"json.{app.drill.counter}"
     visit = Request(kind="session.write", path=app.drill.session, capture=capture, changes=True, timeout=PATIENCE)
-    return (Visitors(steps=(visit,), count=VISITORS),)
+    return (Visitors(steps=(replace(visit, headers=headers),), count=VISITORS),)
 
 
 def as_session(visit: Operation) -> tuple[Operation, ...]:

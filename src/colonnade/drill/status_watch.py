@@ -21,7 +21,8 @@ AT_ONCE_IN_LAB = 2
 
 
 async def check_status(target: DrillTarget) -> SiteStatus:
-    readings, outside = await asyncio.gather(_readings(target), check_from_outside(target.site, target.ca_cert))
+    visit = check_from_outside(target.site, target.ca_cert, target.headers)
+    readings, outside = await asyncio.gather(_readings(target), visit)
     return judge(target.watched_site, readings, outside)
 
 

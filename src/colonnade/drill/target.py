@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from colonnade.components.haproxy.own_requests import own_headers
 from colonnade.lab.spec import LabSpec
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -41,6 +42,11 @@ class DrillTarget:
     @property
     def ca_cert(self) -> str:
         return visitor_cas(self.site, self.layout.vault)
+
+    @property
+    def headers(self) -> dict[str, str]:
+        """With them no redirect, access rule or rate limit of the spec applies to a request."""
+        return own_headers(self.site, self.layout.vault)
 
     @property
     def app(self) -> App:

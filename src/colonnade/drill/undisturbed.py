@@ -47,7 +47,7 @@ Client = tuple[str, Callable[[], Awaitable[None]]]
 async def run_with_slow_clients(run: DrillRun) -> Outcome:
     """The drill's outcome, with the findings about what it must not disturb."""
     target, recorder, findings = run.target, run.recorder, list[Finding]()
-    plan = held(target.site, target.app, target.ca_cert)
+    plan = held(target)
     plan = replace(plan, sockets=SOCKETS, streams=STREAMS, interval=min(QUIET, target.app.timeout / 3), may_end=False)
     before, began = await check_status(target), recorder.clock.now()
     async with open_connections(plan, findings), open_routes(target.layout, target.app) as routes:

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from colonnade.model.app import App
+from colonnade.model.edge import Edge
 
 Options = TypeVar("Options")
 
@@ -102,6 +103,7 @@ class Site:
     access: Access = field(default_factory=Access)
     options: tuple[Any, ...] = field(default=(), repr=False)
     """One options object for each component that has any."""
+    edge: Edge = field(default_factory=Edge)
 
     @cached_property
     def by_name(self) -> dict[str, Server]:
@@ -150,8 +152,9 @@ class Site:
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Every host name that the balancers answer to: applications', then those of components, as the dashboard's."""
-        return (*self.hosts, *(name for option in self.options for name in getattr(option, "host_names", ())))
+        """Every host name that the balancers answer to: of apps, of components like the dashboard, of redirects."""
+        components = (name for option in self.options for name in getattr(option, "host_names", ()))
+        return tuple(dict.fromkeys((*self.hosts, *components, *self.edge.redirected_hosts)))
 
     @property
     def databases(self) -> tuple[str, ...]:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import ssl
+from collections.abc import Mapping
 from time import perf_counter
 
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Site
-from colonnade.observe.https import get
+from colonnade.observe.https import NO_HEADERS, get
 from colonnade.observe.routes import unrouted_addresses
 
 # A page that takes longer is as good as none.
@@ -24,20 +25,22 @@ CERTIFICATE_PROBLEMS = {
 """By OpenSSL's X509_V_ERR codes."""
 
 
-async def check_from_outside(site: Site, ca_cert: str) -> tuple[Reading, ...]:
+async def check_from_outside(site: Site, ca_cert: str, headers: Mapping[str, str] = NO_HEADERS) -> tuple[Reading, ...]:
     """A reading for each address by which visitors reach the site."""
     app = site.apps[0] if site.apps else None
     path, host = (app.health, site.host_of(app)) if app else ("/", site.domain)
     context = ssl.create_default_context(cadata=ca_cert)
     unrouted = unrouted_addresses(site)
-    checks = [_check_address(address, host, path, context) for address in site.addresses if address not in unrouted]
+    checks = [_check_address(a, host, path, context, headers) for a in site.addresses if a not in unrouted]
     return (*await asyncio.gather(*checks), *(Reading("outside", a, Status.UNKNOWN, NO_ROUTE) for a in unrouted))
 
 
-async def _check_address(address: str, domain: str, path: str, context: ssl.SSLContext) -> Reading:
+async def _check_address(
+    address: str, domain: str, path: str, context: ssl.SSLContext, headers: Mapping[str, str]
+) -> Reading:
     started = perf_counter()
     try:
-        status = (await get(address, domain, path, context, TIMEOUT)).status
+        status = (await get(address, domain, path, context, TIMEOUT, headers=headers)).status
     except TimeoutError:
         return Reading("outside", address, Status.DOWN, f"no answer in {TIMEOUT:.0f} s")
     except ssl.SSLCertVerificationError as error:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from types import MappingProxyType
 
 REQUEST = "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: colonnade\r\nConnection: close\r\n{extra}\r\n"
+NO_HEADERS: Mapping[str, str] = MappingProxyType({})
 
 
 @dataclass(frozen=True)
@@ -25,7 +26,7 @@ async def get(
     context: ssl.SSLContext,
     within: float,
     port: int = 443,
-    headers: Mapping[str, str] = MappingProxyType({}),
+    headers: Mapping[str, str] = NO_HEADERS,
 ) -> Answer:
     """Reads the whole answer and keeps its head. OSError when there is none, TimeoutError after `within` seconds."""
     extra = "".join(f"{name}: {value}\r\n" for name, value in headers.items())

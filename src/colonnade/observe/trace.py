@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import ssl
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import starmap
@@ -47,11 +48,11 @@ class Trace:
     hops: tuple[Hop, ...]
 
 
-async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str) -> Trace:
+async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str, headers: Mapping[str, str]) -> Trace:
     """Makes one request and follows its id through the logs of balancers, web servers and endpoints."""
     addresses, host, path = _target(site, url)
     started = perf_counter()
-    address, status, request_id = await _get(addresses, host, path, ca_cert)
+    address, status, request_id = await _get(addresses, host, path, ca_cert, headers)
     total = (perf_counter() - started) * 1000
     request_records = await _wait_for_records(site, fleet, request_id)
     first = Hop("address", address, f"{status}, as the client saw it", round(total, 1))
@@ -68,15 +69,17 @@ def _target(site: Site, url: str) -> tuple[tuple[str, ...], str, str]:
     return addresses, host, (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
 
 
-async def _get(addresses: tuple[str, ...], host: str, path: str, ca_cert: str) -> tuple[str, int, str]:
+async def _get(
+    addresses: tuple[str, ...], host: str, path: str, ca_cert: str, headers: Mapping[str, str]
+) -> tuple[str, int, str]:
     """The first address that answers, the status, and the id that the balancer gave the request."""
     *others, last = addresses
     context = ssl.create_default_context(cadata=ca_cert)
     for address in others:
         with suppress(OSError, TimeoutError):
-            return address, *_status_and_id(await get(address, host, path, context, TIMEOUT))
+            return address, *_status_and_id(await get(address, host, path, context, TIMEOUT, headers=headers))
     try:
-        return last, *_status_and_id(await get(last, host, path, context, TIMEOUT))
+        return last, *_status_and_id(await get(last, host, path, context, TIMEOUT, headers=headers))
     except (OSError, TimeoutError) as error:
         raise UserError(last, f"no answer: {error or 'timeout'}", "see colonnade status") from error
 

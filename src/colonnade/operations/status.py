@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from colonnade.apply.drain.status import read_planned_outage
+from colonnade.components.haproxy.own_requests import own_headers
 from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.run_probes import run_probes, run_probes_in_batches
 from colonnade.observe.status import SiteStatus, judge
@@ -22,7 +23,7 @@ async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
     is_large_lab = session.loaded.environment == LAB and len(session.site.servers) >= LARGE_LAB
     readings, outside, planned = await asyncio.gather(
         run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
-        check_from_outside(session.site, session.visitor_cas),
+        check_from_outside(session.site, session.visitor_cas, own_headers(session.site, session.vault)),
         read_planned_outage(layout, fleet),
     )
     return judge(session.site, readings, outside, planned)

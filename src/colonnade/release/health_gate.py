@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from time import monotonic
 
 from colonnade.components.endpoints import GATE_HEADER, gate_password
+from colonnade.components.haproxy.own_requests import own_headers
 from colonnade.components.shared.generations import PLAIN, line_name
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -141,7 +142,9 @@ class HealthGate:
         """The worker's answer; another one's where the endpoints consider it unhealthy."""
         host, password = self.layout.site.host_of(self.app), gate_password(self.layout)
         for tls in self.layout.tls_variants(self.app):
-            headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"}
+            headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"} | own_headers(
+                self.layout.site, self.layout.vault
+            )
             answer = await get(address, host, path, self.context, ANSWER, headers=headers)
             if answered_by(answer) == name:
                 break

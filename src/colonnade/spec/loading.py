@@ -15,7 +15,7 @@ from colonnade.errors import UserError
 from colonnade.model.design import Note
 from colonnade.model.site import Access, Role, Server, Site
 from colonnade.model.spec_history import Values, values_of
-from colonnade.spec import apps, servers
+from colonnade.spec import apps, edge, servers
 from colonnade.spec import virtual_addresses as addresses
 from colonnade.spec.checks import (
     caches,
@@ -27,6 +27,7 @@ from colonnade.spec.checks import (
     uploads,
     wildcards,
 )
+from colonnade.spec.checks import edge as edge_checks
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
@@ -137,6 +138,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
     fast = next(table.fast_failover for table in options if isinstance(table, PatroniOptions))
     fail_on(server_checks.fast_failover(placed, fast), document.positions)
     fail_on(server_checks.lab_suites(spec.lab.suites, placed), document.positions)
+    fail_on(edge.problems(spec), document.positions)
     site = Site(
         name=spec.name,
         domain=spec.domain,
@@ -146,6 +148,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
         operators=spec.ssh.allow or EVERYBODY,
         access=_access(spec.ssh, folder, placed),
         options=options,
+        edge=edge.build(spec),
     )
     checks = (
         component_hosts.problems,
@@ -158,7 +161,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
     )
     problems = (problem for check in checks for problem in check(site))
     others = (*networks.front_problems(site, spec.ssh.allow), *networks.balancer_problems(site, server_entries))
-    fail_on((*problems, *others), document.positions)
+    fail_on((*problems, *others, *edge_checks.problems(site, edge.redirects(spec))), document.positions)
     notes = (*notes, *caches.notes(site), *postgres.notes(site), *uploads.notes(site.apps))
     return site, notes, {role: tuple(dict.fromkeys(names)) for role, names in server_entries.roles.items()}
 

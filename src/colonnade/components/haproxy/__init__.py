@@ -8,7 +8,9 @@ from functools import lru_cache
 from colonnade.components.haproxy import balancer_health
 from colonnade.components.haproxy.acl_file import make_files
 from colonnade.components.haproxy.alerts import alerts
+from colonnade.components.haproxy.edge_rules import COUNTERS, edge_rules
 from colonnade.components.haproxy.host_conditions import acl, is_host, known_hosts
+from colonnade.components.haproxy.logins import login_files
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.probes import probes
@@ -115,6 +117,8 @@ def config(layout: Layout) -> str:
         acl=acl,
         known_hosts=known_hosts(site),
         is_host=is_host,
+        rules=edge_rules(layout),
+        counters=COUNTERS,
         options=site.option(HaproxyOptions),
         silent=max(1, site.option(HaproxyOptions).connections // 5),
         webs=[(site.by_name[listener.server], listener) for listener in layout.listeners_of("nginx", "web")],
@@ -168,6 +172,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from pages
     bought = list(bought_files(layout))
     yield from bought
+    yield from login_files(layout)
     if has_public(layout.site):
         internal_bundle = certificates[0].bundle_path
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
@@ -180,7 +185,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         reload_on=(
             CONFIG,
             *((CRT_LIST,) if has_public(layout.site) else ()),
-            *(file.path for file in bought),
+            *(file.path for file in (*bought, *login_files(layout))),
             trusted_path(*MONITORS),
             *(file.path for file in pages),
             *(path for certificate in certificates for path in certificate.paths),

@@ -23,7 +23,7 @@ def _lines(values: Sequence[str]) -> Iterator[Sequence[str]]:
 def known_hosts(site: Site) -> str:
     """The list `known`: the site has the name, or the address."""
     plain = [name for name in site.names if not is_wildcard(name)]
-    wildcards = [_pattern(name) for name in site.names if is_wildcard(name)]
+    wildcards = [host_pattern(name) for name in site.names if is_wildcard(name)]
     return acl("known", f"{HOST} -i", (*plain, *site.addresses)) + acl("known", f"{HOST} -m reg -i", wildcards)
 
 
@@ -31,7 +31,7 @@ def is_host(site: Site, host: str) -> str:
     """The visitor asks for this host of the spec. A name of its own comes before a wildcard, as in nginx."""
     if not is_wildcard(host):
         return _is(host)
-    matches = f"{{ {HOST} -m reg -i {_pattern(host)} }}"
+    matches = f"{{ {HOST} -m reg -i {host_pattern(host)} }}"
     others = [name for name in site.names if name != host and covers(host, name)]
     return " ".join((matches, *(f"!{_is(*chunk)}" for chunk in _lines(others))))
 
@@ -40,6 +40,6 @@ def _is(*names: str) -> str:
     return f"{{ {HOST} -i {' '.join(names)} }}"
 
 
-def _pattern(wildcard: str) -> str:
-    pattern = wildcard.replace(".", r"\.").replace("*", "[^.]+")
+def host_pattern(host: str) -> str:
+    pattern = host.replace(".", r"\.").replace("*", "[^.]+")
     return f"^{pattern}$"

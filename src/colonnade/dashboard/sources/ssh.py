@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 
 from colonnade.components.endpoints import SOCKET as ENDPOINTS
+from colonnade.components.haproxy.own_requests import own_headers
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.dashboard.snapshot import Link, Load, Observation, Point, Source
 from colonnade.dashboard.sources.haproxy_stats import EDGE, Counts, counts, links
@@ -126,7 +127,7 @@ def prometheus_client(layout: Layout, monitor: LiveServer) -> Ask:
 async def _ask_outside(source: SshSource) -> None:
     site, vault = source.layout.site, source.layout.vault
     while True:
-        source.outside = await check_from_outside(site, visitor_cas(site, vault))
+        source.outside = await check_from_outside(site, visitor_cas(site, vault), own_headers(site, vault))
         source.outside_at = time.time()
         await asyncio.sleep(OUTSIDE_EVERY)
 

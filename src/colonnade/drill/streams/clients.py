@@ -57,7 +57,14 @@ class Clients:
 
     async def _socket(self, address: str, path: str) -> AsyncIterator[None]:
         uri = f"wss://{self.held.domain}{path}"
-        async with connect(uri, host=address, ssl=self.context, open_timeout=PATIENCE, compression=None) as socket:
+        async with connect(
+            uri,
+            host=address,
+            ssl=self.context,
+            additional_headers=self.held.headers,
+            open_timeout=PATIENCE,
+            compression=None,
+        ) as socket:
             self.open.add(socket)
             yield
             try:
@@ -77,7 +84,8 @@ class Clients:
         try:
             received = self.received.setdefault(number, set())
             resume = f"Last-Event-ID: {self.last[number]}\r\n" if number in self.last else ""
-            head = f"GET {path} HTTP/1.1\r\nHost: {self.held.domain}\r\nAccept: text/event-stream\r\n{resume}\r\n"
+            own = "".join(f"{name}: {value}\r\n" for name, value in self.held.headers.items())
+            head = f"GET {path} HTTP/1.1\r\nHost: {self.held.domain}\r\nAccept: text/event-stream\r\n{own}{resume}\r\n"
             writer.write(head.encode())
             async with asyncio.timeout(PATIENCE):
                 status = (await reader.readuntil(b"\r\n\r\n")).split(b" ", 2)[1].decode()

@@ -12,9 +12,8 @@ from dataclasses import asdict
 
 from colonnade.drill.judgement.verdict import Finding, Verdict
 from colonnade.drill.streams.plan import Held, Tally
+from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
-from colonnade.model.app import App
-from colonnade.model.site import Site
 from colonnade.observe.routes import routed_addresses
 
 CHECKER = "connections"
@@ -24,11 +23,13 @@ OPEN_WITHIN = 180.0
 RECONNECT = 5.0
 
 
-def held(site: Site, app: App, ca_cert: str) -> Held:
+def held(target: DrillTarget) -> Held:
+    site, app = target.site, target.app
     return Held(
         domain=site.host_of(app),
         addresses=routed_addresses(site),
-        ca_cert=ca_cert,
+        ca_cert=target.ca_cert,
+        headers=target.headers,
         socket=app.drill.socket,
         events=app.drill.events,
     )

@@ -12,6 +12,7 @@ class Held:
     domain: str
     addresses: tuple[str, ...]
     ca_cert: str
+    headers: dict[str, str] = field(default_factory=dict, repr=False)
     socket: str | None
     """Page of WebSockets that send each message back once it is kept."""
     events: str | None

@@ -32,14 +32,17 @@ def upload(held: Held, address: str, path: str, template: str) -> None:
 
     with closing(_connect(held, address)) as connection:
         connection.request(
-            "POST", path, parts(), {"Content-Type": "application/json", "Content-Length": str(len(body))}
+            "POST",
+            path,
+            parts(),
+            {"Content-Type": "application/json", "Content-Length": str(len(body)), **held.headers},
         )
         _response(connection).read()
 
 
 def download(held: Held, address: str, path: str) -> None:
     with closing(_connect(held, address)) as connection:
-        connection.request("GET", path)
+        connection.request("GET", path, headers=held.headers)
         sleep(PARTS / 2)
         response = _response(connection)
         for _ in range(PARTS // 2):
@@ -51,7 +54,7 @@ def download(held: Held, address: str, path: str) -> None:
 def poll(held: Held, address: str, path: str) -> None:
     """Waits for the next event as a plain request, without the patience that the site has for an EventSource."""
     with closing(_connect(held, address)) as connection:
-        connection.request("GET", path)
+        connection.request("GET", path, headers=held.headers)
         if not any(line.startswith(b"data:") and line[5:].strip() for line in _response(connection)):
             raise OSError("it ended without an event")
 

@@ -99,6 +99,8 @@ def _named(loaded: Loaded) -> Iterator[tuple[Keys, str]]:
         if app.uploads and (bucket := app.uploads.bucket):
             keys = ("apps", app.name, "uploads")
             yield from (((*keys, "access_key"), bucket.access_key), ((*keys, "secret_key"), bucket.secret_key))
+    for rule in loaded.site.edge.access:
+        yield from ((("access", rule.name, "users", user), name) for user, name in rule.users)
     for section, options in zip(sections(), loaded.site.options, strict=True):
         yield from (((section, *keys), name) for keys, name in getattr(options, "secrets", ()))
 

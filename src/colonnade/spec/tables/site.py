@@ -10,6 +10,7 @@ from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
 from colonnade.model.option_values import SecretName
 from colonnade.spec.tables.apps import AppTable
+from colonnade.spec.tables.edge import AccessTable, RateLimitTable, RedirectEntry
 from colonnade.spec.tables.servers import ServersTable
 from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, Addresses, Line
 
@@ -80,4 +81,13 @@ class SpecTable(Table):
     lab: LabTable = Field(default_factory=LabTable, description="machines of the lab")
     apps: Annotated[dict[Annotated[str, Field(pattern=APP_NAME)], AppTable], Field(min_length=1)] = Field(
         description="applications by name"
+    )
+    redirects: dict[str, RedirectEntry] = Field(
+        default_factory=dict, description="where the load balancers send visitors, by the old host name or path"
+    )
+    access: dict[Annotated[str, Field(pattern=NAME)], AccessTable] = Field(
+        default_factory=dict, description="passwords and lists of addresses for hosts or paths, by name"
+    )
+    rate_limits: dict[Annotated[str, Field(pattern=NAME)], RateLimitTable] = Field(
+        default_factory=dict, description="limits of requests for hosts or paths, by name"
     )

@@ -22,6 +22,8 @@ TEXT = r"^[^\x00]*$"
 PREFIX = r"^(/|(/[A-Za-z0-9_.~-]+)+)$"
 URL_FOLDER = r"^(/[A-Za-z0-9_.~-]+)+/$"
 URL_PATH = r"^/[A-Za-z0-9/_.~%?&=+-]*$"
+RULE_PATH = r"^/([^/*?#\x00-\x1f\x7f]+/)*[^/*?#\x00-\x1f\x7f]*$"
+USER = r"^[A-Za-z0-9._@-]{1,64}$"
 FOLDER = r"^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$"
 IMAGE_PATH = rf"^/?{FOLDER[1:]}"
 SIZE = r"^[1-9][0-9]{0,6}[MGT]$"
@@ -52,6 +54,8 @@ RULES = {
     PREFIX: 'a path without a / at its end, like "/api"',
     URL_PATH: 'a path that begins with /, like "/healthz"',
     URL_FOLDER: 'a path between two /, like "/media/"',
+    RULE_PATH: 'a path without * or a query, like "/admin"',
+    USER: "letters, digits and . _ @ -, at most 64",
     FOLDER: "a path inside the application's folder",
     IMAGE_PATH: 'a path in the application, like "static" or, in an image, "/app/public"',
     SIZE: 'a number with M, G or T, like "768M"',

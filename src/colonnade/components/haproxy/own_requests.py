@@ -1,0 +1,23 @@
+"""How the load balancers know colonnade's own requests: those of `status`, `trace`, deploys and drills.
+
+No rule of the spec applies to them. The operator's address would not do: CI has any, and may share it with visitors.
+"""
+
+from __future__ import annotations
+
+from hashlib import sha256
+
+from colonnade.model.site import Site
+from colonnade.model.vault import Vault
+
+HEADER = "X-Colonnade-Pass"
+PURPOSE = "edge"
+
+
+def own_headers(site: Site, vault: Vault) -> dict[str, str]:
+    """None where no load balancer would remove them."""
+    return {HEADER: vault.password(PURPOSE)} if site.edge.has_rules else {}
+
+
+def accepted_digests(vault: Vault) -> list[str]:
+    return [sha256(password.encode()).hexdigest().upper() for password in vault.passwords(PURPOSE)]

@@ -1,0 +1,69 @@
+"""Rules of the load balancers that would never apply, and redirects that never end."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from urllib.parse import unquote
+
+from colonnade.model.edge import Redirect
+from colonnade.model.site import Site, covers, host_under
+from colonnade.spec.checks.problems import Problem, nearest
+
+# Browsers give up after so many.
+MOST_HOPS = 20
+
+
+def problems(site: Site, redirects: Mapping[str, Redirect]) -> Iterator[Problem]:
+    """`redirects` by their keys in the spec."""
+    yield from _scope_problems(site)
+    sources: dict[tuple[str | None, str, bool], str] = {}
+    for source, redirect in redirects.items():
+        keys, host = ("redirects", source), redirect.host
+        first = sources.setdefault((host, redirect.path, redirect.is_prefix), source)
+        if first != source:
+            yield Problem(keys, f'is the same as "{first}"', "keep one of the two", at_key=True)
+        elif host and not any(covers(name, host) for name in site.names):
+            hint = f'add "{host}" = "{site.domain}" for its other paths'
+            yield Problem(keys, f"no app has the host {host}", hint, at_key=True)
+        elif hops := _endless(site, redirect):
+            yield Problem(keys, f"never ends: {' → '.join(hops[:3])} → …", "choose a target that is not redirected")
+
+
+def _scope_problems(site: Site) -> Iterator[Problem]:
+    names = [name for name in site.names if name not in site.edge.redirected_hosts]
+    for table, rules in (("access", site.edge.access), ("rate_limits", site.edge.rate_limits)):
+        for rule in rules:
+            for host in rule.scope.hosts:
+                keys = (table, rule.name, "host")
+                if host in site.edge.redirected_hosts:
+                    yield Problem(keys, f"{host} is redirected before this applies", "name the host that it leads to")
+                elif not any(covers(name, host) or covers(host, name) for name in names):
+                    yield Problem(keys, f"no app has the host {host}", nearest(host, names))
+
+
+def _endless(site: Site, redirect: Redirect) -> list[str]:
+    """The first URLs of a chain without an end that begins at this redirect; none if there is no such chain."""
+    paths = (redirect.path or "/", *((f"{redirect.path}/page",) if redirect.is_prefix else ()))
+    hosts = (redirect.host,) if redirect.host else site.hosts
+    for start in ((host_under(host), path) for host in hosts for path in paths):
+        hops = [start]
+        while following := _follow(site, *hops[-1]):
+            hops.append(following)
+            if len(hops) > MOST_HOPS:
+                return [host + path for host, path in hops]
+    return []
+
+
+def _follow(site: Site, host: str, path: str) -> tuple[str, str] | None:
+    for redirect in site.edge.redirects:
+        is_at_path = path == redirect.path or (redirect.is_prefix and path.startswith(f"{redirect.path}/"))
+        if is_at_path and _is_at_host(site, redirect, host):
+            rest = path.removeprefix(redirect.path) if redirect.keeps_rest else ""
+            return redirect.origin.partition("://")[2] or host, unquote(redirect.target) + rest or "/"
+    return None
+
+
+def _is_at_host(site: Site, redirect: Redirect, host: str) -> bool:
+    if redirect.host is None:
+        return site.answers_to(host)
+    return host == redirect.host or (covers(redirect.host, host) and host not in site.names)

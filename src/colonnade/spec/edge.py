@@ -1,0 +1,119 @@
+"""`[redirects]`, `[access.NAME]` and `[rate_limits.NAME]` → the rules of the load balancers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from urllib.parse import quote, unquote
+
+from colonnade.model.edge import AccessRule, Edge, RateLimit, Redirect, Scope
+from colonnade.spec.checks.problems import Problem
+from colonnade.spec.tables.edge import ScopeTable
+from colonnade.spec.tables.site import SpecTable
+from colonnade.spec.tables.values import HOST, HOSTNAME
+
+BELOW = "/*"
+# Each takes one of HAProxy's 100 counters of a request.
+MOST_RATE_LIMITS = 90
+LONGEST_URL = 2000
+PATH = r"(?P<path>/[^?#*]*?)??(?P<below>/\*)?"
+SOURCE = re.compile(rf"(https?://)?(?P<host>{HOST[1:-1]})?{PATH}")
+TARGET = re.compile(
+    rf"((?P<scheme>https?://)?(?P<host>{HOSTNAME[1:-1]}(:[0-9]{{1,5}})?))?{PATH}(?P<query>\?[^#]*)?(?P<fragment>#.*)?"
+)
+# RFC 3986.
+URL_SIGNS = "/?#%:@!$&'()*+,;="
+
+
+def problems(spec: SpecTable) -> Iterator[Problem]:
+    """What `build` cannot read. spec/checks/edge.py has what needs the whole site."""
+    for source, table in spec.redirects.items():
+        if table.to:
+            yield from _redirect_problems(source, table.to)
+    for name, access in spec.access.items():
+        keys = ("access", name)
+        if not access.allow and not access.users:
+            hint = 'add allow = ["198.51.100.0/24"], or users = { ada = "ADMIN_PASSWORD" }'
+            yield Problem(keys, "nobody may pass: expected allow or users", hint, at_key=True)
+        if "" in map(_decoded, access.public):
+            yield Problem((*keys, "public"), "/ leaves every path open", "list the paths below it that are public")
+    if len(spec.rate_limits) > MOST_RATE_LIMITS:
+        yield Problem(("rate_limits",), f"expected at most {MOST_RATE_LIMITS}", "give one of them a list of paths")
+
+
+def _redirect_problems(source: str, to: str) -> Iterator[Problem]:
+    keys = ("redirects", source)
+    old, new = SOURCE.fullmatch(source), TARGET.fullmatch(to)
+    if not (old and source.isprintable() and any(old.group("host", "path", "below")) and len(source) < LONGEST_URL):
+        text = "expected a host name in lower case, a path without a query, or both"
+        yield Problem(keys, text, 'write it like "www.example.com", "/old" or "example.com/blog/*"', at_key=True)
+    elif not (new and any(new.group("host", "path", "below")) and len(to) < LONGEST_URL) or to.startswith("//"):
+        text = "expected a path, a host name in lower case or a URL"
+        yield Problem(keys, text, 'write it like "/new", "example.com" or "https://blog.example.com/*"')
+    elif new["host"] and not new["scheme"] and "." not in new["host"]:
+        yield Problem(keys, f'"{new["host"]}" is no host name', f'did you mean "/{to}"?')
+    elif new["below"] and not _is_prefix(old):
+        yield Problem(keys, f"only the target ends in {BELOW}", f"end both in {BELOW}, or neither")
+
+
+def build(spec: SpecTable) -> Edge:
+    return Edge(
+        redirects=tuple(sorted(redirects(spec).values(), key=_precedence)),
+        access=tuple(
+            AccessRule(name, _scope(table), table.allow, tuple(table.users.items()), tuple(map(_decoded, table.public)))
+            for name, table in spec.access.items()
+        ),
+        rate_limits=tuple(
+            RateLimit(name, _scope(table), table.methods, table.requests, table.seconds)
+            for name, table in spec.rate_limits.items()
+        ),
+    )
+
+
+def redirects(spec: SpecTable) -> dict[str, Redirect]:
+    """By their keys in the spec."""
+    return {source: _redirect(source, table.to, table.status) for source, table in spec.redirects.items() if table.to}
+
+
+def _redirect(source: str, to: str, status: int) -> Redirect:
+    old, new = SOURCE.fullmatch(source), TARGET.fullmatch(to)
+    assert old and new  # noqa: S101  see problems
+    is_prefix = _is_prefix(old)
+    # "https://example.com/" names its front page, "example.com" the host.
+    keeps_rest = bool(new["below"]) or (is_prefix and not new["path"] and not old["path"])
+    path, query, fragment = (_encoded(new[part] or "") for part in ("path", "query", "fragment"))
+    return Redirect(
+        host=old["host"],
+        path=unquote(old["path"] or ""),
+        is_prefix=is_prefix,
+        origin=f"{new['scheme'] or 'https://'}{new['host']}" if new["host"] else "",
+        target=path if keeps_rest else path or "/",
+        keeps_rest=keeps_rest,
+        query=query,
+        fragment=fragment,
+        status=status,
+    )
+
+
+def _encoded(text: str) -> str:
+    """What is encoded already stays, so that a URL can be copied from a browser."""
+    return quote(re.sub(r"%(?![0-9A-Fa-f]{2})", "%25", text), URL_SIGNS)
+
+
+def _is_prefix(source: re.Match[str]) -> bool:
+    """A host name alone stands for all its paths."""
+    return bool(source["below"]) or not source["path"]
+
+
+def _precedence(redirect: Redirect) -> tuple[bool, bool, int]:
+    return redirect.host is None, redirect.is_prefix, -len(redirect.path)
+
+
+def _scope(table: ScopeTable) -> Scope:
+    paths = tuple(map(_decoded, table.path))
+    return Scope(table.host, () if "" in paths else paths)
+
+
+def _decoded(path: str) -> str:
+    """Without a / at its end, so the root is empty."""
+    return unquote(path).rstrip("/")

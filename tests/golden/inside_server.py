@@ -1,0 +1,86 @@
+"""Runs in a container that has a server's files: its HAProxys, nginx and firewall, and workers that echo requests.
+
+Arguments: the server's address, and the port of each app's first worker as NAME=PORT. Each line of standard input is a
+request as JSON, and gets a line with the answer.
+"""
+
+import http.client
+import json
+import os
+import pwd
+import socket
+import ssl
+import subprocess
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+ENDPOINTS = "/run/colonnade-endpoints"
+PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {ENDPOINTS}
+echo 1 | tee /var/lib/colonnade-drained/edge >/var/lib/colonnade-drained/endpoints
+nft -f /etc/nftables.conf
+haproxy -D -f /etc/colonnade/endpoints/haproxy.cfg
+nginx
+haproxy -D -f /etc/haproxy/haproxy.cfg"""
+
+
+class Worker(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    app = ""
+
+    def do_GET(self) -> None:
+        size = len(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+        headers = {name.lower(): value for name, value in self.headers.items()}
+        # self.path has one / for several at its beginning.
+        body = json.dumps({"app": self.app, "path": self.requestline.split()[1], "headers": headers, "size": size})
+        self.send_response(200)
+        self.send_header("Cache-Control", "public, max-age=60")
+        self.send_header("Location", f"https://{headers.get('host')}/next")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    do_POST = do_GET  # noqa: N815
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def answer(request: dict) -> dict:
+    if "shell" in request:
+        return {"status": subprocess.run(["sh", "-c", request["shell"]], stdout=sys.stderr).returncode}
+    source = request["source"]
+    if source:
+        subprocess.run(
+            ["ip", "addr", "replace", source, "dev", "lo", *(["nodad"] if ":" in source else [])], check=True
+        )
+    # The firewall goes by the account that has made the socket.
+    os.seteuid(pwd.getpwnam(request["account"]).pw_uid)
+    try:
+        connection = socket.create_connection(tuple(request["to"]), 20, (source, 0) if source else None)
+    except OSError as error:
+        return {"status": 0, "body": str(error)}
+    finally:
+        os.seteuid(0)
+    connection.sendall(request["preface"].encode())
+    if name := request["certified"]:
+        context = ssl.create_default_context(cafile="/etc/colonnade/tls/haproxy/ca.crt")
+        connection = context.wrap_socket(connection, server_hostname=name)
+    with connection:
+        connection.sendall(request["text"].encode())
+        response = http.client.HTTPResponse(connection)
+        response.begin()
+        headers = {name.lower(): ", ".join(response.headers.get_all(name, ())) for name in response.headers}
+        return {"status": response.status, "headers": headers, "body": response.read().decode()}
+
+
+def main(address: str, *workers: str) -> None:
+    for app, port in (worker.split("=") for worker in workers):
+        server = ThreadingHTTPServer((address, int(port)), type("Worker", (Worker,), {"app": app}))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+    subprocess.run(["sh", "-ec", PREPARE], check=True, stdin=subprocess.DEVNULL, stdout=sys.stderr)
+    for line in sys.stdin:
+        print(json.dumps(answer(json.loads(line))), flush=True)
+
+
+main(*sys.argv[1:])
