@@ -65,6 +65,11 @@ AREAS = {
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
     ),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
+    "edge": Area(
+        _in("golden", "edge_rules private_apps") + _in("lab", "edge"),
+        "spec/edge components/haproxy/edge_rules components/haproxy/files/etc/haproxy/rules components/haproxy/logins "
+        "components/haproxy/own_requests components/endpoints/*private model/private_apps",
+    ),
     "extensions": Area(
         _in("lab/extensions", "extensions valkey"),
         "components/databases components/shared/postgres_extensions components/valkey/files patch/extensions",

@@ -51,6 +51,7 @@ BUCKET = 'access_key = "S3_ID", secret_key = "S3_KEY", ca = "ca.pem"'
 SMTP = 'smtp = { host = "mail.example.com:587", sender = "a@example.com", user = "a", password = "SMTP" }'
 ACME = 'from = "https://ca.example.com/acme", email = "a@example.com", ca = "ca.pem"'
 CONTEXTS = {
+    "access": f'access.web = {{ allow = {NETWORKS}, users.web = "PASSWORD" }}',
     "alerts": f'alerts = {{ email = "ops@example.com", {SMTP} }}',
     "apps.web.asgi": "apps.web.command = false",
     "apps.web.wsgi": "apps.web.command = false",
@@ -67,6 +68,8 @@ CONTEXTS = {
     "firewall": 'firewall = { egress = ["587/tcp"], hosts = ["198.51.100.0/24"] }',
     "mover": 'mover = { provider = "hetzner", token = "TOKEN", api = "https://api.example.com" }',
     "postgres.settings": 'postgres.settings.log_line_prefix = "%m"',
+    "rate_limits": "rate_limits.web.requests = 10",
+    "redirects": 'redirects.web = "https://example.org/a"',
     "ssh": 'ssh = { allow = ["198.51.100.0/24"], via = "lb" }',
 }
 """What the keys of a table need beside them, and ordinary values where the schema has none. false removes a key."""

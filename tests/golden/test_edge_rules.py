@@ -34,6 +34,7 @@ certificates.dns = {{ provider = "cloudflare", secrets.auth_token = "ADA" }}
 "/blog/*" = "https://blog.example.com/posts/*"
 "/blog/feed" = "/feed?format=rss"
 "/en/*" = "/*"
+"/caf%E9" = "/café"
 "/über uns/*" = "/about/*"
 "/a'b\"c $HOME %[src] \\ (.+) }}" = "/d'e\"f $HOME %[src] \\ }}"
 
@@ -94,6 +95,7 @@ def login(user: str, password: str) -> dict[str, str]:
         (DOMAIN, "/blog", 308, "https://blog.example.com/posts"),
         (DOMAIN, "/%62log/2020/a%20b?c", 308, "https://blog.example.com/posts/2020/a%20b?c"),
         (DOMAIN, "/blog/feed?a", 308, f"https://{DOMAIN}/feed?format=rss"),
+        (DOMAIN, "/caf%e9", 308, f"https://{DOMAIN}/caf%C3%A9"),
         (DOMAIN, "/en//example.org", 308, f"https://{DOMAIN}//example.org"),
         (DOMAIN, "/%C3%bcber%20uns/team", 308, f"https://{DOMAIN}/about/team"),
         (
@@ -157,6 +159,13 @@ def test_a_rule_holds_for_each_spelling_of_its_path(server: RunningServer, path:
 )
 def test_a_rule_holds_for_each_spelling_of_its_host(server: RunningServer, host: str, status: int) -> None:
     assert server.ask("/admin", host).status == status
+
+
+def test_rules_hold_over_http2(server: RunningServer) -> None:
+    shown = "-o /dev/null -w '%{http_version} %{http_code}'"
+    curl = f"curl -sk --http2 --path-as-is --resolve {DOMAIN}:443:{ADDRESS} {shown}"
+    for path, status in (("/", 200), ("//admin", 403), ("/blog/a", 308)):
+        assert server.succeeds(f'[ "$({curl} https://{DOMAIN}{path})" = "2 {status}" ]'), path
 
 
 def test_a_path_that_cannot_be_decoded_is_refused(server: RunningServer) -> None:

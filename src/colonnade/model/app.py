@@ -134,6 +134,10 @@ class App:
     """Where its program listens whatever PORT says. The kernel gives each worker its own port instead."""
     hosts: tuple[str, ...] = ()
     """Host names that it answers to; the site's domain when empty."""
+    private: bool = False
+    """Only apps of the site reach it. Its one host is a name that no DNS has."""
+    private_urls: tuple[tuple[str, str], ...] = ()
+    """Variables with the addresses of the site's private apps."""
     prefix: str = "/"
     """Its path prefix, which is not stripped from requests."""
     server: str = "granian"

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+ANY_BYTES = "surrogateescape"
+"""How paths are decoded and encoded: those of an old site need not be UTF-8."""
+
 
 @dataclass(frozen=True, slots=True)
 class Redirect:

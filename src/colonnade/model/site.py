@@ -154,7 +154,17 @@ class Site:
     def names(self) -> tuple[str, ...]:
         """Every host name that the balancers answer to: of apps, of components like the dashboard, of redirects."""
         components = (name for option in self.options for name in getattr(option, "host_names", ()))
-        return tuple(dict.fromkeys((*self.hosts, *components, *self.edge.redirected_hosts)))
+        public = (host for host in self.hosts if host not in self.private_hosts)
+        return tuple(dict.fromkeys((*public, *components, *self.edge.redirected_hosts)))
+
+    @cached_property
+    def private_apps(self) -> tuple[App, ...]:
+        return tuple(app for app in self.apps if app.private)
+
+    @cached_property
+    def private_hosts(self) -> tuple[str, ...]:
+        """Those of `hosts` that are not among `names`: no visitor reaches them."""
+        return tuple(host for app in self.private_apps for host in app.hosts)
 
     @property
     def databases(self) -> tuple[str, ...]:

@@ -27,7 +27,7 @@ CERTIFICATE_PROBLEMS = {
 
 async def check_from_outside(site: Site, ca_cert: str, headers: Mapping[str, str] = NO_HEADERS) -> tuple[Reading, ...]:
     """A reading for each address by which visitors reach the site."""
-    app = site.apps[0] if site.apps else None
+    app = min(site.apps, key=lambda app: app.private, default=None)
     path, host = (app.health, site.host_of(app)) if app else ("/", site.domain)
     context = ssl.create_default_context(cadata=ca_cert)
     unrouted = unrouted_addresses(site)

@@ -6,6 +6,7 @@ import hashlib
 import json
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from colonnade.components import discover
@@ -13,6 +14,7 @@ from colonnade.components.app.environment import REFERENCES, unknown
 from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
+from colonnade.model.private_apps import private_host, private_url, url_variable
 from colonnade.spec.checks import app_hosts, images, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
@@ -32,6 +34,7 @@ LARGEST_PAGE = 14_000
 def problems(apps: Mapping[str, AppTable], folder: Path, domain: str) -> Iterator[Problem]:
     """Everything wrong with the applications of a spec in `folder`."""
     reserved = {name for component in discover().values() for name in component.reserved_names}
+    urls = tuple(url_variable(name) for name, app in apps.items() if app.private)
     for name, app in apps.items():
         keys = ("apps", name)
         if name in reserved or name.startswith("pg_"):
@@ -43,7 +46,7 @@ def problems(apps: Mapping[str, AppTable], folder: Path, domain: str) -> Iterato
         yield from images.problems(app, keys, folder)
         yield from _start(app, keys)
         yield from _folders(app, keys, folder)
-        yield from _variables(app, keys)
+        yield from _variables(app, keys, urls)
         yield from _pages(app, keys)
         yield from _background(app, keys)
     yield from app_hosts.problems(apps, domain)
@@ -101,11 +104,11 @@ def _page(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         yield Problem(keys, f"{size} bytes, but HAProxy holds {LARGEST_PAGE} in one buffer", hint)
 
 
-def _variables(app: AppTable, keys: Keys) -> Iterator[Problem]:
+def _variables(app: AppTable, keys: Keys, urls: tuple[str, ...]) -> Iterator[Problem]:
     for name, value in app.env.items():
-        if wrong := unknown(value, app.secrets):
+        if wrong := unknown(value, (*app.secrets, *urls)):
             text = f"there is no {wrong} to refer to"
-            yield Problem((*keys, "env", name), text, nearest(wrong, (*REFERENCES, *app.secrets)))
+            yield Problem((*keys, "env", name), text, nearest(wrong, (*REFERENCES, *app.secrets, *urls)))
     for i, name in enumerate(app.secrets):
         where = (*keys, "secrets", i)
         if name in app.env:
@@ -141,9 +144,14 @@ def _is_json(text: str) -> bool:
     return True
 
 
-def build(apps: Mapping[str, AppTable], folder: Path, timeout: int) -> tuple[App, ...]:
+def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -> tuple[App, ...]:
     """The applications in the order of the file. `timeout` is for those that have none of their own."""
-    return tuple(_app(name, app, folder, i, timeout) for i, (name, app) in enumerate(apps.items()))
+    built = [_app(name, app, folder, i, timeout) for i, (name, app) in enumerate(apps.items())]
+    urls = tuple((url_variable(app.name), private_url(app)) for app in built if app.private)
+    return tuple(
+        replace(app, hosts=(private_host(app.name, site),) if app.private else app.hosts, private_urls=urls)
+        for app in built
+    )
 
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from urllib.parse import quote, unquote
 
-from colonnade.model.edge import AccessRule, Edge, RateLimit, Redirect, Scope
+from colonnade.model.edge import ANY_BYTES, AccessRule, Edge, RateLimit, Redirect, Scope
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.tables.edge import ScopeTable
 from colonnade.spec.tables.site import SpecTable
@@ -84,7 +84,7 @@ def _redirect(source: str, to: str, status: int) -> Redirect:
     path, query, fragment = (_encoded(new[part] or "") for part in ("path", "query", "fragment"))
     return Redirect(
         host=old["host"],
-        path=unquote(old["path"] or ""),
+        path=unquote(old["path"] or "", errors=ANY_BYTES),
         is_prefix=is_prefix,
         origin=f"{new['scheme'] or 'https://'}{new['host']}" if new["host"] else "",
         target=path if keeps_rest else path or "/",
@@ -116,4 +116,4 @@ def _scope(table: ScopeTable) -> Scope:
 
 def _decoded(path: str) -> str:
     """Without a / at its end, so the root is empty."""
-    return unquote(path).rstrip("/")
+    return unquote(path, errors=ANY_BYTES).rstrip("/")

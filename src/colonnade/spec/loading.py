@@ -144,7 +144,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
         domain=spec.domain,
         vips=addresses.owned(spec.vip or (), stated),
         servers=placed,
-        apps=apps.build(spec.apps, folder, _table(spec, NginxOptions).timeout),
+        apps=apps.build(spec.apps, folder, _table(spec, NginxOptions).timeout, spec.name),
         operators=spec.ssh.allow or EVERYBODY,
         access=_access(spec.ssh, folder, placed),
         options=options,

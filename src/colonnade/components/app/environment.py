@@ -73,6 +73,7 @@ def values(app: App, host: str, passwords: Mapping[str, str], client: Client) ->
         "VALKEY_PORT": str(app.cache_port),
         "VALKEY_USER": name,
         "VALKEY_PASSWORD": passwords["cache"],
+        **dict(app.private_urls),
     }
 
 
@@ -96,6 +97,7 @@ def environment(layout: Layout, app: App, client: Client | None = None) -> list[
     former = [(FALLBACKS, defaults[FALLBACKS])] if defaults[FALLBACKS] else []
     return [
         *((name, defaults[name]) for name in SET),
+        *app.private_urls,
         *former,
         *record,
         *expanded(app, {**defaults, **secrets}),
@@ -113,7 +115,7 @@ def placeholders(app: App) -> str:
     passwords = dict.fromkeys(("database_user", "database", "cache", "secret_key"), "collect") | {"former_keys": ""}
     secrets = dict.fromkeys(app.secrets, "collect")
     defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords, workers_client(app))
-    pairs = [(name, defaults[name]) for name in SET]
+    pairs = [*((name, defaults[name]) for name in SET), *app.private_urls]
     return render("app", FILE, variables=[*pairs, *expanded(app, {**defaults, **secrets}), *secrets.items()])
 
 

@@ -8,6 +8,7 @@ from functools import cache, lru_cache
 
 from colonnade.components.endpoints.alerts import alerts
 from colonnade.components.endpoints.options import EndpointsOptions
+from colonnade.components.endpoints.private_apps import private_sections, web_server_drains
 from colonnade.components.endpoints.session_logins import SessionLogin, session_logins
 from colonnade.components.endpoints.subsets import subset, subset_of
 from colonnade.components.endpoints.worker_members import worker_members, worker_rows
@@ -48,6 +49,7 @@ BARRIER_LUA = f"{ROOT}/barrier.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
+CA = "/etc/colonnade/tls/endpoints/ca.crt"
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
 NAME = "colonnade-endpoints.service"
 USER = ENDPOINTS_USER
@@ -137,7 +139,8 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
         db_name=site.role_name(Role.DB),
         cache_name=site.role_name(Role.CACHE),
         worker_name=(lambda app: site.role_name(Role.APP)) if layout.vault.shared_ca else site.worker_name,
-        ca="/etc/colonnade/tls/endpoints/ca.crt",
+        ca=CA,
+        private_sections=private_sections(layout, CA) if app_role else "",
         tls=layout.certificate("endpoints", (*layout.with_role(Role.APP), *layout.with_role(Role.WEB))[0]),
         metrics_port=METRICS_PORT,
         monitors=trusted_path(*MONITORS),
@@ -253,7 +256,8 @@ def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[i
 
 
 def drains(layout: Layout, server: Server) -> Iterable[Drain]:
-    """The workers of an app server, at every web server; a replica, at every app server."""
+    """The workers of an app server, at every web server; a replica or a web server, at every app server."""
+    yield from web_server_drains(layout, server, SOCKET, DRAINED)
     for app in layout.site.apps:
         yield from worker_drains(layout, server, app)
     if server.has(Role.DB):

@@ -91,7 +91,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         directory="/etc/colonnade/tls/haproxy",
         owner="root",
         group="haproxy",
-        names=(*site.names, *site.addresses),
+        names=(*site.names, *site.private_hosts, *site.addresses),
         common_name=site.domain,
         bundle=True,
     )

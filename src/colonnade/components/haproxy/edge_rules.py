@@ -13,7 +13,7 @@ from colonnade.components.haproxy import logins, own_requests
 from colonnade.components.haproxy.host_conditions import HOST, acl, host_pattern, is_host
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.shared.rendering import render
-from colonnade.model.edge import Redirect, Scope
+from colonnade.model.edge import ANY_BYTES, Redirect, Scope
 from colonnade.model.layout import Layout
 from colonnade.model.site import Site, covers
 
@@ -32,7 +32,7 @@ UNENCODED = "/:@!$&'()+,="
 def edge_rules(layout: Layout) -> str:
     """Lines of the frontend."""
     site = layout.site
-    if not site.edge.has_rules:
+    if not own_requests.has_rules(site):
         return ""
     return render(
         "haproxy",
@@ -73,7 +73,7 @@ def scope_lists(site: Site, name: str, scope: Scope) -> str:
 
 def public_patterns(paths: tuple[str, ...]) -> list[str]:
     """For the path as it was sent: an exception holds for one spelling."""
-    return [_quoted(f"^{_literal(quote(path, safe=UNENCODED))}(/|$)") for path in paths]
+    return [_quoted(f"^{_literal(quote(path, UNENCODED, errors=ANY_BYTES))}(/|$)") for path in paths]
 
 
 def source_pattern(redirect: Redirect) -> str:
@@ -95,7 +95,7 @@ def location(redirect: Redirect) -> str:
 
 def _literal(text: str) -> str:
     """A regular expression for its bytes."""
-    return re.sub(rb"[^A-Za-z0-9/_-]", lambda sign: rb"\x%02x" % sign[0][0], text.encode()).decode()
+    return re.sub(rb"[^A-Za-z0-9/_-]", lambda sign: rb"\x%02x" % sign[0][0], text.encode(errors=ANY_BYTES)).decode()
 
 
 def _quoted(text: str) -> str:

@@ -22,7 +22,7 @@ def _lines(values: Sequence[str]) -> Iterator[Sequence[str]]:
 
 def known_hosts(site: Site) -> str:
     """The list `known`: the site has the name, or the address."""
-    plain = [name for name in site.names if not is_wildcard(name)]
+    plain = [name for name in (*site.names, *site.private_hosts) if not is_wildcard(name)]
     wildcards = [host_pattern(name) for name in site.names if is_wildcard(name)]
     return acl("known", f"{HOST} -i", (*plain, *site.addresses)) + acl("known", f"{HOST} -m reg -i", wildcards)
 

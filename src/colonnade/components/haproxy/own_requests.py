@@ -1,6 +1,6 @@
 """How the load balancers know colonnade's own requests: those of `status`, `trace`, deploys and drills.
 
-No rule of the spec applies to them. The operator's address would not do: CI has any, and may share it with visitors.
+No rule of the spec applies to them, and they reach private apps. The operator's address would not do: CI has any.
 """
 
 from __future__ import annotations
@@ -14,9 +14,13 @@ HEADER = "X-Colonnade-Pass"
 PURPOSE = "edge"
 
 
+def has_rules(site: Site) -> bool:
+    return site.edge.has_rules or bool(site.private_apps)
+
+
 def own_headers(site: Site, vault: Vault) -> dict[str, str]:
     """None where no load balancer would remove them."""
-    return {HEADER: vault.password(PURPOSE)} if site.edge.has_rules else {}
+    return {HEADER: vault.password(PURPOSE)} if has_rules(site) else {}
 
 
 def accepted_digests(vault: Vault) -> list[str]:

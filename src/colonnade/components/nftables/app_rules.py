@@ -7,6 +7,7 @@ from functools import lru_cache
 from ipaddress import ip_network
 
 from colonnade.components.nftables.options import NftablesOptions
+from colonnade.model import private_apps
 from colonnade.model.layout import Layout
 from colonnade.model.networks import by_family
 from colonnade.model.site import addresses
@@ -39,6 +40,8 @@ class Applications:
     users: tuple[str, ...]
     cache_ports: tuple[str, ...]
     """Elements of a set: user and port."""
+    private_apps: tuple[str, ...]
+    """Elements of a set: address and port."""
     marks: tuple[str, ...]
     """Elements of a map: the mark of connections that a user opens to the server itself."""
     answers: tuple[str, ...]
@@ -62,6 +65,7 @@ def applications(layout: Layout) -> Applications:
     return Applications(
         users=users,
         cache_ports=tuple(f"app-{app.name} . {app.cache_port}" for app in site.apps),
+        private_apps=tuple(f"{private_apps.ADDRESS} . {private_apps.private_port(app)}" for app in site.private_apps),
         marks=tuple(f"{user} : {mark}" for user, mark in marks.items()),
         answers=tuple(f"{user} . {mark}" for user, mark in marks.items()),
         public=by_family(site.addresses),

@@ -30,7 +30,9 @@ STATIC = "/srv/colonnade"
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    yield Listener("nginx", "web", server.name, PORT, allow=(Role.LB,), health=HEALTH)
+    # For private apps. Of an app server only the local proxy connects: the firewall there refuses the apps themselves.
+    allow = (Role.LB, Role.APP) if site.private_apps else (Role.LB,)
+    yield Listener("nginx", "web", server.name, PORT, allow=allow, health=HEALTH)
     yield server_certificate("nginx", site, server, "root", role=Role.WEB, loopback=True)
 
 

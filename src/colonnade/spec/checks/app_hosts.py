@@ -17,6 +17,9 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
     for name, app in apps.items():
         yield from _reserved_prefix_problems(name, app)
         yield from _pages(name, app)
+        if app.private:
+            yield from _private_problems(name, app)
+            continue
         for host in dict.fromkeys(app.host or (domain,)):
             before = taken.setdefault((host, app.prefix), name)
             if before != name:
@@ -24,6 +27,12 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
             elif hidden := _hidden_by(apps, host, app.prefix, domain):
                 text = f"{app.prefix} is where the static files of {hidden} are"
                 yield Problem(("apps", name, "prefix"), text, "choose another prefix")
+
+
+def _private_problems(name: str, app: AppTable) -> Iterator[Problem]:
+    for key in sorted({"host", "prefix"} & app.model_fields_set):
+        hint = f"remove {key}, or private if visitors should reach the app"
+        yield Problem(("apps", name, key), "a private app has an address of its own", hint, at_key=True)
 
 
 def _reserved_prefix_problems(name: str, app: AppTable) -> Iterator[Problem]:
@@ -56,6 +65,6 @@ def _hidden_by(apps: Mapping[str, AppTable], host: str, prefix: str, domain: str
     """The app whose static files nginx would serve in its place."""
     for name, other in apps.items():
         inside = f"{prefix}/".startswith(other.static_at)
-        if other.static and inside and host in (other.host or (domain,)):
+        if other.static and not other.private and inside and host in (other.host or (domain,)):
             return name
     return None

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from urllib.parse import unquote
+from urllib.parse import quote, unquote
 
-from colonnade.model.edge import Redirect
+from colonnade.model.edge import ANY_BYTES, Redirect
 from colonnade.model.site import Site, covers, host_under
 from colonnade.spec.checks.problems import Problem, nearest
 
@@ -50,7 +50,7 @@ def _endless(site: Site, redirect: Redirect) -> list[str]:
         while following := _follow(site, *hops[-1]):
             hops.append(following)
             if len(hops) > MOST_HOPS:
-                return [host + path for host, path in hops]
+                return [host + quote(path, errors=ANY_BYTES) for host, path in hops]
     return []
 
 
@@ -59,7 +59,7 @@ def _follow(site: Site, host: str, path: str) -> tuple[str, str] | None:
         is_at_path = path == redirect.path or (redirect.is_prefix and path.startswith(f"{redirect.path}/"))
         if is_at_path and _is_at_host(site, redirect, host):
             rest = path.removeprefix(redirect.path) if redirect.keeps_rest else ""
-            return redirect.origin.partition("://")[2] or host, unquote(redirect.target) + rest or "/"
+            return redirect.origin.partition("://")[2] or host, unquote(redirect.target, errors=ANY_BYTES) + rest or "/"
     return None
 
 

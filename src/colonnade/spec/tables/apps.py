@@ -180,6 +180,9 @@ class AppTable(Table):
     prefix: str = Field(
         default="/", pattern=PREFIX, examples=["/api"], description="path prefix; it is not stripped from requests"
     )
+    private: bool = Field(
+        default=False, description="only apps of the site reach it, at the URL in their variable NAME_PRIVATE_URL"
+    )
     server: Literal["granian", "gunicorn", "uvicorn"] = Field(default="granian", description="what runs asgi or wsgi")
     static: str | None = Field(
         default=None, pattern=IMAGE_PATH, examples=["static"], description="folder that nginx serves"

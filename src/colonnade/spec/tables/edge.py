@@ -12,8 +12,8 @@ from colonnade.model.option_values import SecretName
 from colonnade.spec.tables.values import RULE_PATH, USER, Host, Line, one_or_more
 
 RulePath = Annotated[str, Field(pattern=RULE_PATH, max_length=1000)]
-Hosts = Annotated[tuple[Host, ...], BeforeValidator(one_or_more, json_schema_input_type=Host | list[Host])]
-Paths = Annotated[tuple[RulePath, ...], BeforeValidator(one_or_more, json_schema_input_type=RulePath | list[RulePath])]
+Hosts = Annotated[tuple[Host, ...], BeforeValidator(one_or_more, json_schema_input_type=Host | list[str])]
+Paths = Annotated[tuple[RulePath, ...], BeforeValidator(one_or_more, json_schema_input_type=RulePath | list[str])]
 Method = Literal["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]
 
 
