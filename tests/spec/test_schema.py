@@ -17,9 +17,8 @@ from colonnade.spec.tables.values import RULES
 
 def test_the_schema_knows_every_table() -> None:
     schema = json_schema()
-    assert {"name", "domain", "vip", "servers", "ssh", "secrets", "lab", "apps", *sections()} == set(
-        schema["properties"]
-    )
+    own = {"name", "domain", "vip", "servers", "ssh", "secrets", "lab", "apps", "redirects", "access", "rate_limits"}
+    assert {*own, *sections()} == set(schema["properties"])
     assert set(schema["required"]) == {"name", "domain", "servers", "apps"}
     assert json.loads(json.dumps(schema)) == schema
 
