@@ -43,9 +43,9 @@ AREAS = {
         "components/app components/pgbouncer observe",
     ),
     "backups": Area(
-        _in("lab/backups", "beside damage dumps restore"),
-        "components/pgbackrest components/databases/programs/read_dump restore operations/backup operations/restore "
-        "operations/import_export operations/database_servers",
+        _in("lab/backups", "beside rehearsal damage dumps restore"),
+        "components/pgbackrest components/databases/programs/read_dump restore backups/listing "
+        "operations/backup operations/restore operations/import_export operations/database_servers",
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
@@ -57,8 +57,8 @@ AREAS = {
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
-        "apply/new_bucket operations/readiness operations/try_alerts "
-        "operations/restore_from_bucket operations/recovery_sheet restore/kept_release",
+        "backups/bucket backups/new_bucket operations/readiness operations/try_alerts "
+        "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
     "disasters": Area(
@@ -72,12 +72,13 @@ AREAS = {
     ),
     "extensions": Area(
         _in("lab/extensions", "extensions valkey"),
-        "components/databases components/shared/postgres_extensions components/valkey/files patch/extensions",
+        "components/databases components/shared/postgres/extensions components/valkey/files patch/extensions",
     ),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
+    "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/copy_data"),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
         "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
@@ -123,19 +124,19 @@ AREAS = {
     "sessions": Area(
         _in("lab/sessions", "sessions pools migrations"),
         "release/migration onhost/migrate components/app/*migration components/endpoints/*login "
-        "components/shared/postgres_c components/patroni/diagnostics/pooling",
+        "components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
-    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit"), "components/etcd"),
+    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit ports"), "components/etcd design/ports"),
     "upgrade": Area(
         "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads release/transfer_uploads onhost/uploads operations/uploads",
+        "components/uploads uploads/ onhost/uploads operations/uploads",
     ),
 }
 

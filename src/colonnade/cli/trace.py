@@ -11,7 +11,7 @@ import typer
 from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
-from colonnade.components.haproxy.own_requests import own_headers
+from colonnade.components.haproxy.api import own_headers
 from colonnade.observe.trace import Hop, Trace
 from colonnade.observe.trace import trace as follow
 from colonnade.remote.fleet import open_fleet

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from colonnade.components.haproxy.own_requests import own_headers
+from colonnade.components.haproxy.api import own_headers
 from colonnade.lab.spec import LabSpec
 from colonnade.model.app import App
 from colonnade.model.layout import Layout

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from colonnade.apply.drain.status import read_planned_outage
-from colonnade.components.haproxy.own_requests import own_headers
+from colonnade.components.haproxy.api import own_headers
 from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.run_probes import run_probes, run_probes_in_batches
 from colonnade.observe.status import SiteStatus, judge

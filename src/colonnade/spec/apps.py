@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from colonnade.components import discover
-from colonnade.components.app.environment import REFERENCES, unknown
+from colonnade.components.app.api import REFERENCES, unknown
 from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage

@@ -17,22 +17,21 @@ from colonnade.components.pgbackrest.configuration import (
     backup_configuration,
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
+from colonnade.components.pgbackrest.options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
-from colonnade.components.shared.backup_options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.postgres_disk import reserve
-from colonnade.components.shared.postgres_extensions import PRELOAD, with_preloading
-from colonnade.components.shared.postgres_options import PatroniOptions
-from colonnade.components.shared.postgres_paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.disk import reserve
+from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloading
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program, shell_programs
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.uploaded_files import apps_with_uploads
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
 ROOT = "/etc/colonnade/backups"
 SERVER = "/etc/systemd/system/colonnade-backup-server.service"
@@ -41,7 +40,9 @@ HBA = f"{ROOT}/pg_hba.conf"
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
-PROGRAMS = ("sandbox", "backup", "beside", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
+REHEARSAL_SOCKETS, REHEARSAL_PORT = "/run/colonnade-rehearsal", 5433
+"""Of the copy on which a migration is tried."""
+PROGRAMS = ("sandbox", "backup", "beside", "rehearsal", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 
@@ -49,6 +50,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
     if backup_servers(site):
         clients = (Authority.DATABASE,)
         yield Listener("pgbackrest", "server", server.name, PORT, allow=(Role.DB,), clients=clients)
+        yield Listener("pgbackrest", "rehearsal", server.name, REHEARSAL_PORT, allow=(Role.APP,))
     options = site.option(BackupOptions)
     if options.days and options.bucket and options.port != 443:
         yield OutboundPort("pgbackrest", server.name, options.port)
@@ -82,6 +84,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         SHARED=int(bool(options.bucket)),
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
+        REHEARSAL_PORT=REHEARSAL_PORT,
         # Not the backup's own: this server may lack the library of an extension that was removed since.
         PRELOAD=str(with_preloading(layout.site, layout.site.option(PatroniOptions).settings)[PRELOAD]),
         METRICS=VERIFICATION,

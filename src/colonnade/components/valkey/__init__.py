@@ -11,12 +11,11 @@ from colonnade.components.shared.journals import RESTARTS
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.components.valkey import instance
+from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
 from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, DATA, DROP_IN, ROOT
 from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.components.valkey.probes import primaries_on, probes
-from colonnade.model import cache
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import (
     Component,
@@ -31,8 +30,9 @@ from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
-from colonnade.model.recovery import LOST
+from colonnade.model.recovery import LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site
 
 SENTINEL_PORT = 26379
@@ -99,17 +99,17 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     }
 
     def passwords(user: str) -> dict[str, object]:
-        return {"user": user, "passwords": {app.name: password(cache.purpose(app, user)) for app in site.apps}}
+        return {"user": user, "passwords": {app.name: password(users.purpose(app, user)) for app in site.apps}}
 
     hashes = instance.hashes(layout, "valkey/sentinel")
-    groups = render("valkey", SENTINEL_CONF, **context, **passwords(cache.SENTINEL), sentinel_hashes=hashes)
+    groups = render("valkey", SENTINEL_CONF, **context, **passwords(users.SENTINEL), sentinel_hashes=hashes)
     yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
-    yield File(ASK, render("valkey", ASK, **context, **passwords(cache.OPERATOR)), mode=0o700, secret=True)
+    yield File(ASK, render("valkey", ASK, **context, **passwords(users.OPERATOR)), mode=0o700, secret=True)
     yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     members = " ".join(member.address for member in layout.with_role(Role.CACHE))
     apps = " ".join(app.name for app in site.apps)
-    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA, "LOST": LOST}
-    yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings)
+    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA}
+    yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings, LOST=LOST, ONLY_SERVER=ONLY_SERVER)
     for path in (DROP_IN, SENTINEL_DROP_IN):
         yield File(path, render("valkey", path, state=STATE))
 
@@ -145,12 +145,18 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
     if not apps or not healthy - {server.name}:
         return None
     of = f" of {' and '.join(apps)}" if len(site.apps) > 1 else ""
-    remedy = "; ".join(f"{ASK_SENTINEL} SENTINEL FAILOVER {app}" for app in apps)
+    remedy = "; ".join(hand_over(server, app) for app in apps)
     return Objection(f"{server.name} is the cache's primary{of}", remedy)
 
 
+def hand_over(server: Server, app: str) -> str:
+    """Sent with the command: the server may have the programs of an earlier version."""
+    variables = {"APP": app, "ADDRESS": server.address, "ASK": ASK, "ASK_SENTINEL": ASK_SENTINEL}
+    return shell_script("components/valkey", "hand-over", **variables)
+
+
 def loss_budget(reading: Reading, fault: Fault) -> str | None:
-    return "cache-lost" if reading.facts.get("role") == "primary" else None
+    return "cache-lost" if reading.facts.role == "primary" else None
 
 
 COMPONENT = Component(
@@ -172,5 +178,5 @@ COMPONENT = Component(
     manual_upgrades=("valkey",),
     primary=Primary("cache", required=False),
     loss_budget=loss_budget,
-    reserved_names=cache.OWN_USERS,
+    reserved_names=users.OWN_USERS,
 )

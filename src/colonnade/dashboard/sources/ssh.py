@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator, Iterable, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 
-from colonnade.components.endpoints import SOCKET as ENDPOINTS
-from colonnade.components.haproxy.own_requests import own_headers
+from colonnade.components.endpoints.api import SOCKET as ENDPOINTS
+from colonnade.components.haproxy.api import own_headers
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.dashboard.snapshot import Link, Load, Observation, Point, Source
 from colonnade.dashboard.sources.haproxy_stats import EDGE, Counts, counts, links

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from ipaddress import ip_address, ip_network
 from itertools import islice
 
-from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.keepalived.options import MoverOptions
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.model.design import Note
 from colonnade.model.site import Role, Server, Site, is_ipv6
@@ -36,7 +36,7 @@ PRIVATE = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"
 def notes(site: Site) -> Iterator[Note]:
     """What may be meant, and is a mistake in some networks."""
     if not site.vips and not site.option(HaproxyOptions).front:
-        yield DNS_ONLY
+        yield from [DNS_ONLY] if len(site.servers) > 1 else []
         yield from _private_records(site)
     if site.option(MoverOptions).provider == "hetzner":
         yield HETZNER_TOKEN

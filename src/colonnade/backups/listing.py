@@ -1,0 +1,97 @@
+"""What backups there are, and to which moments the database can go back."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from colonnade.components.pgbackrest.api import INFO, PASSPHRASE, ROOT, BackupOptions, backup_servers
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.errors import UserError
+from colonnade.model.site import Site
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+OTHER_ERROR = 99
+"""All that is no matter of missing backups: no answer, a wrong key, a wrong passphrase."""
+
+
+@dataclass(frozen=True)
+class Backup:
+    server: str
+    """The server or the bucket that keeps it."""
+    label: str
+    type: str
+    """full, diff or incr: only a full one needs no other."""
+    end: datetime
+    """The database can go back to any moment from here on."""
+    size: int
+    """Bytes that it takes."""
+    first_wal: str = ""
+    last_wal: str = ""
+    """Segments that were written while it was made: a restore needs them, and all that follow until its moment."""
+
+
+async def read_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
+    """The oldest first. Raises UserError when no server can read them."""
+    keepers = [server.name for server in backup_servers(site)]
+    bucket = site.option(BackupOptions).bucket
+
+    async def read(remote: Remote) -> tuple[Backup, ...]:
+        status, output, errors = await remote.run(INFO)
+        if status and not output.startswith(b"["):
+            raise _unreadable(remote.server.name, (output + errors).decode(errors="replace"))
+        return parse(bucket or remote.server.name, output)
+
+    answers, errors = await fleet.run_on(read, [name for name in keepers if name in fleet.remotes])
+    failures = [*errors.values(), *(fleet.failures[name] for name in keepers if name in fleet.failures)]
+    if not answers and failures:
+        raise failures[0]
+    # All servers see the same bucket.
+    all_backups = {backup for backups in answers.values() for backup in backups}
+    return tuple(sorted(all_backups, key=lambda backup: (backup.end, backup.server)))
+
+
+async def read_continuous_since(fleet: Fleet) -> datetime:
+    """The database can go back to any second since; `fleet` are the servers that keep backups."""
+
+    async def read(remote: Remote) -> int:
+        return int(await remote.require(f"{AS_POSTGRES} {ROOT}/watch since", "the archive cannot be read"))
+
+    answers, errors = await fleet.run_on(read)
+    if not answers:
+        raise next(iter(errors.values()))
+    return datetime.fromtimestamp(min(answers.values()) + 1, UTC)
+
+
+def parse(server: str, output: bytes) -> tuple[Backup, ...]:
+    """From `pgbackrest info --output=json`. Raises UserError when it could not read them."""
+    # With another passphrase, its message quotes what it took for text.
+    stanzas = json.loads(output.decode(errors="replace") or "[]", strict=False)
+    for stanza in stanzas:
+        if stanza["status"]["code"] == OTHER_ERROR:
+            raise _unreadable(server, stanza["repo"][0]["status"]["message"])
+    return tuple(
+        Backup(
+            server,
+            backup["label"],
+            backup["type"],
+            # It has ended within this second.
+            datetime.fromtimestamp(backup["timestamp"]["stop"] + 1, UTC),
+            backup["info"]["repository"]["delta"],
+            backup["archive"]["start"],
+            backup["archive"]["stop"],
+        )
+        for stanza in stanzas
+        for backup in stanza.get("backup", ())
+        if not backup.get("error")
+    )
+
+
+def _unreadable(server: str, message: str) -> UserError:
+    if "CryptoError" in message or "FormatError" in message:
+        hint = f"set {PASSPHRASE} to the one they were made with: it is on the recovery sheet"
+        # The message quotes what it took for text: nothing for a terminal.
+        return UserError(server, "the passphrase does not open the backups", hint)
+    return UserError(server, "the backups cannot be read", "colonnade logs -u 'colonnade-backup*'", detail=message)

@@ -1,0 +1,35 @@
+"""What other code may import of this component."""
+
+from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.pgbackrest.configuration import CONFIG, RESTORES, SHEET_KEPT, STATE, bucket_lines
+from colonnade.components.pgbackrest.options import (
+    PASSPHRASE,
+    PUSH_WAL,
+    STANZA,
+    BackupOptions,
+    backup_servers,
+    has_own_backups,
+    one_server_warning,
+    repositories,
+)
+
+__all__ = [
+    "CONFIG",
+    "COPY_SOCKETS",
+    "INFO",
+    "PASSPHRASE",
+    "PUSH_WAL",
+    "REHEARSAL_PORT",
+    "REHEARSAL_SOCKETS",
+    "RESTORES",
+    "ROOT",
+    "SHEET_KEPT",
+    "STANZA",
+    "STATE",
+    "BackupOptions",
+    "backup_servers",
+    "bucket_lines",
+    "has_own_backups",
+    "one_server_warning",
+    "repositories",
+]

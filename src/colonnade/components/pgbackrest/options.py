@@ -1,0 +1,137 @@
+"""`[backups]`: how long backups of the database are kept, and where."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Annotated, Any, Literal, Self
+
+from pydantic import AfterValidator, BeforeValidator, Field, model_validator
+
+from colonnade.components.shared.spec_table import Table
+from colonnade.model.option_values import PORT, Region, SecretName, shaped, wrong_value
+from colonnade.model.site import Role, Server, Site
+
+STANZA = "colonnade"
+"""pgBackRest's name for the cluster."""
+PUSH_WAL = "/etc/colonnade/backups/push-to-pgbackrest"
+"""PostgreSQL's archive_command."""
+PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
+"""Made with the first backup. No rotation changes it: older backups could not be read any more."""
+AWS = re.compile(r"s3[.-](?:dualstack\.)?([a-z]{2}(?:-[a-z]+)+-\d+)\.amazonaws\.com")
+"""An endpoint with its region."""
+HOST_STYLE = ("amazonaws.com", "aliyuncs.com", "myqcloud.com")
+"""AWS, Alibaba and Tencent want the bucket in the host name."""
+
+
+def _without_dot(name: str) -> str:
+    if "." in name:
+        raise wrong_value("pgBackRest refuses a bucket with a dot in its name", "create a bucket without one")
+    return name
+
+
+def _host_and_port(endpoint: Any) -> Any:
+    """Providers show an endpoint as a URL."""
+    return re.sub(r"^https://|/(?=:|$)", "", endpoint) if isinstance(endpoint, str) else endpoint
+
+
+BucketName = Annotated[str, shaped(r"[^\s/]*", "the name of a bucket", "shop-backups"), AfterValidator(_without_dot)]
+Endpoint = Annotated[
+    str,
+    shaped(rf"[\w.-]+(:{PORT})?", "a host name, or host:port", "s3.example.com:9000"),
+    BeforeValidator(_host_and_port),
+]
+
+
+class BackupOptions(Table):
+    days: int = Field(
+        default=14, ge=0, le=3650, examples=[30], description="days of point-in-time recovery; 0: no backups"
+    )
+    bucket: BucketName | None = Field(
+        default=None, examples=["shop-backups"], description="S3 bucket; two of the site's own servers when not set"
+    )
+    endpoint: Endpoint = Field(
+        default="s3.us-east-1.amazonaws.com",
+        examples=["fsn1.your-objectstorage.com"],
+        description="host name of the storage, with its port when that is not 443; at AWS it follows from `region`",
+    )
+    region: Region = Field(default="us-east-1", description="the bucket's region; at AWS it follows from `endpoint`")
+    uri_style: Literal["host", "path"] | None = Field(
+        default=None,
+        examples=["host"],
+        description="where requests name the bucket; when not set, `host` at AWS, Alibaba and Tencent, else `path`",
+    )
+    access_key: SecretName | None = Field(
+        default=None, examples=["S3_ID"], description="name of the secret with the key's id"
+    )
+    secret_key: SecretName | None = Field(
+        default=None, examples=["S3_KEY"], description="name of the secret with the key"
+    )
+    ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the storage's own CA, a file")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _at_aws(cls, table: Any) -> Any:
+        """AWS refuses a request whose endpoint and region differ."""
+        if not isinstance(table, dict):
+            return table
+        if "endpoint" not in table and AWS.fullmatch(endpoint := f"s3.{table.get('region')}.amazonaws.com"):
+            return {"endpoint": endpoint + (".cn" if endpoint.startswith("s3.cn-") else ""), **table}
+        aws = AWS.match(str(_host_and_port(table.get("endpoint"))))
+        return {"region": aws[1], **table} if aws else table
+
+    @model_validator(mode="after")
+    def _has_keys(self) -> Self:
+        if self.bucket and not (self.access_key and self.secret_key):
+            hint = 'add access_key = "S3_ID" and secret_key = "S3_KEY", and set both with `colonnade secrets set`'
+            raise wrong_value("a bucket needs access_key and secret_key", hint)
+        return self
+
+    @property
+    def secrets(self) -> tuple[tuple[tuple[str, ...], str], ...]:
+        """Names of secrets, each with its place below [backups]."""
+        named = (("access_key", self.access_key), ("secret_key", self.secret_key))
+        return tuple(((key,), name) for key, name in named if name)
+
+    @property
+    def host(self) -> str:
+        return self.endpoint.partition(":")[0]
+
+    @property
+    def style(self) -> str:
+        return self.uri_style or ("host" if any(domain in self.host for domain in HOST_STYLE) else "path")
+
+    @property
+    def port(self) -> int:
+        """Where the storage listens."""
+        return int(self.endpoint.partition(":")[2] or 443)
+
+    def with_files(self, read: Callable[[tuple[str, ...], str, Callable[[bytes], str]], str]) -> BackupOptions:
+        """With the content of the CA's file in place of its name, as `CertificateOptions.with_files`."""
+        return self.model_copy(update={"ca": read(("ca",), self.ca, bytes.decode)}) if self.ca else self
+
+
+def has_own_backups(site: Site) -> bool:
+    """Backups are lost together with the site."""
+    return bool(backup_servers(site)) and not site.option(BackupOptions).bucket
+
+
+def one_server_warning(site: Site) -> str:
+    """Empty for a site that has more."""
+    if len(site.servers) > 1:
+        return ""
+    elsewhere = backup_servers(site) and site.option(BackupOptions).bucket
+    backups = "" if elsewhere else ", and without a bucket in [backups] it has no backup elsewhere"
+    return f"one server: the site survives no failure of it{backups}"
+
+
+def backup_servers(site: Site) -> tuple[Server, ...]:
+    """The database servers that make backups: two keep their own, so that one can be lost; a bucket is everybody's."""
+    options, members = site.option(BackupOptions), site.with_role(Role.DB)
+    return () if not options.days else members if options.bucket else members[:2]
+
+
+def repositories(site: Site, server: Server) -> tuple[Server, ...]:
+    """Through which servers this one reaches the archive, in the order of pgBackRest's numbers."""
+    keepers = backup_servers(site)
+    return (server,) if keepers and site.option(BackupOptions).bucket else keepers
