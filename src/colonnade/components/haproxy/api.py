@@ -6,6 +6,7 @@ from colonnade.components.haproxy.balancer_targets import balancer_targets
 from colonnade.components.haproxy.latency_buckets import HISTOGRAM
 from colonnade.components.haproxy.maintenance import FILE, turn_off, turn_on
 from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.haproxy.own_requests import own_headers
 
 __all__ = [
     "ALIVE_PORT",
@@ -15,6 +16,7 @@ __all__ = [
     "RECENT",
     "HaproxyOptions",
     "balancer_targets",
+    "own_headers",
     "turn_off",
     "turn_on",
 ]
