@@ -18,7 +18,7 @@ COMMANDS = {"logs_of_request": "logs", "request_logs": "logs"}
 # The source does not say which dataclass is printed whole. By path: a part of its module's name, and its own name.
 DATACLASSES = {
     "backup": {"backups": ("backups", "Backup")},
-    "deploy": {"apps": ("deploy", "Deployed")},
+    "deploy": {"apps": ("deploy", "Deployed"), "rehearsals": ("rehears", "Rehearsed")},
     "drill": {
         "drills.runs.events": ("drill", "Event"),
         "drills.runs.injections": ("drill", "Injection"),

@@ -21,7 +21,7 @@ def test_the_starter_is_a_valid_spec(write: Write) -> None:
 def test_the_starters_commented_lines_are_valid_too(write: Write) -> None:
     lines = (line.removeprefix("# ") for line in starter().splitlines())
     text = "\n".join(line for line in lines if "=" in line or line.startswith("[")).replace("`", "")
-    commented = [line for line in text.splitlines() if not line.startswith(("A server", "Three", "cache"))]
+    commented = [line for line in text.splitlines() if not line.startswith(("A server", "One", "Three", "cache"))]
     site = load(write("\n".join(commented))).site
     assert site.operators == ("198.51.100.0/24",)
     assert site.apps[0].secrets == ("STRIPE_KEY",)

@@ -108,8 +108,8 @@ def copy_database(
     asyncio.run(copy_data.copy_data(origin, session, chosen, mask, yes=yes))
     print(f"{chosen.name} on {session.site.name} has the data of {origin.site.name}")
     if chosen.jobs:
-        options = ("" if target == PRODUCTION else f" -e {target}") + (f" --app {app}" if app else "")
-        log(f"its jobs are off: colonnade db start-jobs{options}")
+        options = ("" if target == PRODUCTION else f"-e {target} ") + f"--app {chosen.name}"
+        log(f"its jobs are off: colonnade db start-jobs {options}")
 
 
 @app.command("start-jobs")

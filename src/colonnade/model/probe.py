@@ -125,7 +125,7 @@ class Probe:
     component: str
     name: str
     command: str
-    read: Callable[[Output], Result | tuple[Status, str, dict[str, str]]] = by_exit_code
+    read: Callable[[Output], Result] = by_exit_code
 
 
 def unit_probe(component: str, unit: str) -> Probe:

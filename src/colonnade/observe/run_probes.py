@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from colonnade.components import discover
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, ProbeFacts, Reading, Status
+from colonnade.model.probe import Output, Probe, Reading, Status
 from colonnade.model.site import Server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -73,10 +73,6 @@ def as_reading(probe: Probe, output: Output) -> Reading:
     except (ValueError, KeyError, IndexError, TypeError, AttributeError):
         # What a daemon printed could not be understood: that says nothing about the daemon.
         return Reading(probe.component, probe.name, Status.UNKNOWN, f"unreadable answer: {output.text[:100]!r}")
-    if isinstance(facts, dict):
-        # HAProxy's and nginx's probes give strings.
-        addresses = tuple(facts["addresses"].split()) if "addresses" in facts else None
-        facts = ProbeFacts(addresses=addresses, details=facts)
     return Reading(probe.component, probe.name, status, text, facts)
 
 

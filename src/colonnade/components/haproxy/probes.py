@@ -7,19 +7,19 @@ from functools import partial
 
 from colonnade.components.shared.haproxy_admin import BALANCER, admin_command
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
 
 
-def read_stat(output: Output, addresses: tuple[str, ...] = ()) -> tuple[Status, str, dict[str, str]]:
+def read_stat(output: Output, addresses: tuple[str, ...] = ()) -> Result:
     """From `show stat` of the backend: which web servers this balancer sees. `addresses` are always its own."""
     rows = [line.split(",") for line in output.text.splitlines() if line.startswith("web,")]
     servers = {row[1]: row[17] for row in rows if row[1] != "BACKEND"}
     if not servers:
-        return Status.DOWN, "haproxy does not answer", {}
+        return Status.DOWN, "haproxy does not answer", NO_FACTS
     up = [name for name, state in servers.items() if state.startswith("UP")]
     text = f"{len(up)} of {len(servers)} web servers up"
-    facts = {**servers, "addresses": " ".join(addresses)} if addresses else servers
+    facts = ProbeFacts(addresses=addresses or None, details=servers)
     if not up:
         return Status.DOWN, text, facts
     return (Status.OK if len(up) == len(servers) else Status.DEGRADED), text, facts

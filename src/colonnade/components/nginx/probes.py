@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Status
+from colonnade.model.probe import NO_FACTS, Output, Probe, Result, Status
 from colonnade.model.site import Role, Server
 
 
-def read_health(output: Output) -> tuple[Status, str, dict[str, str]]:
+def read_health(output: Output) -> Result:
     healthy = output.code == 0
-    return (Status.OK, "serving", {}) if healthy else (Status.DOWN, "nginx does not answer", {})
+    return (Status.OK, "serving", NO_FACTS) if healthy else (Status.DOWN, "nginx does not answer", NO_FACTS)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
