@@ -23,6 +23,7 @@ def shown(statement, app="web"):
         ("SET SESSION search_path TO tenant", "SET SESSION search_path"),
         ("SET app.token = 'secret'", "SET app.token"),
         ("SELECT set_config('role', …, false)", "SELECT set_config('role', …, false)"),
+        ("PREPARE twice(int) AS SELECT 2 * $1", "PREPARE twice"),
         ("CREATE TEMPORARY TABLE t AS SELECT 'secret'", "CREATE TEMPORARY TABLE t"),
         ("DECLARE c NO SCROLL CURSOR\nWITH HOLD FOR SELECT 'secret'", "DECLARE c NO SCROLL CURSOR WITH HOLD"),
     ],

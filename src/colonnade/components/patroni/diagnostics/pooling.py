@@ -21,9 +21,9 @@ KINDS = {
         rf"set\s+(session\s+)?+(?!local\b|transaction\b|constraints\b|({HARMLESS})\b)[\w.\"]+"
         r"|select set_config\(.*false\)"
     ),
-    "makes tables or cursors that are gone in the next transaction": (
+    "makes tables, cursors or statements that are gone in the next transaction": (
         r"create\s+(local\s+)?temp(orary)?\s+table\s+(?!.*on\s+commit\s+drop)(if not exists )?[^\s(]+"
-        r"|declare\s.*?\swith\s+hold"
+        r"|declare\s.*?\swith\s+hold|prepare\s+(?!transaction\s+')[^\s(]+"
     ),
 }
 

@@ -7,7 +7,7 @@ WITH pooled AS (
         calls
     FROM pg_stat_statements
     WHERE
-        plans > 0 OR query !~* '^\s*(/\*.*?\*/\s*)*[(\s]*(select|with|insert|update|delete|merge|values)\M'
+        plans > 0 OR query !~* '^\s*(/\*.*?\*/\s*)*[(\s]*(select|with|insert|update|delete|merge|values|prepare)\M'
     UNION ALL
     -- pg_stat_statements hides whether set_config was for the transaction alone.
     SELECT
@@ -21,7 +21,7 @@ WITH pooled AS (
 SELECT json_build_object('app', app, 'statement', left(query, 500))
 FROM pooled
 WHERE
-    query ~* '^\s*(/\*.*?\*/\s*)*(set|listen|declare|create)\M|advisory_lock|set_config'
+    query ~* '^\s*(/\*.*?\*/\s*)*(set|listen|declare|create|prepare)\M|advisory_lock|set_config'
     AND query !~* '^\s*set\s+(local|transaction|constraints)\M'
 ORDER BY calls DESC
 LIMIT 1000;
