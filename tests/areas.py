@@ -122,7 +122,7 @@ AREAS = {
     ),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
     "sessions": Area(
-        _in("lab/sessions", "sessions pools migrations"),
+        _in("lab/sessions", "sessions pools migrations top"),
         "release/migration onhost/migrate components/app/*migration components/endpoints/*login "
         "components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),

@@ -20,6 +20,7 @@ JSON_SOURCES = {
     "deploy": ["cli/deploy.py"],
     "releases": ["cli/output/releases.py"],
     "status": ["observe/status_json.py"],
+    "top": ["cli/output/top.py"],
     "doctor": ["cli/output/doctor.py", "cli/output/findings.py"],
     "alerts test": ["cli/alerts.py"],
     "logs": ["cli/output/logs.py", "cli/logs_of_request.py"],

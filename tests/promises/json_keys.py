@@ -27,6 +27,12 @@ DATACLASSES = {
     "logs": {"hops": ("trace", "Hop")},
     "plan": {"last_apply": ("plan", "LastApply")},
     "releases": {"releases": ("release", "Listed"), "unfinished": ("release", "Intent")},
+    "top": {
+        "slowest_paths": ("top", "PathSums"),
+        "frequent_paths": ("top", "PathSums"),
+        "queries": ("top", "QuerySums"),
+        "locks": ("top", "LockWait"),
+    },
     "trace": {"": ("trace", "Trace")},
 }
 WHOLE = ("asdict", "vars", "document")

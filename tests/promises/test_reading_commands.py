@@ -23,7 +23,7 @@ from tests.promises.surface import commands
 READING = (
     *("check", "check --connect", "plan", "status", "doctor", "trace", "logs", "releases", "explain", "schema"),
     *("backup list", "backup sheet", "drill list", "secrets list", "secrets operators", "secrets key"),
-    *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live"),
+    *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live", "top"),
 )
 CHANGING = """
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab

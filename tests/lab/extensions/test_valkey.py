@@ -56,7 +56,11 @@ def python(site: LabSite, program: str, *words: str) -> str:
 
 
 def test_libraries_get_the_same_answers_but_nothing_of_the_server(site: LabSite) -> None:
-    on(site, "a", f"systemd-run --unit=plain-valkey -p Type=notify -p PrivateTmp=yes {PLAIN} --supervised systemd")
+    on(
+        site,
+        "a",
+        f"systemd-run --unit=plain-valkey --uid=app-web -p Type=notify -p PrivateTmp=yes {PLAIN} --supervised systemd",
+    )
     try:
         plain: dict[str, Any] = json.loads(python(site, BEHAVIOURS, "valkey://127.0.0.1:7399"))
     finally:

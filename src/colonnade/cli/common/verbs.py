@@ -29,6 +29,7 @@ TOPICS = {
     },
     "Watch the site": {
         "status": "status:status",
+        "top": "top:top",
         "doctor": "doctor:doctor",
         "alerts": "alerts:app",
         "logs": "logs:logs",

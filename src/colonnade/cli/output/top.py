@@ -1,0 +1,90 @@
+"""What keeps the site busy, as tables and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import asdict
+from datetime import datetime
+from typing import Any
+
+from colonnade.cli.output.logs import visible
+from colonnade.model.site import Role, Site
+from colonnade.observe.top import PathSums, Top
+
+VERSION = 1
+
+
+def as_document(top: Top) -> dict[str, Any]:
+    return {
+        "version": VERSION,
+        "since": top.since,
+        "slowest_paths": [asdict(path) for path in top.slowest_paths],
+        "frequent_paths": [asdict(path) for path in top.frequent_paths],
+        "queries": [asdict(query) for query in top.queries],
+        "locks": [asdict(wait) for wait in top.locks],
+        "apps": top.load.get("apps", {}),
+        "pools": top.load.get("pools", {}),
+        "servers": top.load.get("servers", {}),
+        "unseen": list(top.unseen),
+    }
+
+
+def as_lines(site: Site, top: Top, rows: int | None = None) -> list[str]:
+    """Visitors choose the paths, so nothing in a line can steer a terminal."""
+    sections = (
+        [
+            f"{site.name} since {_clock(top.since)}",
+            *(f"not seen: {reason}" for reason in top.unseen),
+            *_load(site, top),
+        ],
+        _locks(top),
+        _paths("slowest paths", top.slowest_paths[:rows]),
+        _paths("most frequent paths", top.frequent_paths[:rows]),
+        _queries(top, rows),
+    )
+    return [visible(line) for section in sections for line in (*section, "")][:-1]
+
+
+def _load(site: Site, top: Top) -> Iterator[str]:
+    for server, figures in sorted(top.load.get("servers", {}).items()):
+        yield f"  {server:<10} " + "  ".join(f"{name} {share:4.0%}" for name, share in figures.items())
+    for app in site.apps:
+        if figures := top.load.get("apps", {}).get(app.name, {}):
+            mean, most = figures.get("requests_in_progress", 0), figures.get("most_in_progress", 0)
+            workers = app.workers * len(site.with_role(Role.APP))
+            yield f"  {app.name}: {mean:.1f} requests in progress on {workers} workers, at most {most:.0f}"
+    for pool, figures in sorted(top.load.get("pools", {}).items()):
+        if waiting := figures.get("most_waiting"):
+            longest = figures.get("longest_wait", 0)
+            yield f"  {pool}: {waiting:.0f} queries waited for a pooled connection, up to {longest:.0f} s"
+
+
+def _locks(top: Top) -> Iterator[str]:
+    yield "waiting for a lock now" if top.locks else "no query waits for a lock now"
+    for wait in top.locks:
+        yield f"  {wait.pid} on {wait.server}, for {wait.seconds:.0f} s: {_one_line(wait.query)}"
+        yield f"    behind {wait.holder_pid}, {wait.holder_state}: {_one_line(wait.holder_query)}"
+
+
+def _paths(title: str, paths: Iterable[PathSums]) -> Iterator[str]:
+    yield f"{'requests':>9} {'mean ms':>9} {'max ms':>9} {'5xx':>6}  {title}"
+    for path in paths:
+        milliseconds = f"{path.mean * 1000:>9,.0f} {path.slowest * 1000:>9,.0f}"
+        yield f"{path.requests:>9,} {milliseconds} {path.errors:>6,}  {path.path}"
+
+
+def _queries(top: Top, rows: int | None) -> Iterator[str]:
+    starts = [query.since for query in top.queries if query.since]
+    since = f", since {_clock(min(starts))}" if starts else ""
+    yield f"{'calls':>9} {'mean ms':>9} {'total s':>9}  queries that took the most time{since}"
+    for query in top.queries[:rows]:
+        figures = f"{query.calls:>9,} {query.seconds / query.calls * 1000:>9,.1f} {query.seconds:>9,.1f}"
+        yield f"{figures}  {query.database} on {query.server}: {_one_line(query.query)}"
+
+
+def _one_line(query: str) -> str:
+    return " ".join(query.split())
+
+
+def _clock(seconds: float) -> str:
+    return f"{datetime.fromtimestamp(seconds).astimezone():%Y-%m-%d %H:%M:%S}"

@@ -1,0 +1,70 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""statements FOLDER [SINCE]: what the apps' queries have cost since a moment, in seconds since 1970, as JSON.
+
+pg_stat_statements has only sums. So a timer runs this without SINCE each minute, which saves them in FOLDER.
+"""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import time
+from collections.abc import Iterable
+from pathlib import Path
+
+HOUR, WEEK = 3600, 7 * 86400
+MOST = 100
+# An entry that was reset or evicted begins anew, with another stats_since.
+COUNTERS = """SELECT coalesce(json_object_agg(concat_ws(' ', dbid, userid, queryid, stats_since),
+    json_build_array(calls, round(total_exec_time), datname, left(query, 1000))), '{{}}')
+FROM pg_stat_statements({with_texts}) JOIN pg_database ON pg_database.oid = dbid
+WHERE toplevel AND userid = datdba AND datname <> 'postgres'"""
+
+
+def main(folder: str, since: str = "") -> None:
+    saved = {int(file.stem): file for file in Path(folder).glob("*.json")}
+    now, counters = int(time.time()), read_counters(with_texts=bool(since))
+    if not since:
+        part = Path(folder, "part")
+        part.write_text(json.dumps({key: values[:2] for key, values in counters.items()}))
+        part.replace(Path(folder, f"{now}.json"))
+        for moment in obsolete(saved, now):
+            saved[moment].unlink()
+        return
+    start = max((moment for moment in saved if moment <= float(since)), default=min(saved, default=None))
+    # A power cut can leave a file empty.
+    before = json.loads(saved[start].read_text() or "{}") if start else {}
+    print(json.dumps({"since": start, "queries": costliest(before, counters)}))
+
+
+def read_counters(*, with_texts: bool) -> dict[str, list]:
+    command = ["psql", "-AtqX", "-d", "postgres", "-c", COUNTERS.format(with_texts=with_texts)]
+    done = subprocess.run(command, stdout=subprocess.PIPE)
+    if done.returncode:
+        sys.exit(done.returncode)
+    return dict(json.loads(done.stdout))
+
+
+def obsolete(moments: Iterable[int], now: int) -> list[int]:
+    """All of the last two hours stay, and the first of each hour for a week."""
+    newest_first = sorted(moments, reverse=True)
+    first_of_hour = {moment // HOUR: moment for moment in newest_first if now - moment <= WEEK}
+    return [
+        moment for moment in newest_first if now - moment > 2 * HOUR and first_of_hour.get(moment // HOUR) != moment
+    ]
+
+
+def costliest(before: dict[str, list], now: dict[str, list]) -> list[list]:
+    """[milliseconds, calls, database, text] of each."""
+    queries = []
+    for key, (calls, milliseconds, database, text) in now.items():
+        earlier_calls, earlier_milliseconds = before.get(key, (0, 0))
+        if calls > earlier_calls:
+            queries.append([milliseconds - earlier_milliseconds, calls - earlier_calls, database, text or ""])
+    return sorted(queries, reverse=True)[:MOST]
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,122 @@
+"""What keeps the site busy, from the answers of its servers. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from colonnade.components.shared.disks import FREE
+from colonnade.observe.prometheus import Sample
+
+ROWS = 10
+# Three scrapes: a rate needs two.
+SHORTEST_RANGE = 30
+
+
+@dataclass(frozen=True, slots=True)
+class PathSums:
+    path: str
+    requests: int
+    errors: int
+    seconds: float
+    slowest: float
+
+    @property
+    def mean(self) -> float:
+        return self.seconds / self.requests
+
+
+@dataclass(frozen=True, slots=True)
+class QuerySums:
+    server: str
+    database: str
+    query: str
+    calls: int
+    seconds: float
+    since: int | None
+    """Seconds since 1970. None: since PostgreSQL began to count."""
+
+
+@dataclass(frozen=True, slots=True)
+class LockWait:
+    server: str
+    database: str
+    pid: int
+    seconds: float
+    query: str
+    holder_pid: int
+    holder_state: str | None
+    holder_query: str
+
+
+@dataclass(frozen=True, slots=True)
+class Top:
+    since: float
+    slowest_paths: tuple[PathSums, ...]
+    frequent_paths: tuple[PathSums, ...]
+    queries: tuple[QuerySums, ...]
+    locks: tuple[LockWait, ...]
+    """Now: PostgreSQL keeps no record of them."""
+    load: Mapping[str, Mapping[str, Mapping[str, float]]]
+    """By the keys of `load_queries`: the figures of each app, pool or server."""
+    unseen: tuple[str, ...]
+    """What is missing, and why."""
+
+
+def merged_paths(answers: Iterable[Mapping[str, Sequence[Any]]]) -> list[PathSums]:
+    by_path: dict[str, list[Sequence[Any]]] = {}
+    for answer in answers:
+        for path, sums in answer.items():
+            by_path.setdefault(path, []).append(sums)
+    columns = {path: tuple(zip(*rows, strict=True)) for path, rows in by_path.items()}
+    return [
+        PathSums(path, sum(requests), sum(errors), round(sum(seconds), 3), max(slowest))
+        for path, (requests, errors, seconds, slowest) in columns.items()
+    ]
+
+
+def costliest_queries(answers: Mapping[str, Mapping[str, Any]]) -> tuple[QuerySums, ...]:
+    queries = (
+        QuerySums(server, database, text, calls, milliseconds / 1000, answer["since"])
+        for server, answer in answers.items()
+        for milliseconds, calls, database, text in answer["queries"]
+    )
+    return tuple(sorted(queries, key=lambda query: (query.seconds, query.calls), reverse=True)[:ROWS])
+
+
+def load_queries(seconds: float) -> dict[tuple[str, str], str]:
+    """PromQL by table and column. The one label of each answer names the row."""
+    span = f"{max(SHORTEST_RANGE, round(seconds))}s"
+
+    def over_time(function: str, query: str) -> str:
+        return f"{function}_over_time(({query})[{span}:10s])"
+
+    def of_apps(metric: str) -> str:
+        return f'sum by (app) (label_replace({metric}{{proxy=~"app-.+"}}, "app", "$1", "proxy", "app-(.+)"))'
+
+    requests = of_apps("haproxy_backend_current_sessions")
+    pools = '{database!="pgbouncer"}'
+    memory = "max by (server) (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
+    return {
+        ("apps", "requests_in_progress"): over_time("avg", requests),
+        ("apps", "most_in_progress"): over_time("max", requests),
+        ("pools", "most_waiting"): over_time(
+            "max", f"sum by (database) (pgbouncer_pools_client_waiting_connections{pools})"
+        ),
+        ("pools", "longest_wait"): over_time(
+            "max", f"max by (database) (pgbouncer_pools_client_maxwait_seconds{pools})"
+        ),
+        ("servers", "processor"): f'1 - avg by (server) (rate(node_cpu_seconds_total{{mode="idle"}}[{span}]))',
+        ("servers", "memory"): over_time("max", memory),
+        ("servers", "disk"): f"1 - min by (server) ({FREE})",
+    }
+
+
+def load_tables(answers: Mapping[tuple[str, str], Sequence[Sample]]) -> dict[str, dict[str, dict[str, float]]]:
+    tables: dict[str, dict[str, dict[str, float]]] = {}
+    for (table, column), samples in answers.items():
+        rows = tables.setdefault(table, {})
+        for sample in samples:
+            rows.setdefault(next(iter(sample.labels.values()), ""), {})[column] = round(sample.value, 3)
+    return tables

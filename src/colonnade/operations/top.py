@@ -1,0 +1,75 @@
+"""Asks web servers, database servers and a monitor what has kept the site busy."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from colonnade.components.databases.api import SAVED_STATEMENTS, STATEMENTS
+from colonnade.components.nginx.api import ACCESS_LOG
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.components.shared.postgres.psql import psql
+from colonnade.errors import Exit, UserError
+from colonnade.model.layout import Layout
+from colonnade.model.scripts import sql_script
+from colonnade.model.site import Role
+from colonnade.observe import prometheus
+from colonnade.observe.top import ROWS, LockWait, Top, costliest_queries, load_queries, load_tables, merged_paths
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+
+async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
+    """Without what does not answer. UserError if no server does."""
+    unseen = [str(error) for error in fleet.failures.values()]
+    if not fleet.remotes:
+        problem, detail = "no server answers", "\n".join(unseen)
+        raise UserError(layout.site.name, problem, "colonnade status", detail=detail, exit_code=Exit.UNREACHABLE)
+
+    async def ask_all(role: Role, question: Callable[[Remote], Awaitable[Any]]) -> dict[str, Any]:
+        answers, errors = await fleet.run_on(question, fleet.reached(layout.with_role(role)))
+        unseen.extend(map(str, errors.values()))
+        return answers
+
+    reader = (ACCESS_LOG.reader, ACCESS_LOG.path, f"--since=@{since}")
+    logs, queries, locks, loads = await asyncio.gather(
+        ask_all(Role.WEB, lambda remote: ask(remote, "sum_paths", reader=reader)),
+        ask_all(Role.DB, lambda remote: _queries(remote, since)),
+        ask_all(Role.DB, _lock_waits),
+        ask_all(Role.MONITOR, lambda remote: _load(layout, remote, since)),
+    )
+    paths = merged_paths(logs.values())
+    return Top(
+        since,
+        tuple(sorted(paths, key=lambda path: path.mean, reverse=True)[:ROWS]),
+        tuple(sorted(paths, key=lambda path: path.requests, reverse=True)[:ROWS]),
+        costliest_queries(queries),
+        tuple(wait for waits in locks.values() for wait in waits),
+        next(iter(loads.values()), {}),
+        tuple(unseen),
+    )
+
+
+async def _queries(remote: Remote, since: float) -> Any:
+    command = f"{AS_POSTGRES} {STATEMENTS} {SAVED_STATEMENTS} {since}"
+    return json.loads(await remote.require(command, "its queries cannot be read", hint="colonnade apply"))
+
+
+async def _lock_waits(remote: Remote) -> list[LockWait]:
+    sql = sql_script("operations", "lock-waits").encode()
+    lines = await remote.require(psql("postgres"), "its locks cannot be read", sql, "colonnade status")
+    return [LockWait(remote.server.name, **json.loads(line)) for line in lines.splitlines()]
+
+
+async def _load(layout: Layout, remote: Remote, since: float) -> Any:
+    queries, problem = load_queries(time.time() - since), "Prometheus does not answer"
+    command = prometheus.curl(layout, remote.server, [prometheus.query(query) for query in queries.values()])
+    lines = (await remote.require(command, problem, hint="colonnade status")).decode().splitlines()
+    answers = [samples for line in lines if (samples := prometheus.samples(line)) is not None]
+    if len(answers) != len(queries):
+        raise UserError(remote.server.name, problem, "colonnade status")
+    return load_tables(dict(zip(queries, answers, strict=True)))

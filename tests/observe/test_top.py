@@ -1,0 +1,43 @@
+"""The sums that `top` shows."""
+
+from __future__ import annotations
+
+import json
+
+from colonnade.cli.output.top import as_lines
+from colonnade.components.databases.programs.statements import HOUR, WEEK, costliest, obsolete
+from colonnade.observe.top import PathSums, Top, merged_paths
+from colonnade.onhost.sum_paths import MOST_PATHS, sum_up
+from tests.sites import example
+
+
+def line(path, seconds=0.1, status=200):
+    return json.dumps({"method": "GET", "path": path, "status": status, "seconds": seconds})
+
+
+def test_paths_that_differ_in_an_identifier_are_one_on_all_servers():
+    first = sum_up([line("/orders/17/v2"), line("/socket", 900, 101), "{cut"])
+    second = sum_up([line("/orders/0b9f6c1e-7c1d-4b58-9d57-0f6a4f1f2a3b/v2", 2, 503)])
+    assert merged_paths([first, second]) == [PathSums("GET /orders/:id/v2", 2, 1, 2.1, 2)]
+
+
+def test_a_scanner_fills_no_memory():
+    paths = sum_up(line(f"/x{number}") for number in range(MOST_PATHS + 7))
+    assert (len(paths), paths["(others)"][0]) == (MOST_PATHS + 1, 7)
+
+
+def test_a_path_steers_no_terminal():
+    top = Top(0, (PathSums("GET /\x1b[2J\n", 1, 0, 1, 1),), (), (), (), {}, ())
+    assert any(text.endswith(r"GET /\x1b[2J\x0a") for text in as_lines(example("trio"), top))
+
+
+def test_a_query_counts_with_what_it_has_cost_since_then():
+    before = {"old": [100, 9000], "idle": [5, 70000]}
+    now = {"old": [101, 9010, "web", "a"], "idle": [5, 70000, "web", "b"], "new": [2, 500, "web", "c"]}
+    assert costliest(before, now) == [[500, 2, "web", "c"], [10, 1, "web", "a"]]
+
+
+def test_older_sums_are_kept_for_each_hour():
+    now = 2 * WEEK
+    moments = [now - WEEK - HOUR, now - 5 * HOUR, now - 5 * HOUR + 60, now - 120, now - 60]
+    assert obsolete(moments, now) == [now - 5 * HOUR + 60, now - WEEK - HOUR]
