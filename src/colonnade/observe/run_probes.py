@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping
 from colonnade.components import discover
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
-from colonnade.model.probe import Output, Probe, Reading, Status
+from colonnade.model.probe import TIMED_OUT, Output, Probe, Reading, Status
 from colonnade.model.site import Server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -17,6 +17,7 @@ from colonnade.remote.fleet import Fleet
 # One probe's time on the server, and what the whole answer may take beyond it.
 PROBE_SECONDS = 3.0
 ANSWER_SECONDS = 8.0
+NO_ANSWER = "no answer in time"
 
 Readings = dict[str, tuple[Reading, ...]]
 
@@ -63,7 +64,7 @@ async def readings(remote: Remote, probes: tuple[Probe, ...]) -> tuple[Reading, 
             ask(remote, "probe", commands=commands, timeout=PROBE_SECONDS), PROBE_SECONDS + ANSWER_SECONDS
         )
     except TimeoutError:
-        return unknown(probes, "no answer in time")
+        return unknown(probes, NO_ANSWER)
     return tuple(as_reading(probe, Output(*output)) for probe, output in zip(probes, answer, strict=True))
 
 
@@ -72,7 +73,8 @@ def as_reading(probe: Probe, output: Output) -> Reading:
         status, text, facts = probe.read(output)
     except (ValueError, KeyError, IndexError, TypeError, AttributeError):
         # What a daemon printed could not be understood: that says nothing about the daemon.
-        return Reading(probe.component, probe.name, Status.UNKNOWN, f"unreadable answer: {output.text[:100]!r}")
+        why = NO_ANSWER if output.code == TIMED_OUT else f"unreadable answer: {output.text[:100]!r}"
+        return Reading(probe.component, probe.name, Status.UNKNOWN, why)
     return Reading(probe.component, probe.name, status, text, facts)
 
 
