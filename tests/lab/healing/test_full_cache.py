@@ -11,13 +11,15 @@ from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 # 1 GB, in steps that end long before Sentinel misses an answer.
-STEPS, KEYS = 200, 25_000
+STEPS, KEYS = 500, 10_000
 FILL = f"for i = 1, {KEYS} do redis.call('SET', ARGV[1] .. ':' .. i, string.rep('x', 140)) end"
 
 
 def test_a_killed_valkey_with_a_gigabyte_is_replaced_and_returns_as_a_replica(site: LabSite):
     former = site.primary("valkey")
-    on(site, former, f'for step in $(seq {STEPS}); do {ASK} web EVAL "{FILL}" 0 $step || exit; done')
+    # `ask` gives up after 2 s, which a step can take while three servers rewrite their files.
+    step = f'{ASK} web EVAL "{FILL}" 0 $step'
+    on(site, former, f"for step in $(seq {STEPS}); do {step} || {{ sleep 5; {step}; }} || exit; done")
     site.await_verdict()
     assert site.primary("valkey") == former
     on(site, former, "systemctl kill --signal=KILL valkey-server@web")
