@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from colonnade.apply.execute import split_unused
+from colonnade.apply.plan import make_plan
 from colonnade.model.plan import Change
+from tests.apply.world import applied, read
 
 FRESH = Change("db1", "databases", "run", "roles", first=True)
 USED = Change("db1", "patroni", "run", "cluster configuration")
@@ -24,3 +26,12 @@ def test_the_steps_of_one_component_stay_together_and_in_order() -> None:
 
 def test_nothing_is_nothing() -> None:
     assert split_unused({}) == ({}, {})
+
+
+def test_all_servers_make_the_roles_at_once():
+    """In turn, a replica would wait for a primary that waits for its own turn."""
+    world, design = applied("trio")
+    for machine in world.values():
+        machine.manifest["tasks"].clear()
+    at_once, _ = split_unused(make_plan(design, read(world)).of(("databases",)))
+    assert at_once.keys() == world.keys()

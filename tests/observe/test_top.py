@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from colonnade.cli.output.top import as_lines
-from colonnade.components.databases.programs.statements import HOUR, WEEK, costliest, obsolete
+from colonnade.components.statements.programs.statements import HOUR, WEEK, costliest, obsolete
 from colonnade.observe.top import PathSums, Top, merged_paths
 from colonnade.onhost.sum_paths import MOST_PATHS, sum_up
 from tests.sites import example

@@ -8,10 +8,10 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from colonnade.components.databases.api import SAVED_STATEMENTS, STATEMENTS
 from colonnade.components.nginx.api import ACCESS_LOG
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.components.shared.postgres.psql import psql
+from colonnade.components.statements.api import SAVED_STATEMENTS, STATEMENTS
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import sql_script

@@ -13,17 +13,14 @@ from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import program, shell_programs
-from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
-from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
+from colonnade.model.resources import Directory, File, Package, Resource, Task
 from colonnade.model.site import Role, Server
 
 FOLDER = "/etc/colonnade/databases"
 APPLY = f"{FOLDER}/apply-roles"
 READ_DUMP = f"{FOLDER}/read-dump"
-STATEMENTS, SAVED_STATEMENTS = f"{FOLDER}/statements", "/var/lib/colonnade-statements"
-SERVICE, TIMER = (f"/etc/systemd/system/colonnade-statements.{kind}" for kind in ("service", "timer"))
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -34,11 +31,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(READ_DUMP, program("databases", "read_dump.py"), mode=0o755)
     yield from shell_programs("databases", FOLDER, "apply-roles", ROLES=SQL, SOCKETS=SOCKETS)
     yield Task("roles and databases", APPLY, on=(SQL, APPLY))
-    yield Directory(SAVED_STATEMENTS, "postgres", "postgres", 0o700)
-    yield File(STATEMENTS, program("databases", "statements.py"), mode=0o755)
-    yield File(SERVICE, render("databases", SERVICE, program=STATEMENTS, folder=SAVED_STATEMENTS))
-    yield File(TIMER, render("databases", TIMER))
-    yield Unit("colonnade-statements.timer", reload_on=(TIMER,))
 
 
 COMPONENT = Component(name="databases", roles=frozenset({Role.DB}), after=("patroni",), resources=resources)
