@@ -24,6 +24,7 @@ own_line() { echo "$members" | awk -F', ' -v peer="$PEER_URL" '$4 == peer'; }
 own_field() { own_line | cut -d, -f "$1" | tr -d ' '; }
 
 if [ "${1:-}" = vote ]; then
+    [ -n "$OTHERS" ] || exit 0
     for _ in $(seq 120); do
         find_cluster && { [ "$(own_field 6)" = true ] || exit 0; ask "$endpoint" member promote "$(own_field 1)" && exit 0; }
         sleep 0.5
