@@ -31,6 +31,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 def only_a(site: LabSite) -> None:
     text = re.sub(r"^vip = .*", "", site.spec.read_text(), flags=re.M)
+    # `scale -e lab` writes private addresses into the spec, and the first server must be in their network.
+    text = text.replace("203.0.113.11", "10.0.0.11")
     site.spec.write_text(re.sub(r", b = .* }", " }", text).replace("[apps.web]\n", '[apps.web]\nuploads = "media"\n'))
 
 
@@ -56,7 +58,7 @@ def test_ci_deploys_from_a_fresh_clone_as_the_manual_says(site: LabSite, tmp_pat
     """The lab's machine is the production server of this repository."""
     repository, keys, page = tmp_path / "repository", tmp_path / "keys", (ROOT / "docs/ci.md").read_text()
     shutil.copytree(site.spec.parents[1] / "guestbook", repository)
-    spec = site.spec.read_text().replace("../guestbook", ".").replace("203.0.113.11", site.address_of("a"))
+    spec = site.spec.read_text().replace("../guestbook", ".").replace("10.0.0.11", site.address_of("a"))
     (repository / "colonnade.toml").write_text(spec + '[ssh]\nknown_hosts = "known_hosts"\n')
     (repository / "deploy.sh").write_text(re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S)[0])
     for name in ("known_hosts", "colonnade.secrets.age"):
