@@ -92,10 +92,8 @@ def load_queries(seconds: float) -> dict[tuple[str, str], str]:
     def over_time(function: str, query: str) -> str:
         return f"{function}_over_time(({query})[{span}:10s])"
 
-    def of_apps(metric: str) -> str:
-        return f'sum by (app) (label_replace({metric}{{proxy=~"app-.+"}}, "app", "$1", "proxy", "app-(.+)"))'
-
-    requests = of_apps("haproxy_backend_current_sessions")
+    sessions = 'haproxy_backend_current_sessions{proxy=~"app-.+"}'
+    requests = f'sum by (app) (label_replace({sessions}, "app", "$1", "proxy", "app-(.+)"))'
     pools = '{database!="pgbouncer"}'
     memory = "max by (server) (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
     return {

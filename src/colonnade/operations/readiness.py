@@ -95,7 +95,8 @@ async def _bucket(session: Session, fleet: Fleet) -> tuple[str, str]:
 
 async def _backup_facts(session: Session, fleet: Fleet) -> list[ProbeFacts]:
     """Of each database server, as `status` reads them."""
-    readings = await run_probes(session.layout(), fleet, fleet.reached(session.site.with_role(Role.DB)))
+    names = fleet.reached(session.site.with_role(Role.DB))
+    readings = await run_probes(session.layout(), fleet, names, ("pgbackrest",))
     backups = (reading for server in readings.values() for reading in server if reading.name == "backups")
     return [reading.facts for reading in backups if reading.status is not Status.UNKNOWN]
 

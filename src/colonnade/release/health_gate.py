@@ -141,10 +141,9 @@ class HealthGate:
     async def _get(self, name: str, address: str, path: str) -> Answer:
         """The worker's answer; another one's where the endpoints consider it unhealthy."""
         host, password = self.layout.site.host_of(self.app), gate_password(self.layout)
+        own = own_headers(self.layout.site, self.layout.vault)
         for tls in self.layout.tls_variants(self.app):
-            headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"} | own_headers(
-                self.layout.site, self.layout.vault
-            )
+            headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"} | own
             answer = await get(address, host, path, self.context, ANSWER, headers=headers)
             if answered_by(answer) == name:
                 break

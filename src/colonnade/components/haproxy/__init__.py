@@ -172,7 +172,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from pages
     bought = list(bought_files(layout))
     yield from bought
-    yield from login_files(layout)
+    logins = login_files(layout)
+    yield from logins
     if has_public(layout.site):
         internal_bundle = certificates[0].bundle_path
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
@@ -185,7 +186,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         reload_on=(
             CONFIG,
             *((CRT_LIST,) if has_public(layout.site) else ()),
-            *(file.path for file in (*bought, *login_files(layout))),
+            *(file.path for file in (*bought, *logins)),
             trusted_path(*MONITORS),
             *(file.path for file in pages),
             *(path for certificate in certificates for path in certificate.paths),
