@@ -21,7 +21,7 @@ from colonnade.drill import campaign
 from colonnade.drill.judgement.verdict import Verdict
 from colonnade.drill.preconditions import require_healthy_site
 from tests.lab.database import roles
-from tests.lab.drilled import drilled
+from tests.lab.drilled import drilled, recovered_run
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
@@ -74,11 +74,7 @@ def on_replicas(site: LabSite, command: str, undo: str) -> Iterator[None]:
     until(lambda: is_read_by_replica(site), "reads stay on the primary", 90)
 
 
-def reads_in_drill(site: LabSite, folder: Path, *words: str) -> dict[str, Any]:
-    """The site's health is judged once the load has ended: on two cores it makes probes time out."""
-    (drill,) = drilled(site, folder, *words)["drills"]
-    (run,) = drill["runs"]
-    site.await_verdict()
+def reads_of(run: dict[str, Any]) -> dict[str, Any]:
     assert all(injection["injected"] for injection in run["injections"])
     finding: dict[str, Any] = next(finding for finding in run["findings"] if finding["checker"] == "reads")
     print(finding["text"])
@@ -102,7 +98,12 @@ def test_no_read_is_stale_through_delayed_frozen_and_lost_replicas_and_a_failove
 ) -> None:
     consistent.await_verdict()
     primary = consistent.primary("patroni")
-    assert reads_in_drill(consistent, tmp_path, "consistent-reads")["verdict"] == "pass"
+    (drill,) = drilled(consistent, tmp_path, "consistent-reads")["drills"]
+    (run,) = drill["runs"]
+    # On two cores its load makes probes time out. So the site's health is judged once that has ended.
+    assert run["error"] == "" or "the site had not recovered" in run["error"]
+    consistent.await_verdict()
+    assert reads_of(run)["verdict"] == "pass"
     assert consistent.primary("patroni") != primary
 
 
@@ -145,7 +146,7 @@ def test_a_proxy_that_a_reload_has_replaced_ends(consistent: LabSite) -> None:
 
 def test_no_read_is_stale_when_a_paused_primary_resumes(consistent: LabSite, tmp_path: Path) -> None:
     consistent.await_verdict()
-    finding = reads_in_drill(consistent, tmp_path, "primary-paused", "--hold", "15")
+    finding = reads_of(recovered_run(consistent, tmp_path, "primary-paused", "--hold", "15"))
     assert finding["counts"]["checked"] > 0 and finding["counts"]["stale"] == 0
 
 
