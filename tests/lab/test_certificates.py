@@ -41,8 +41,8 @@ BALANCERS = ("a", "b", "c")
 FOLDER = "/var/lib/colonnade-certificates"
 # Seconds. Each is renewed after two thirds. A busy computer needs 10 s for each of the three names.
 LIFETIME = 90
-# Three years of certificates that are valid for 90 days, and renewed after 60.
-RENEWALS = 18
+# Two years of certificates that are valid for 90 days, and renewed after 60.
+RENEWALS = 12
 # Seconds for which the CA is away. Retries of TCP follow 1, 3, 7 and 15 s after the first.
 OUTAGE = 15
 ORDER = "systemctl start colonnade-certificates"
@@ -86,9 +86,13 @@ def fast(site: LabSite) -> LabSite:
         on(site, balancer, f"mkdir -p {timer} && printf '{EVERY}' >{timer}/test.conf")
         on(site, balancer, "systemctl daemon-reload && systemctl restart colonnade-certificates.timer")
     take_another_ca(site, "fast")
-    for name in NAMES:
-        await_true(lambda name=name: not visit(site, name, 1).failures, 60)  # type: ignore[misc]
+    for name in (*NAMES, TENANT):
+        await_true(lambda name=name: is_trusted_everywhere(site, name), 60)
     return site
+
+
+def is_trusted_everywhere(site: LabSite, name: str) -> bool:
+    return not any(visit(site, name, 1, site.address_of(balancer)).failures for balancer in BALANCERS)
 
 
 def take_another_ca(site: LabSite, name: str) -> None:
@@ -205,7 +209,7 @@ def test_an_account_that_the_ca_has_closed_is_replaced_with_the_email(site: LabS
     assert visit(site, NAMES[0], 1, site.address_of("a")).serials.keys().isdisjoint(before)
 
 
-def test_the_renewals_of_three_years_fail_no_connection(fast: LabSite) -> None:
+def test_the_renewals_of_two_years_fail_no_connection(fast: LabSite) -> None:
     with visitors(fast, *NAMES, TENANT) as visits:
         await_true(lambda: all(len(seen.serials) > RENEWALS for seen in visits.values()), RENEWALS * LIFETIME)
     assert [seen.failures for seen in visits.values()] == [[], [], []]

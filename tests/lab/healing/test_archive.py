@@ -6,7 +6,7 @@ from time import time
 
 import pytest
 
-from tests.lab.database import journal, limited, roles, rows, sql
+from tests.lab.database import LOCAL, journal, limited, roles, rows, sql
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
@@ -22,17 +22,31 @@ SEGMENT = "SELECT pg_logical_emit_message(false, 'test', 'a write'), pg_sleep(0.
 FILL = "set -- $(df --output=avail,size -BM /var|tail -1|tr -d M); fallocate -l $(($1 - $2 / 5 - 60))M /var/lib/filler"
 
 
+def archived(site: LabSite, server: str) -> set[str]:
+    return {name[:24] for name in on(site, server, f"find {ARCHIVE} -printf '%f\\n'").split()}
+
+
+def test_archiving_keeps_up_with_a_bulk_load(site: LabSite):
+    """It writes twice the WAL that may wait, as fast as the server can. What waits longer would be dropped."""
+    primary, started = site.primary("patroni"), time()
+    load = [LOCAL, *[rows("bulk", 200), "DROP TABLE bulk"] * 11]
+    first = sql(site, primary, "SELECT pg_walfile_name(pg_current_wal_lsn())")
+    last = sql(site, primary, *load, "SELECT pg_walfile_name(pg_switch_wal())")
+    numbers = range(*(int(name[8:16], 16) * 256 + int(name[16:], 16) for name in (first, last)))
+    names = {f"{first[:8]}{number // 256:08X}{number % 256:08X}" for number in numbers}
+    assert len(names) > SEGMENTS
+    for keeper in "ab":
+        until(lambda keeper=keeper: names <= archived(site, keeper), f"segments are missing on {keeper}", 120)
+    assert "dropped WAL" not in journal(site, primary, "patroni", started)
+
+
 def test_a_dead_repository_makes_no_hole_in_the_other(site: LabSite):
     primary, *_ = roles(site)
     dead, other = ("b", "a") if primary == "a" else ("a", "b")
     on(site, dead, "systemctl stop colonnade-backup-server")
     try:
         names = [line.rpartition("|")[2] for line in sql(site, primary, *[SEGMENT] * SEGMENTS).splitlines()]
-
-        def missing() -> set[str]:
-            return set(names) - {name[:24] for name in on(site, other, f"find {ARCHIVE} -printf '%f\\n'").split()}
-
-        until(lambda: not missing(), "segments are missing in the repository that answers", 120)
+        until(lambda: set(names) <= archived(site, other), "segments are missing in the repository that answers", 120)
         waiting = "SELECT count(*) < 30 FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'"
         until(lambda: sql(site, primary, waiting) == "t", "WAL piles up on the primary", 120)
     finally:
