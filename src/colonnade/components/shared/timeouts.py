@@ -34,8 +34,11 @@ LONGEST_SILENCE = 3600
 
 LONGEST_STATEMENT = 25 * 3600
 """Above the largest `migrate_limit`. A process that a reload has replaced keeps its connections for as long."""
+HALF_CLOSED = 30
+"""After the server has closed its end. A pool learns of that only at its next use, and until then its connection would
+keep such a process."""
 REPLACED_PROCESSES = 20
-"""Reloads that such a process outlives. Each holds its memory until its last connection ends."""
+"""Reloads that a replaced process outlives. Each holds its memory until its last connection ends."""
 
 UPLOADED_FILE = PAUSE + 2
 """For each part of a file from its storage. Then nginx answers from its cache, so this is no longer than it must be."""
