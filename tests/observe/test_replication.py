@@ -58,6 +58,13 @@ def test_a_commit_is_tried(code, text, status):
     assert read_commit(True, Output(code, text))[0] is status
 
 
+def test_a_site_whose_primary_commits_is_not_down_while_its_patroni_is_slow():
+    readings = spoiled(all_well(SITE), "a", "patroni", Status.UNKNOWN)
+    assert judge(SITE, readings, ()).verdict == "down"
+    commit = Reading("patroni", "commits", *read_commit(True, Output(0, "confirmed\ncommitted\n")))
+    assert judge(SITE, {**readings, "a": (*readings["a"], commit)}, ()).verdict == "degraded"
+
+
 @pytest.mark.parametrize(("lag", "status"), [(16 << 20, Status.OK), (17 << 20, Status.DEGRADED)])
 def test_without_durability_lag_blocks_a_promotion(lag, status):
     assert read_promotion("b", Output(0, json.dumps({"members": [{"name": "b", "lag": lag}]})))[0] is status

@@ -209,9 +209,8 @@ def summary(readings: Iterable[Reading]) -> str:
     """What is wrong on a server, or else what is worth knowing: roles, addresses, releases."""
     read = list(readings)
     bad = [f"{r.name}: {r.text or r.status}" for r in read if r.status is not Status.OK]
-    good = [
-        f"{r.component}: {r.text}" for r in read if r.facts.role or r.facts.release or r.facts.addresses is not None
-    ]
+    notable = (r for r in read if r.facts.role or r.facts.release or r.facts.addresses is not None)
+    good = [f"{r.component}: {r.text}" for r in notable if r.text]
     return "; ".join(dict.fromkeys(bad or good)) or "healthy"
 
 

@@ -88,7 +88,8 @@ def read_commit(needs_replica: bool, output: Output) -> Result:
         return Status.DOWN, f"writes fail: {output.text.strip().splitlines()[-1]}", NO_FACTS
     if needs_replica and "asynchronous" in words:
         return Status.DEGRADED, "commits are on this server only", ProbeFacts(serves="alone")
-    return Status.OK, "", NO_FACTS
+    # What commits is the primary, also while its Patroni is too busy to say so.
+    return Status.OK, "", ProbeFacts(role="primary") if "committed" in words else NO_FACTS
 
 
 def read_promotion(server: str, output: Output) -> Result:
