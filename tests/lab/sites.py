@@ -93,8 +93,12 @@ class LabSite:
         return self.state / "ca.crt"
 
     def primary(self, component: str) -> str:
-        """The server that has it now."""
-        return str(self.status()["primary"][component])
+        """The server that has it now. A busy one may not say so at the first look."""
+        deadline = monotonic() + PATIENCE
+        while not (name := (seen := self.status())["primary"][component]):
+            assert monotonic() < deadline, f"{component} has no primary: {seen['reasons']}"
+            sleep(1)
+        return str(name)
 
     def holder(self) -> str:
         """The load balancer that has the first virtual address."""

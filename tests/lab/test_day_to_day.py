@@ -19,6 +19,7 @@ import pytest
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.sites import COMMAND, LabSite, copied
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 WEB, NOTES = "pair.example.com", "notes.example.com"
@@ -111,20 +112,20 @@ def test_a_stream_ends_cleanly_and_outlives_a_lost_server(pair: LabSite, tmp_pat
     words = ["env", "--default-signal=INT", COMMAND, "logs", "-e", "lab", "-o", "json", "--app", "web", "--follow"]
     with output.open("wb") as out, errors.open("wb") as err:
         stream = subprocess.Popen(words, cwd=pair.spec.parent, stdout=out, stderr=err)
-        wait_for(lambda: output.read_text().count("\n") > 3, "no line arrived")
+        until(lambda: output.read_text().count("\n") > 3, "no line arrived")
         pair.lab("cut", "c")
         try:
-            wait_for(lambda: "c: the connection was lost" in errors.read_text(), "the lost server was not reported", 60)
+            until(lambda: "c: the connection was lost" in errors.read_text(), "the lost server was not reported", 60)
             before = output.read_text().count("\n")
-            wait_for(lambda: output.read_text().count("\n") > before, "the stream ended with it")
+            until(lambda: output.read_text().count("\n") > before, "the stream ended with it")
         finally:
             pair.lab("heal", "c")
-        wait_for(lambda: "c: answers again" in errors.read_text(), "it was not asked again", 60)
+        until(lambda: "c: answers again" in errors.read_text(), "it was not asked again", 60)
         stream.send_signal(signal.SIGINT)
         assert stream.wait(20) == 130
     assert "Traceback" not in errors.read_text()
     # On the server that was cut off TCP tries again after up to half a minute, and learns then that nobody listens.
-    wait_for(lambda: not followers(), "journalctl still runs on a server", 90)
+    until(lambda: not followers(), "journalctl still runs on a server", 90)
     pair.await_verdict()
 
 
@@ -159,14 +160,14 @@ def test_a_command_ends_with_its_operator(pair: LabSite) -> None:
     assert process.stdout and process.stdout.readline() == b"begun\n"
     process.kill()
     process.wait()
-    wait_for(lambda: not subprocess.run(["pgrep", "-f", "^sleep 654$"], capture_output=True).stdout, "it runs on", 60)
+    until(lambda: not subprocess.run(["pgrep", "-f", "^sleep 654$"], capture_output=True).stdout, "it runs on", 60)
 
 
 def test_a_job_runs_once_for_each_point_and_through_the_loss_of_a_server(pair: LabSite) -> None:
     begin = time.time()
     pair.lab("stop", "c")
     # Where c ran it at that moment, it counts as lost only after two minutes of silence.
-    wait_for(lambda: len(runs(pair, "often", begin)) > 3, "nobody runs it any more", 240)
+    until(lambda: len(runs(pair, "often", begin)) > 3, "nobody runs it any more", 240)
     pair.lab("start", "c")
     pair.await_verdict()
     points = [row["point"] for row in runs(pair, "often", begin)]
@@ -202,7 +203,7 @@ def test_a_job_by_hand_is_refused_while_it_runs(pair: LabSite) -> None:
     def begun() -> bool:
         return any(row["status"] is None for row in runs(pair, "slow", time.time() - 60))
 
-    wait_for(begun, "it did not begin", 60)
+    until(begun, "it did not begin", 60)
     again = pair.run(*words[1:], check=False)
     assert (again.returncode, "runs it" in again.stdout) == (75, True)
     assert first.wait(120) == 0
@@ -239,13 +240,15 @@ def test_both_apps_keep_their_sessions_when_a_cache_server_is_lost(pair: LabSite
     time.sleep(1)
     pair.lab("stop", lost)
     try:
+        # The client gives up after 5 s, which is about what the failover takes.
+        until(lambda: not {None, lost} & set(pair.status()["caches"].values()), "a cache has no new primary", 60)
         assert [in_session(pair, app, other) for app in ("web", "notes")] == ["of web", "of notes"]
     finally:
         pair.lab("start", lost)
         pair.await_verdict()
 
 
-def wait_for(condition: Callable[[], object], problem: str, within: float = 30) -> None:
+def until(condition: Callable[[], object], problem: str, within: float = 30) -> None:
     deadline = time.monotonic() + within
     while not condition():
         assert time.monotonic() < deadline, problem

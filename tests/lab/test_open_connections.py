@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
-from time import monotonic, sleep
+from time import monotonic
 from typing import Any
 
 import pytest
@@ -123,7 +123,7 @@ def test_a_deploy_lets_open_connections_end_gently(streams: LabSite, app: str, h
     # The last worker was replaced shortly before the deploy ended, and had `drain` seconds from then on.
     assert deployed + drain / 4 < max(last["times"]) < deployed + drain + 30
     # Without the spread, all of a server's would end in one moment.
-    assert len({int(time) for time in last["times"]}) > 4
+    assert len({round(time, 1) for time in last["times"]}) > 10
 
 
 def test_a_rollback_returns_at_once_and_lets_streams_end_behind_it(streams: LabSite) -> None:
@@ -173,19 +173,7 @@ def test_an_app_changes_from_asgi_to_a_command_and_back(streams: LabSite) -> Non
     assert set(statuses) == {200}
 
 
-def await_one_process(site: LabSite, server: str) -> None:
-    """A HAProxy that a reload has replaced ends its last connections after a minute, and not gently."""
-    workers = "pgrep -c -P $(systemctl show -P MainPID {})"
-    deadline = monotonic() + 90
-    for unit in ("haproxy", "colonnade-endpoints"):
-        while on(site, server, workers.format(unit)).strip() != "1":
-            assert monotonic() < deadline, f"{server}: an old process of {unit} has not ended"
-            sleep(0.5)
-
-
 def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
-    for server in ("a", "b"):
-        await_one_process(streams, server)
     words = ("socket", f"https://{OTHER}/socket", "40")
     # b goes: a is the only web server. If b holds the address, it gives it to a for good, which ends its connections.
     streams.await_verdict()

@@ -48,7 +48,8 @@ def by_hand(server: str, inject: str, undo: str) -> Fault:
 
 async def parts(bench: Bench) -> list[Fault]:
     """One of each tier; what is lost is not missed."""
-    replica = await bench.standby()
+    primaries = await primary_of(bench), await cache_primary_of(bench)
+    replica = next(server.name for server in bench.session.site.with_role(Role.DB) if server.name not in primaries)
     return [
         bench.fault("nginx", "stop", "web1"),
         bench.fault("exporters", "stop-nginx", "web2"),
@@ -73,18 +74,25 @@ async def primary_of(bench: Bench, asked: str = f"{SQL} 'SELECT pg_is_in_recover
     raise AssertionError("no primary")
 
 
+async def cache_primary_of(bench: Bench) -> str:
+    return await primary_of(bench, "/etc/colonnade/valkey/ask web INFO replication | grep -c role:master", "1")
+
+
 async def idle(bench: Bench) -> list[Fault]:
     """A replica that gets 40 MB of log and does not replay it; connections that do nothing."""
     replica, primary = await bench.standby(), await primary_of(bench)
     # Not by pg_wal_replay_pause: Patroni lets it go on.
     replay = "pkill -{} -f 'startup recoverin[g]'"
     log = "CREATE TABLE alerts AS SELECT repeat(md5(n::text), 30) FROM generate_series(1, 40000) n"
-    asleep_for_long = f"for n in $(seq 42); do systemd-run -q --collect {SQL} 'SELECT pg_sleep(1800)'; done"
-    asleep = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep(18%'"
+    clients = int(await bench.run(primary, f"{SQL} 'SHOW max_connections'")) * 4 // 5 + 1
+    asleep = (
+        "printf '%s\\n' '\\sleep 1800 s' > /run/asleep; "
+        f"systemd-run -q --collect --unit asleep --uid postgres pgbench -n -f /run/asleep -c {clients} postgres"
+    )
     return [
         by_hand(replica, replay.format("STOP"), f"{replay.format('CONT')} || true"),
         by_hand(primary, f'{SQL} "{log}"', f'{SQL} "DROP TABLE IF EXISTS alerts"'),
-        by_hand(primary, asleep_for_long, f'{SQL} "{asleep}" >/dev/null'),
+        by_hand(primary, asleep, "systemctl stop asleep || true"),
     ]
 
 
@@ -122,8 +130,7 @@ async def split(bench: Bench) -> list[Fault]:
         by_hand(server.name, rule, "nft delete table ip alerts 2>/dev/null || true")
         for server in bench.session.site.with_role(Role.LB)
     ]
-    cache = await primary_of(bench, "/etc/colonnade/valkey/ask web INFO replication | grep -c role:master", "1")
-    return [handed_over, *deaf, bench.fault("base", "cut-databases", cache)]
+    return [handed_over, *deaf, bench.fault("base", "cut-databases", await cache_primary_of(bench))]
 
 
 PARTS = "WebServerOut UnitDown TargetDown TierAtMinimum DiskFull WorkerOut AddressMoved ReplicaNotStreaming"

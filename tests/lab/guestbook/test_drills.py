@@ -90,8 +90,8 @@ def test_an_interrupted_drill_has_mended_what_it_broke_when_it_ends(guestbook: L
 
 
 def test_drills_are_listed_and_an_unknown_one_is_refused(guestbook: LabSite) -> None:
-    assert "nginx-killed" in guestbook.run("drill", "list", "-e", "lab").stdout
-    refused = guestbook.run("drill", "run", "nginx-kiled", "-e", "lab", check=False)
+    assert "web-killed" in guestbook.run("drill", "list", "-e", "lab").stdout
+    refused = guestbook.run("drill", "run", "web-kiled", "-e", "lab", check=False)
     assert refused.returncode == 64 and "there is no such drill" in refused.stderr
 
 

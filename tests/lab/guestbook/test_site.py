@@ -93,17 +93,22 @@ def test_a_cache_that_is_killed_and_back_before_it_is_missed_has_every_session(g
 
 
 def test_a_configuration_the_daemon_refuses_leaves_the_old_one_standing(guestbook: LabSite) -> None:
+    """Somebody has spoiled a file that it includes."""
     spec = guestbook.spec.read_text()
-    # More bytes than nginx can count.
-    broken = spec + '\n[web]\nmax_body = "99999999999999999999g"\n'
-    guestbook.spec.write_text(broken)
+    guestbook.spec.write_text(spec + '\n[web]\nmax_body = "33m"\n')
+    for server in ("web1", "web2"):
+        on(guestbook, server, "echo 'nonsense;' >> /etc/nginx/mime.types")
     try:
         refused = guestbook.run("apply", "-e", "lab", "--yes", check=False)
     finally:
         guestbook.spec.write_text(spec)
+        for server in ("web1", "web2"):
+            on(guestbook, server, "sed -i /nonsense/d /etc/nginx/mime.types")
     assert refused.returncode == 1
     assert "nginx.conf was not accepted; the old file is kept" in refused.stderr
-    assert guestbook.status()["verdict"] == "serving"
+    assert "33m" not in on(guestbook, "web1", "cat /etc/nginx/nginx.conf")
+    guestbook.run("apply", "-e", "lab", "--yes")
+    guestbook.await_verdict()
 
 
 def test_a_new_limit_of_the_cache_needs_no_restart(guestbook: LabSite) -> None:

@@ -9,6 +9,7 @@ import pytest
 from colonnade.drill.fault.inject import injected_fault
 from colonnade.errors import UserError
 from tests.lab.bench import bench, done
+from tests.lab.connections import complete
 from tests.lab.exposure import exposures, too_high
 from tests.lab.firing import fired, impatient, over
 from tests.lab.machines import lost, on
@@ -138,6 +139,7 @@ def test_servers_without_a_login_as_root_are_managed_with_sudo(trio: LabSite) ->
         assert trio.run("logs", *site, "--since", "1min").stdout
         trio.run("drain", "b", *site)
         trio.run("undrain", "b", *site)
+        complete(trio.connections.close())
         with pytest.raises(UserError):
             on(trio, "a", "true")
         # What cloud-init makes of it at the next boot is the same.
