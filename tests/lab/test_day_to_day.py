@@ -11,7 +11,7 @@ import subprocess
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -246,10 +246,3 @@ def test_both_apps_keep_their_sessions_when_a_cache_server_is_lost(pair: LabSite
     finally:
         pair.lab("start", lost)
         pair.await_verdict()
-
-
-def until(condition: Callable[[], object], problem: str, within: float = 30) -> None:
-    deadline = time.monotonic() + within
-    while not condition():
-        assert time.monotonic() < deadline, problem
-        time.sleep(0.3)
