@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+from types import SimpleNamespace
 
-from colonnade.cli.output.top import as_lines
+from colonnade.cli.output.top import as_lines, fitted
 from colonnade.components.statements.programs.statements import HOUR, WEEK, costliest, obsolete
+from colonnade.errors import UserError
 from colonnade.observe.top import PathSums, Top, merged_paths
 from colonnade.onhost.sum_paths import MOST_PATHS, sum_up
-from tests.sites import example
+from colonnade.operations import top as operation
+from colonnade.remote.fleet import Fleet
+from tests.sites import designed, example
 
 
 def line(path, seconds=0.1, status=200):
@@ -41,3 +46,31 @@ def test_older_sums_are_kept_for_each_hour():
     now = 2 * WEEK
     moments = [now - WEEK - HOUR, now - 5 * HOUR, now - 5 * HOUR + 60, now - 120, now - 60]
     assert obsolete(moments, now) == [now - 5 * HOUR + 60, now - WEEK - HOUR]
+
+
+def test_thirty_servers_leave_room_for_the_tables_in_a_small_terminal():
+    paths = tuple(PathSums(f"GET /{number}", 1, 0, 1, 1) for number in range(10))
+    servers = {f"s{number}": {"processor": number / 100} for number in range(30)}
+    lines = fitted(example("trio"), Top(0, paths, paths, (), (), {"servers": servers}, ()), 23)
+    assert len(lines) <= 23 and "queries that took" in lines[-1]
+    assert any("s29" in text for text in lines)
+
+
+def test_the_next_monitor_is_asked_only_if_one_fails(monkeypatch):
+    layout, asked = designed("trio").layout, []
+
+    async def nothing(*_, **__):
+        raise UserError("a", "not asked here")
+
+    async def load(layout, remote, since):
+        asked.append(remote.server.name)
+        if remote.server.name == "a":
+            raise UserError("a", "Prometheus does not answer")
+        return {"apps": {}}
+
+    for name, stand_in in (("ask", nothing), ("_queries", nothing), ("_lock_waits", nothing), ("_load", load)):
+        monkeypatch.setattr(operation, name, stand_in)
+    fleet = Fleet({server.name: SimpleNamespace(server=server) for server in layout.site.servers})
+    top = asyncio.run(operation.read_top(layout, fleet, 0))
+    assert (asked, top.load) == (["a", "b"], {"apps": {}})
+    assert "a: Prometheus does not answer" not in top.unseen

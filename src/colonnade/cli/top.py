@@ -6,6 +6,7 @@ import asyncio
 import shutil
 import sys
 import time
+from contextlib import suppress
 from datetime import datetime
 from typing import Annotated
 
@@ -14,13 +15,14 @@ import typer
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.common.typed_time import parse_time
-from colonnade.cli.output.top import as_document, as_lines
-from colonnade.observe.top import Top
-from colonnade.operations.top import read_top
-from colonnade.remote.fleet import open_fleet
+from colonnade.cli.output.top import as_document, as_lines, fitted
+from colonnade.observe.heartbeat import LiveServer, live_servers
+from colonnade.observe.top import LIVE_SECONDS
+from colonnade.operations.top import follow_top, look_back
 
-WINDOW_SECONDS, REFRESH_SECONDS = 60, 5
-LIVE_ROWS = 5
+REFRESH_SECONDS = 5
+# The terminal cuts long lines itself: it knows how wide each character is.
+HOME, NO_WRAP, WRAP, CLEAR_LINE, CLEAR_REST = "\x1b[H", "\x1b[?7l", "\x1b[?7h", "\x1b[2K", "\x1b[J"
 
 SinceOption = Annotated[
     str | None, typer.Option("--since", help="look back once: 10min, 2h, 1d or a time, like 2026-11-26 06:30")
@@ -36,18 +38,25 @@ def top(
     """Show what is slow. Paths, queries, waits for locks and the load of servers, live in a terminal."""
     begin = parse_time("--since", since, datetime.now()).timestamp() if since else None
     session = open_session(file, environment)
-    while begin is None and output == "text" and sys.stdout.isatty():
-        lines = as_lines(session.site, asyncio.run(_read(session, None)), LIVE_ROWS)
-        width = shutil.get_terminal_size().columns
-        print("\x1b[2J\x1b[H" + "\n".join(line[:width] for line in lines), flush=True)
-        time.sleep(REFRESH_SECONDS)
-    seen = asyncio.run(_read(session, begin))
+    if begin is None and output == "text" and sys.stdout.isatty():
+        with suppress(KeyboardInterrupt):
+            asyncio.run(_live(session))
+        return
+    seen = asyncio.run(look_back(session.layout(), time.time() - LIVE_SECONDS if begin is None else begin))
     if output == "json":
         print_json(as_document(seen))
     else:
         print("\n".join(as_lines(session.site, seen)))
 
 
-async def _read(session: Session, since: float | None) -> Top:
-    async with open_fleet(session.site.servers, session.site.access) as fleet:
-        return await read_top(session.layout(), fleet, since or time.time() - WINDOW_SECONDS)
+async def _live(session: Session) -> None:
+    """Until Ctrl-C. The last view stays on the screen."""
+    servers = [LiveServer(server, (), ()) for server in session.site.servers]
+    async with live_servers(servers, session.site.access):
+        async for seen in follow_top(session.layout(), servers, REFRESH_SECONDS):
+            lines = fitted(session.site, seen, shutil.get_terminal_size().lines - 1)
+            print(
+                HOME + NO_WRAP + "".join(f"{CLEAR_LINE}{line}\n" for line in lines) + WRAP + CLEAR_REST,
+                end="",
+                flush=True,
+            )

@@ -18,6 +18,7 @@ from colonnade.model.site import Access, Server
 from colonnade.observe.run_probes import PROBE_SECONDS, as_reading, unknown
 from colonnade.remote.agent import open_agent
 from colonnade.remote.connection import LOST, AgentProcess, Remote, connect
+from colonnade.remote.fleet import Fleet
 
 # Three beats of 0.5 s may fail to come before a server counts as silent.
 SILENT_SECONDS = 1.6
@@ -59,6 +60,7 @@ class LiveServer:
     _heartbeats: deque[Heartbeat] = field(default_factory=lambda: deque(maxlen=WINDOW + 1))
     last_readings: tuple[Reading, ...] = ()
     """By the last look."""
+    _remote: Remote | None = None
     _agent: AgentProcess | None = None
     _probing: bool = False
     _answers: dict[int, asyncio.Future[Output]] = field(default_factory=dict)
@@ -89,7 +91,7 @@ class LiveServer:
                         await self._listen(remote)
                 except UserError as error:
                     self.problem = error.problem
-            self._agent, self._probing = None, False
+            self._remote, self._agent, self._probing = None, None, False
             await asyncio.sleep(PAUSES[min(failures, len(PAUSES) - 1)])
             failures += 1
 
@@ -100,7 +102,7 @@ class LiveServer:
                 while line := await asyncio.wait_for(agent.line(), RECONNECT_SECONDS):
                     if self._agent is None:
                         # Not before: what is still reading the program would take a question for a part of it.
-                        self._agent = agent
+                        self._remote, self._agent = remote, agent
                         self.probe()
                     self._take(json.loads(line))
             finally:
@@ -145,6 +147,17 @@ class LiveServer:
             return None
         finally:
             self._answers.pop(number, None)
+
+
+def live_fleet(servers: Iterable[LiveServer]) -> Fleet:
+    """The connections as they are now. A command on one that falls silent ends with an error."""
+    remotes, failures = {}, {}
+    for live in servers:
+        if live._remote and not live.silent():
+            remotes[live.server.name] = live._remote
+        else:
+            failures[live.server.name] = UserError(live.server.name, live.problem)
+    return Fleet(remotes, failures)
 
 
 @asynccontextmanager

@@ -7,11 +7,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from colonnade.components.shared.disks import FREE
+from colonnade.components.shared.generations import active
 from colonnade.observe.prometheus import Sample
 
 ROWS = 10
 # Three scrapes: a rate needs two.
 SHORTEST_RANGE = 30
+LIVE_SECONDS = 60
+"""How far a live view looks back."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +65,8 @@ class Top:
     """By the keys of `load_queries`: the figures of each app, pool or server."""
     unseen: tuple[str, ...]
     """What is missing, and why."""
+    is_whole: bool = True
+    """False for what Prometheus alone knows: no paths, queries or locks."""
 
 
 def merged_paths(answers: Iterable[Mapping[str, Sequence[Any]]]) -> list[PathSums]:
@@ -92,13 +97,18 @@ def load_queries(seconds: float) -> dict[tuple[str, str], str]:
     def over_time(function: str, query: str) -> str:
         return f"{function}_over_time(({query})[{span}:10s])"
 
-    sessions = 'haproxy_backend_current_sessions{proxy=~"app-.+"}'
-    requests = f'sum by (app) (label_replace({sessions}, "app", "$1", "proxy", "app-(.+)"))'
+    # The usual backend, the one for large bodies, and the one for when no worker is healthy.
+    backends = "(?:app|bodies-app|any)-(.+)"
+    sessions = f'haproxy_backend_current_sessions{{proxy=~"{backends}",proxy!="app-servers"}}'
+    requests = f'sum by (app) (label_replace({sessions}, "app", "$1", "proxy", "{backends}"))'
+    units = active(',name=~"colonnade-[^-]+@[0-9]+b?[.]service"')
+    workers = f'sum by (app) (label_replace({units}, "app", "$1", "name", "colonnade-(.+)@.+"))'
     pools = '{database!="pgbouncer"}'
     memory = "max by (server) (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
     return {
         ("apps", "requests_in_progress"): over_time("avg", requests),
         ("apps", "most_in_progress"): over_time("max", requests),
+        ("apps", "workers"): workers,
         ("pools", "most_waiting"): over_time(
             "max", f"sum by (database) (pgbouncer_pools_client_waiting_connections{pools})"
         ),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import Any
 
 from colonnade.components.nginx.api import ACCESS_LOG
@@ -14,33 +14,77 @@ from colonnade.components.shared.postgres.psql import psql
 from colonnade.components.statements.api import SAVED_STATEMENTS, STATEMENTS
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
+from colonnade.model.probe import NOT_CHECKED
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe import prometheus
-from colonnade.observe.top import ROWS, LockWait, Top, costliest_queries, load_queries, load_tables, merged_paths
+from colonnade.observe.heartbeat import LiveServer, live_fleet
+from colonnade.observe.top import (
+    LIVE_SECONDS,
+    ROWS,
+    LockWait,
+    Top,
+    costliest_queries,
+    load_queries,
+    load_tables,
+    merged_paths,
+)
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
-from colonnade.remote.fleet import Fleet
+from colonnade.remote.fleet import Fleet, open_fleet
+
+# A frozen PostgreSQL must not freeze the view.
+TIMEOUT = "timeout 10"
+POLL = 0.1
+
+
+async def look_back(layout: Layout, since: float) -> Top:
+    """Once. UserError if no server answers."""
+    async with open_fleet(layout.site.servers, layout.site.access) as fleet:
+        top = await read_top(layout, fleet, since)
+    if not fleet.remotes:
+        problem, detail = "no server answers", "\n".join(top.unseen)
+        raise UserError(layout.site.name, problem, "colonnade status", detail=detail, exit_code=Exit.UNREACHABLE)
+    return top
+
+
+async def follow_top(layout: Layout, servers: Sequence[LiveServer], pause: float) -> AsyncIterator[Top]:
+    """The last minute, again and again, over connections that stay open."""
+    # The first view waits for the logins, and no longer than a pause for a lost server.
+    for _ in range(round(pause / POLL)):
+        if all(server.problem != NOT_CHECKED for server in servers):
+            break
+        await asyncio.sleep(POLL)
+    while True:
+        yield await read_top(layout, live_fleet(servers), time.time() - LIVE_SECONDS)
+        await asyncio.sleep(pause)
 
 
 async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
-    """Without what does not answer. UserError if no server does."""
-    unseen = [str(error) for error in fleet.failures.values()]
-    if not fleet.remotes:
-        problem, detail = "no server answers", "\n".join(unseen)
-        raise UserError(layout.site.name, problem, "colonnade status", detail=detail, exit_code=Exit.UNREACHABLE)
+    """Without what does not answer."""
+    unseen = [_line(error) for error in fleet.failures.values()]
 
     async def ask_all(role: Role, question: Callable[[Remote], Awaitable[Any]]) -> dict[str, Any]:
         answers, errors = await fleet.run_on(question, fleet.reached(layout.with_role(role)))
-        unseen.extend(map(str, errors.values()))
+        unseen.extend(map(_line, errors.values()))
         return answers
 
+    async def ask_one_monitor() -> Any:
+        problems = []
+        for name in fleet.reached(layout.with_role(Role.MONITOR)):
+            answers, errors = await fleet.run_on(lambda remote: _load(layout, remote, since), [name])
+            if answers:
+                return answers[name]
+            problems.append(_line(errors[name]))
+        unseen.extend(problems)
+        return {}
+
     reader = (ACCESS_LOG.reader, ACCESS_LOG.path, f"--since=@{since}")
-    logs, queries, locks, loads = await asyncio.gather(
+    logs, queries, locks, load = await asyncio.gather(
         ask_all(Role.WEB, lambda remote: ask(remote, "sum_paths", reader=reader)),
         ask_all(Role.DB, lambda remote: _queries(remote, since)),
         ask_all(Role.DB, _lock_waits),
-        ask_all(Role.MONITOR, lambda remote: _load(layout, remote, since)),
+        ask_one_monitor(),
     )
     paths = merged_paths(logs.values())
     return Top(
@@ -49,19 +93,23 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
         tuple(sorted(paths, key=lambda path: path.requests, reverse=True)[:ROWS]),
         costliest_queries(queries),
         tuple(wait for waits in locks.values() for wait in waits),
-        next(iter(loads.values()), {}),
+        load,
         tuple(unseen),
     )
 
 
+def _line(error: UserError) -> str:
+    return f"{error.where}: {error.problem}"
+
+
 async def _queries(remote: Remote, since: float) -> Any:
-    command = f"{AS_POSTGRES} {STATEMENTS} {SAVED_STATEMENTS} {since}"
+    command = f"{TIMEOUT} {AS_POSTGRES} {STATEMENTS} {SAVED_STATEMENTS} {since}"
     return json.loads(await remote.require(command, "its queries cannot be read", hint="colonnade apply"))
 
 
 async def _lock_waits(remote: Remote) -> list[LockWait]:
     sql = sql_script("operations", "lock-waits").encode()
-    lines = await remote.require(psql("postgres"), "its locks cannot be read", sql, "colonnade status")
+    lines = await remote.require(f"{TIMEOUT} {psql('postgres')}", "its locks cannot be read", sql, "colonnade status")
     return [LockWait(remote.server.name, **json.loads(line)) for line in lines.splitlines()]
 
 

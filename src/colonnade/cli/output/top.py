@@ -8,8 +8,8 @@ from datetime import datetime
 from typing import Any
 
 from colonnade.cli.output.logs import visible
-from colonnade.model.site import Role, Site
-from colonnade.observe.top import PathSums, Top
+from colonnade.model.site import Site
+from colonnade.observe.top import ROWS, PathSums, Top
 
 VERSION = 1
 
@@ -35,9 +35,9 @@ def as_lines(site: Site, top: Top, rows: int | None = None) -> list[str]:
         [
             f"{site.name} since {_clock(top.since)}",
             *(f"not seen: {reason}" for reason in top.unseen),
-            *_load(site, top),
+            *_load(top, rows),
         ],
-        _locks(top),
+        _locks(top, rows),
         _paths("slowest paths", top.slowest_paths[:rows]),
         _paths("most frequent paths", top.frequent_paths[:rows]),
         _queries(top, rows),
@@ -45,23 +45,31 @@ def as_lines(site: Site, top: Top, rows: int | None = None) -> list[str]:
     return [visible(line) for section in sections for line in (*section, "")][:-1]
 
 
-def _load(site: Site, top: Top) -> Iterator[str]:
-    for server, figures in sorted(top.load.get("servers", {}).items()):
-        yield f"  {server:<10} " + "  ".join(f"{name} {share:4.0%}" for name, share in figures.items())
-    for app in site.apps:
-        if figures := top.load.get("apps", {}).get(app.name, {}):
-            mean, most = figures.get("requests_in_progress", 0), figures.get("most_in_progress", 0)
-            workers = app.workers * len(site.with_role(Role.APP))
-            yield f"  {app.name}: {mean:.1f} requests in progress on {workers} workers, at most {most:.0f}"
+def fitted(site: Site, top: Top, height: int) -> list[str]:
+    """With as many rows in each table as the terminal has room for."""
+    views = (as_lines(site, top, rows) for rows in range(ROWS, 0, -1))
+    return next((lines for lines in views if len(lines) <= height), as_lines(site, top, 1)[:height])
+
+
+def _load(top: Top, rows: int | None) -> Iterator[str]:
+    servers = top.load.get("servers", {})
+    busiest = sorted(servers, key=lambda name: max(servers[name].values()), reverse=True)[:rows]
+    for server in sorted(busiest):
+        yield f"  {server:<10} " + "  ".join(f"{name} {share:4.0%}" for name, share in servers[server].items())
+    if others := len(servers) - len(busiest):
+        yield f"  and {others} less busy"
+    for app, figures in sorted(top.load.get("apps", {}).items()):
+        mean, most, workers = (figures.get(key, 0) for key in ("requests_in_progress", "most_in_progress", "workers"))
+        yield f"  {app}: {mean:.1f} requests in progress on {workers:.0f} workers, at most {most:.0f}"
     for pool, figures in sorted(top.load.get("pools", {}).items()):
         if waiting := figures.get("most_waiting"):
             longest = figures.get("longest_wait", 0)
             yield f"  {pool}: {waiting:.0f} queries waited for a pooled connection, up to {longest:.0f} s"
 
 
-def _locks(top: Top) -> Iterator[str]:
+def _locks(top: Top, rows: int | None) -> Iterator[str]:
     yield "waiting for a lock now" if top.locks else "no query waits for a lock now"
-    for wait in top.locks:
+    for wait in top.locks[:rows]:
         yield f"  {wait.pid} on {wait.server}, for {wait.seconds:.0f} s: {_one_line(wait.query)}"
         yield f"    behind {wait.holder_pid}, {wait.holder_state}: {_one_line(wait.holder_query)}"
 
