@@ -6,6 +6,7 @@ from colonnade.components.shared.postgres.connections import database_connection
 from colonnade.components.shared.postgres.disk import checkpoint_distance, reserve
 from colonnade.components.shared.postgres.extensions import with_preloading
 from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.slow_queries import with_slow_queries
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
 
@@ -62,4 +63,4 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
         "jit": "off",
     }
     own = {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
-    return tuned | with_preloading(layout.site, own)
+    return tuned | with_preloading(layout.site, with_slow_queries(own))

@@ -10,6 +10,8 @@ from pathlib import Path
 
 Value = str | int | float | bool
 
+EXPLAIN = "auto_explain"
+"""The module whose settings a reload changes."""
 MEMORY = {"B": 1, "kB": 1 << 10, "MB": 1 << 20, "GB": 1 << 30, "TB": 1 << 40}
 TIME = {"us": 1, "ms": 10**3, "s": 10**6, "min": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 BOOLEANS = ("on", "off", "true", "false", "yes", "no", "1", "0")
@@ -81,4 +83,6 @@ def settings() -> dict[str, Setting]:
 
 def needs_restart(name: str) -> bool:
     """Those of extensions may: they are not known before the extension is loaded."""
+    if name.lower().startswith(f"{EXPLAIN}."):
+        return False
     return name.lower() not in settings() or settings()[name.lower()].context == "postmaster"

@@ -129,6 +129,9 @@ postgresql:
     wal_compression: lz4
     jit: 'off'
     shared_preload_libraries: pg_stat_statements
+    session_preload_libraries: auto_explain
+    auto_explain.log_min_duration: 1s
+    auto_explain.log_parameter_max_length: 0
   pg_hba:
   - local all postgres peer
   - local postgres prometheus peer
