@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
 
+from colonnade.components.forwarding.options import ForwardOptions
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.design import design
@@ -96,6 +97,7 @@ def with_uploads(site: Site, url: str | None = "/media/") -> Site:
 def with_every_alert() -> Site:
     """trio, which has several monitors and every role, with what alerts need that no example has."""
     site = with_uploads(example("trio"))
+    site = with_options(site, ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write"}}))
     return with_options(with_options(site, LETSENCRYPT), MoverOptions(provider="aws"))
 
 

@@ -66,6 +66,9 @@ CONTEXTS = {
     "certificates.dns": 'certificates.dns = { provider = "cloudflare", secrets.auth_token = "DNS" }',
     "dashboard": 'dashboard = { host = "status.example.com", users.web = "PASSWORD" }',
     "firewall": 'firewall = { egress = ["587/tcp"], hosts = ["198.51.100.0/24"] }',
+    "forward.metrics": 'forward.metrics = { url = "https://metrics.example.com/write", ca = "ca.pem" }',
+    "forward.metrics.user": 'forward.metrics.password = "PASSWORD"',
+    "forward.metrics.password": 'forward.metrics.user = "shop"',
     "mover": 'mover = { provider = "hetzner", token = "TOKEN", api = "https://api.example.com" }',
     "postgres.settings": 'postgres.settings.log_line_prefix = "%m"',
     "rate_limits": "rate_limits.web.requests = 10",
@@ -77,6 +80,8 @@ NAMES = {"servers": "a", "postgres": "log_line_prefix", "certificates": "auth_to
 """In tables whose keys the user names; `web` in all others."""
 UNREACHED = ("servers.", "certificates.files.", "certificates.dns.options", "apps.web.uploads.juicefs")
 """Keys that may refuse their ordinary value here: other roles beside `all`, and files that are not there."""
+WITHOUT_DAEMON = "forward.logs"
+"""The image has no rsyslog."""
 Keys = tuple[str | int, ...]
 Step = dict[str, Any]
 RUN = f"""for case in /payloads/*.in; do
@@ -145,6 +150,8 @@ def cases(folder: Path) -> Iterator[tuple[str, list[Step]]]:
     yield "the base", steps_of(folder, tomllib.loads(BASE))
     for keys, sample in string_keys(bare_schema()):
         name, spec = ".".join(map(str, keys)), tomllib.loads(BASE)
+        if name.startswith(WITHOUT_DAEMON):
+            continue
         for context in (text for prefix, text in CONTEXTS.items() if name.startswith(prefix)):
             spec = merged(spec, tomllib.loads(context))
         stated: Any = spec

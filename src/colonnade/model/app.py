@@ -149,6 +149,8 @@ class App:
     collect: str | None = None
     """Command that makes the static folder, on an app server."""
     health: str = "/"
+    metrics: str | None = None
+    """Path at which each worker has metrics for the monitors. Visitors do not reach it."""
     warm: tuple[str, ...] = ("/",)
     """Pages that a new worker is asked for before visitors come to it."""
     migrate: str | None = None

@@ -48,6 +48,8 @@ class Listener:
     """Path where Prometheus finds numbers, over HTTPS."""
     daemons: tuple[tuple[str, str], ...] = ()
     """Where `metrics` gives the numbers of one daemon at a time: (app, value of its parameter `target`) of each."""
+    workers: tuple[tuple[str, str], ...] = ()
+    """Where `metrics` gives what an app's own code counts: (app, instance) of each, as `target` `APP.INSTANCE`."""
     host: str | None = None
     """Name by which visitors reach it through the balancers; over HTTPS, under the name of the monitors."""
     apps: bool = False

@@ -118,6 +118,9 @@ def _variables(app: AppTable, keys: Keys, urls: tuple[str, ...]) -> Iterator[Pro
 
 
 def _pages(app: AppTable, keys: Keys) -> Iterator[Problem]:
+    if app.metrics and f"{app.prefix}/".lower().startswith(f"{app.metrics.rstrip('/')}/".lower()):
+        text = f"would close all of {app.prefix} to visitors"
+        yield Problem((*keys, "metrics"), text, f'name a path of its own, like "{app.prefix}/metrics"')
     if app.drill.write and not app.drill.body:
         yield Problem((*keys, "drill", "write"), "nothing to post: expected body beside it", 'add body = "{…}"')
     elif app.drill.body and not _is_json(app.drill.body):

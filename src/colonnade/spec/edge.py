@@ -57,17 +57,25 @@ def _redirect_problems(source: str, to: str) -> Iterator[Problem]:
 
 
 def build(spec: SpecTable) -> Edge:
+    access = (
+        AccessRule(name, _scope(table), table.allow, tuple(table.users.items()), tuple(map(_decoded, table.public)))
+        for name, table in spec.access.items()
+    )
     return Edge(
         redirects=tuple(sorted(redirects(spec).values(), key=_precedence)),
-        access=tuple(
-            AccessRule(name, _scope(table), table.allow, tuple(table.users.items()), tuple(map(_decoded, table.public)))
-            for name, table in spec.access.items()
-        ),
+        access=(*_closed_metrics(spec), *access),
         rate_limits=tuple(
             RateLimit(name, _scope(table), table.methods, table.requests, table.seconds)
             for name, table in spec.rate_limits.items()
         ),
     )
+
+
+def _closed_metrics(spec: SpecTable) -> Iterator[AccessRule]:
+    """Nobody passes: monitors ask the workers themselves. No rule of the spec has a dot in its name."""
+    for name, app in spec.apps.items():
+        if app.metrics and not app.private:
+            yield AccessRule(f"metrics.{name}", Scope(app.host or (spec.domain,), (_decoded(app.metrics),)), (), (), ())
 
 
 def redirects(spec: SpecTable) -> dict[str, Redirect]:

@@ -8,7 +8,7 @@ from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.migration_guard import REPORTS, guard_unit
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
-from colonnade.components.app.workers import CROWDED, instances, position_of, unit
+from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 
 __all__ = [
     "CLOSING_UNITS",
@@ -28,6 +28,7 @@ __all__ = [
     "guard_unit",
     "instances",
     "placeholders",
+    "port",
     "position_of",
     "process_units",
     "release_command",

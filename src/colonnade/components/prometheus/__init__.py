@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache, lru_cache
 
+from colonnade.components.forwarding.api import remote_write, remote_write_files
 from colonnade.components.prometheus.alerts import alerts
 from colonnade.components.prometheus.configuration import RULES_DIRECTORY, configuration
 from colonnade.components.prometheus.options import PrometheusOptions
@@ -65,14 +66,17 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     # Debian lets everybody read what was measured, apps on the same server too.
     yield Directory(DATA, "prometheus", "prometheus", 0o750)
     yield File(RULES, rules(layout), check="promtool check rules {path}")
-    yield File(CONFIG, configuration(layout), check="promtool check config {path}")
+    forwarded = remote_write(layout, server)
+    yield from remote_write_files(layout)
+    yield File(CONFIG, configuration(layout) + forwarded, check="promtool check config {path}")
     yield File(
         WEB,
         render("prometheus", WEB, tls=certificate, clients=trusted_path(*CLIENTS)),
         check="promtool check web-config {path}",
     )
     options = layout.site.option(PrometheusOptions)
-    yield File(DEFAULTS, render("prometheus", DEFAULTS, server=server, port=PORT, web=WEB, options=options))
+    arguments = render("prometheus", DEFAULTS, server=server, port=PORT, web=WEB, options=options, forwards=forwarded)
+    yield File(DEFAULTS, arguments)
     yield File(DROP_IN, drop_in())
     yield Unit(
         "prometheus.service",

@@ -18,11 +18,29 @@ INTERVAL = "10s"
 TIMEOUT = "5s"
 # Internals of the Go daemons, which cannot be asked for fewer metrics. No alert and no page uses them.
 DROPPED = "(go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket"
+# Rules and the dashboard read these names. An app's metric with such a name gets a prefix, so it steers none of them.
+SITE_METRICS = (
+    "(alertmanager|colonnade|etcd|haproxy|juicefs|nginx|node|patroni|pg|pgbouncer|prometheus|redis|scrape|ALERTS)_.*"
+    "|up|ALERTS|.*:.*"
+)
+# For each worker: a label with unbounded values must not take the monitors' memory.
+APP_SCRAPES = {
+    "sample_limit": 10_000,
+    "body_size_limit": "10MB",
+    "metric_relabel_configs": [
+        {
+            "source_labels": ["__name__"],
+            "regex": f"({SITE_METRICS})",
+            "target_label": "__name__",
+            "replacement": "app_${1}",
+        }
+    ],
+}
 
 
 @lru_cache(maxsize=16)
 def configuration(layout: Layout) -> str:
-    """The same on every monitor."""
+    """What is the same on every monitor."""
     certificate = layout.certificate("monitor", layout.with_role(Role.MONITOR)[0])
     tree = {
         "global": {
@@ -72,6 +90,8 @@ def _config(layout: Layout, name: str, listeners: list[Listener], certificate: C
         "static_configs": [target for listener in listeners for target in _targets(layout, listener)],
         "metric_relabel_configs": [{"source_labels": ["__name__"], "regex": DROPPED, "action": "drop"}],
     }
+    if listeners[0].workers:
+        config |= APP_SCRAPES
     if path.query:
         config["params"] = parse_qs(path.query)
     return config
@@ -83,10 +103,13 @@ def _targets(layout: Layout, listener: Listener) -> Iterator[dict[str, Any]]:
     roles = ", ".join(sorted(layout.site.by_name[listener.server].roles))
     labels = {"server": listener.server, "component": listener.component, "roles": roles}
     targets = [f"{listener.server}:{listener.port}"]
-    if not listener.daemons:
+    if not (listener.daemons or listener.workers):
         yield {"targets": targets, "labels": labels}
     for app, target in listener.daemons:
         yield {"targets": targets, "labels": {**labels, "app": app, "__param_target": target}}
+    for app, worker in listener.workers:
+        own = {"app": app, "worker": worker, "__param_target": f"{app}.{worker}"}
+        yield {"targets": targets, "labels": labels | own}
 
 
 def alertmanagers(layout: Layout, certificate: Certificate) -> list[dict[str, Any]]:

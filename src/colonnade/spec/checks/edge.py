@@ -31,7 +31,9 @@ def problems(site: Site, redirects: Mapping[str, Redirect]) -> Iterator[Problem]
 
 def _scope_problems(site: Site) -> Iterator[Problem]:
     names = [name for name in site.names if name not in site.edge.redirected_hosts]
-    for table, rules in (("access", site.edge.access), ("rate_limits", site.edge.rate_limits)):
+    # A rule that lets nobody pass closes an app's metrics, and is no table of the spec.
+    access = tuple(rule for rule in site.edge.access if rule.allow or rule.users)
+    for table, rules in (("access", access), ("rate_limits", site.edge.rate_limits)):
         for rule in rules:
             for host in rule.scope.hosts:
                 keys = (table, rule.name, "host")

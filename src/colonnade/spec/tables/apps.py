@@ -8,7 +8,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from colonnade.components.nginx.api import BODY_SIZE
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.option_values import Region, SecretName, wrong_value
+from colonnade.model.option_values import Region, SecretName, shaped, wrong_value
 from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (
     APP_NAME,
@@ -207,6 +207,14 @@ class AppTable(Table):
         default=None,
         pattern=URL_PATH,
         description="path that answers 200 while the app is healthy; its prefix when not set",
+    )
+    metrics: (
+        Annotated[str, shaped(r"(/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)+/?", "a path below /, without a query", "/metrics")]
+        | None
+    ) = Field(
+        default=None,
+        examples=["/metrics"],
+        description="path with Prometheus metrics, which monitors scrape from each worker; visitors get 403 there",
     )
     warm: Annotated[tuple[Page, ...], BeforeValidator(one_or_more, json_schema_input_type=str | list[str])] = Field(
         default=(),

@@ -1,0 +1,81 @@
+"""The apps' own metrics for the monitors, through a small HAProxy on each app server.
+
+Workers ask for no certificate, those of an image speak no TLS, and half of their ports are open only after a deploy.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.app.api import instances, port
+from colonnade.components.shared.generations import instance
+from colonnade.components.shared.rendering import render
+from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.model.app import App
+from colonnade.model.authority import Authority, trusted_path
+from colonnade.model.component import Component
+from colonnade.model.layout import Layout, Listener, Offer
+from colonnade.model.probe import Probe, unit_probe
+from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
+from colonnade.model.site import Role, Server, Site
+
+NAME, PORT, PATH = "app_metrics", 9104, "/scrape"
+USER, UNIT = "colonnade-metrics", "colonnade-metrics.service"
+ROOT = "/etc/colonnade/app-metrics"
+CONFIG, NO_WORKER = f"{ROOT}/haproxy.cfg", f"{ROOT}/no-worker.http"
+UNIT_FILE = f"/etc/systemd/system/{UNIT}"
+EMPTY_PAGE = "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: 0\r\n\r\n"
+
+
+def workers(site: Site) -> list[tuple[App, str, int]]:
+    """(app, name, port) of both instances of each worker: they run side by side in a deploy, and count apart."""
+    return [
+        (app, instance(worker, generation), port(app, worker, generation))
+        for app in site.apps
+        if app.metrics
+        for worker, generation in instances(app)
+    ]
+
+
+def listen(site: Site, server: Server) -> Iterable[Offer]:
+    if targets := tuple((app.name, name) for app, name, _ in workers(site)):
+        clients = (Authority.MONITORING,)
+        yield Listener(
+            NAME, "workers", server.name, PORT, (Role.MONITOR,), metrics=PATH, workers=targets, clients=clients
+        )
+        yield server_certificate(NAME, site, server, USER, bundle=True)
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    if not (scraped := workers(layout.site)):
+        return
+    tls, clients = layout.certificate(NAME, server), trusted_path(Authority.MONITORING)
+    text = render(
+        NAME,
+        CONFIG,
+        site=layout.site,
+        server=server,
+        port=PORT,
+        scrape=PATH,
+        tls=tls,
+        clients=clients,
+        no_worker=NO_WORKER,
+        workers=scraped,
+    )
+    yield Package("haproxy")
+    yield User(USER)
+    yield Directory(ROOT)
+    yield File(CONFIG, text, check="haproxy -c -f {path}")
+    yield File(NO_WORKER, EMPTY_PAGE)
+    yield File(UNIT_FILE, render(NAME, UNIT_FILE, config=CONFIG, user=USER))
+    yield Unit(UNIT, restart_on=(UNIT_FILE, CONFIG, clients, *tls.paths), effect="the apps' graphs have a gap")
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    if workers(layout.site):
+        yield unit_probe(NAME, UNIT)
+
+
+COMPONENT = Component(
+    name=NAME, roles=frozenset({Role.APP}), after=("app",), listen=listen, resources=resources, probes=probes
+)

@@ -1,0 +1,55 @@
+"""An rsyslog of its own on every server sends the journal and the access log. They are its only buffer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.forwarding.options import ForwardOptions
+from colonnade.components.nginx.api import ACCESS_LOG
+from colonnade.components.shared.rendering import render
+from colonnade.model.layout import Layout
+from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
+from colonnade.model.site import Role, Server
+
+USER, UNIT = "colonnade-logs", "colonnade-logs.service"
+ROOT, STATE = "/etc/colonnade/logs", "/var/lib/colonnade-logs"
+CONFIG, CA = f"{ROOT}/rsyslog.conf", f"{ROOT}/ca.crt"
+UNIT_FILE = f"/etc/systemd/system/{UNIT}"
+PUBLIC_CAS = "/etc/ssl/certs/ca-certificates.crt"
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    if not (logs := layout.site.option(ForwardOptions).logs):
+        return
+    token = layout.vault.value(logs.structured_data) if logs.structured_data else None
+    access_log = ACCESS_LOG.path if server.has(Role.WEB) else None
+    host, port = logs.destination
+    text = render(
+        "forwarding",
+        CONFIG,
+        name=f"{server.name}.{layout.site.name}",
+        host=host,
+        port=port,
+        ca=CA if logs.ca else PUBLIC_CAS,
+        state=STATE,
+        access_log=access_log,
+        structured_data=_constant(token or "-"),
+    )
+    for package in ("rsyslog", "rsyslog-openssl", "ca-certificates"):
+        yield Package(package)
+    yield User(USER)
+    yield Directory(ROOT)
+    yield Directory(STATE, USER, USER, 0o700)
+    own_ca = [File(CA, logs.ca)] if logs.ca else []
+    yield from own_ca
+    yield File(CONFIG, text, group=USER, mode=0o640, secret=bool(token), check="rsyslogd -N1 -f {path}")
+    yield File(UNIT_FILE, render("forwarding", UNIT_FILE, config=CONFIG, user=USER, state=STATE, access_log=access_log))
+    # Debian's own would copy the journal to /var/log, without a limit.
+    yield Unit("rsyslog.service", running=False)
+    watched = (UNIT_FILE, CONFIG, *(file.path for file in own_ca))
+    yield Unit(UNIT, restart_on=watched, interrupts=False, effect="lines are sent later")
+
+
+def _constant(text: str) -> str:
+    """As one line between rsyslog's quotes."""
+    return " ".join(text.split()).replace("\\", "\\\\").replace('"', '\\"')

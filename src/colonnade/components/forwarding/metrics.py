@@ -1,0 +1,64 @@
+"""Each monitor's Prometheus sends what it has scraped. It reads that from its own WAL, which it cuts regardless."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from colonnade.components.forwarding.options import ForwardOptions
+from colonnade.components.shared.rendering import as_yaml
+from colonnade.model.layout import Layout
+from colonnade.model.resources import File
+from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.model.site import Server
+
+SECRET, CA = "/etc/prometheus/forward.secret", "/etc/prometheus/forward-ca.crt"
+# A dead receiver makes Prometheus add shards, each with a queue in memory: 50 unless set.
+QUEUE = {"max_shards": 4, "min_backoff": "1s", "max_backoff": "30s"}
+
+
+def remote_write(layout: Layout, server: Server) -> str:
+    """The end of a monitor's configuration; empty for a site that sends no metrics."""
+    if not (metrics := layout.site.option(ForwardOptions).metrics):
+        return ""
+    # Not among the external labels: with those the Alertmanagers would take each monitor's alert for another.
+    labels = {**metrics.labels, metrics.monitor_label: server.name}
+    config: dict[str, Any] = {
+        "url": metrics.url,
+        "follow_redirects": False,
+        "queue_config": QUEUE,
+        "write_relabel_configs": [{"target_label": name, "replacement": value} for name, value in labels.items()],
+    }
+    if metrics.user:
+        config["basic_auth"] = {"username": metrics.user, "password_file": SECRET}
+    if metrics.token:
+        config["authorization"] = {"credentials_file": SECRET}
+    if metrics.ca:
+        config["tls_config"] = {"ca_file": CA}
+    return as_yaml({"remote_write": [config]})
+
+
+def files(layout: Layout) -> Iterable[File]:
+    """Prometheus reads them for each request."""
+    if not (metrics := layout.site.option(ForwardOptions).metrics):
+        return
+    if name := metrics.password or metrics.token:
+        yield File(SECRET, layout.vault.value(name) or "", group="prometheus", mode=0o640, secret=True)
+    if metrics.ca:
+        yield File(CA, metrics.ca)
+
+
+def alerts(layout: Layout) -> Iterable[Rule]:
+    if not layout.site.option(ForwardOptions).metrics:
+        return
+    # Prometheus repeats a request after a 5xx or a lost connection, and drops the samples after a 4xx.
+    troubles = (f"rate(prometheus_remote_storage_samples_{word}_total[2m]) > 0" for word in ("retried", "failed"))
+    yield AlertRule(
+        "MetricsNotForwarded",
+        f"max by (server) ({' or '.join(troubles)})",
+        Severity.WARNING,
+        "monitor",
+        "{{ $labels.server }} cannot forward its metrics",
+        "The receiver in [forward.metrics] has not answered, or has refused samples, for ten minutes.",
+        for_="10m",
+    )

@@ -1,0 +1,100 @@
+"""`[forward]`: other systems that get the site's metrics and logs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Annotated, Self
+from urllib.parse import urlsplit
+
+from pydantic import Field, model_validator
+
+from colonnade.components.shared.spec_table import Table
+from colonnade.model.option_values import PORT, SecretName, shaped, wrong_value
+
+HOST = r"([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f]*:[0-9A-Fa-f:]+\])"
+Url = Annotated[
+    str,
+    shaped(
+        rf"https://{HOST}(:{PORT})?(/([A-Za-z0-9/_.~?&=:@+,-]|%[0-9A-Fa-f]{{2}})*)?",
+        "a URL with https:// and without a login",
+        "https://metrics.example.com/api/v1/write",
+    ),
+]
+HostAndPort = Annotated[str, shaped(rf"{HOST}:(?!0+$){PORT}", "a host and a port", "logs.example.com:6514")]
+Label = Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$")]
+Word = Annotated[str, shaped(r"[^$]+", "text without $", "shop")]
+
+
+class MetricsTable(Table):
+    """A receiver of Prometheus' remote write protocol."""
+
+    url: Url = Field(examples=["https://metrics.example.com/api/v1/write"], description="where monitors send to")
+    user: Word | None = Field(default=None, examples=["shop"], description="login name, where it asks for one")
+    password: SecretName | None = Field(
+        default=None, examples=["METRICS_PASSWORD"], description="name of the secret with that user's password"
+    )
+    token: SecretName | None = Field(
+        default=None,
+        examples=["METRICS_TOKEN"],
+        description="name of the secret with a bearer token, instead of a user",
+    )
+    ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the receiver's own CA, a file")
+    labels: dict[Label, Word] = Field(
+        default_factory=dict, examples=[{"cluster": "shop"}], description="added to every series that is sent"
+    )
+    monitor_label: Label = Field(
+        default="monitor", examples=["__replica__"], description="label with the name of the monitor that sends"
+    )
+
+    @model_validator(mode="after")
+    def _has_one_login(self) -> Self:
+        if bool(self.user) != bool(self.password):
+            raise wrong_value("expected both user and password", 'add user = "…" and password = "METRICS_PASSWORD"')
+        if self.user and self.token:
+            raise wrong_value("expected a user or a token, not both", "keep the one that the receiver asks for")
+        return self
+
+    @property
+    def destination(self) -> tuple[str, int]:
+        url = urlsplit(self.url)
+        return url.hostname or "", url.port or 443
+
+
+class LogsTable(Table):
+    """A receiver of syslog over TLS."""
+
+    host: HostAndPort = Field(examples=["logs.example.com:6514"], description="its name and port")
+    ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the receiver's own CA, a file")
+    structured_data: SecretName | None = Field(
+        default=None,
+        examples=["LOGS_TOKEN"],
+        description="name of the secret that each line carries as structured data, where a service expects its token",
+    )
+
+    @property
+    def destination(self) -> tuple[str, int]:
+        host, _, port = self.host.rpartition(":")
+        return host.strip("[]"), int(port)
+
+
+class ForwardOptions(Table):
+    metrics: MetricsTable | None = Field(default=None, description="where all metrics go; nowhere when not set")
+    logs: LogsTable | None = Field(
+        default=None, description="where the journals and access logs go; nowhere when not set"
+    )
+
+    @property
+    def secrets(self) -> tuple[tuple[tuple[str, ...], str], ...]:
+        """Names of secrets, each with its place below [forward]."""
+        places = (("metrics", "password"), ("metrics", "token"), ("logs", "structured_data"))
+        named = ((keys, getattr(getattr(self, keys[0]), keys[1], None)) for keys in places)
+        return tuple((keys, name) for keys, name in named if name)
+
+    def with_files(self, read: Callable[[tuple[str, ...], str, Callable[[bytes], str]], str]) -> ForwardOptions:
+        """With the content of each CA's file in place of its name, as `CertificateOptions.with_files`."""
+        tables = {
+            key: table.model_copy(update={"ca": read((key, "ca"), table.ca, bytes.decode)})
+            for key, table in (("metrics", self.metrics), ("logs", self.logs))
+            if table and table.ca
+        }
+        return self.model_copy(update=tables)
