@@ -15,6 +15,7 @@ from colonnade.model.outline import Outline, make_outline
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Site
 from colonnade.observe.prometheus import Alert
+from colonnade.observe.top import LockWait, PathSums, QuerySums, Top
 from tests.readings import Readings, all_well, lost, spoiled
 from tests.sites import example
 
@@ -39,10 +40,19 @@ def calm(name: str = "guestbook", at: float = NOON) -> Observation:
         events=(
             Event(at - 780, "deploy", "release 20260115-114700-1f2e3d of web"),
             Event(at - 420, "drill", "primary-killed passed"),
-            Event(at - 412, "failover", "db1 is primary of the database, before db2", "db1"),
+            Event(at - 412, "failover", "db1 is primary of the database, before db2", "db1", "db2 did not answer"),
         ),
+        top=busy(at),
         sources=(Source("Servers over SSH", at), Source("The site from outside, as a visitor", at)),
     )
+
+
+def busy(at: float, text: str = "") -> Top:
+    paths = (PathSums(f"GET /reports/:id/{'long' * 30}{text}", 12, 1, 30.0, 4.2), PathSums("GET /", 900, 0, 9.0, 0.1))
+    queries = (QuerySums("db1", "web", f"SELECT count_entries($1){text}", 40, 28.0, int(at) - 70),)
+    locks = (LockWait("db1", "web", 812, 3.0, f"UPDATE entries{text}", 790, "idle in transaction", f"LOCK a{text}"),)
+    load = {"apps": {"web": {"requests_in_progress": 1.5, "workers": 4}}, "servers": {"db1": {"processor": 0.93}}}
+    return Top(at - 60, paths, paths[::-1], queries, locks, load, ())
 
 
 def without(observation: Observation, *servers: str, why: str = "no heartbeat") -> Observation:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -72,6 +73,17 @@ def test_a_lost_server_appears_without_a_reload(open_page: Open) -> None:
         page.wait_for_selector("#server-web1.unknown >> text=not seen")
         assert page.locator("[role=status]").inner_text().startswith("Serving, degraded")
         assert page.title() == "guestbook: degraded"
+
+
+def test_paths_and_queries_stay_text(open_page: Open) -> None:
+    markup = "</code></th><img src=x onerror=alert(1)><script>alert(1)</script>&amp;"
+    with served(stories.calm()) as running, open_page(running) as page:
+        running.show(replace(stories.calm(), top=stories.busy(stories.NOON, markup)))
+        page.wait_for_selector("#queries >> text=onerror")
+        for _ in ("as an update", "in the first page"):
+            assert page.locator("#slow").inner_text().count(markup) == 5
+            assert page.locator("#slow img, #slow script").count() == 0
+            page.reload()
 
 
 def test_a_server_that_falls_silent_leaves_the_page_grey_and_saying_so(open_page: Open) -> None:

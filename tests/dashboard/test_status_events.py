@@ -30,18 +30,16 @@ def test_a_server_is_lost_and_comes_back() -> None:
     assert between(observation, stories.calm()) == [("back", "web1 is seen")]
 
 
-def test_a_primary_moves() -> None:
+def test_what_prometheus_has_is_not_listed_a_second_time() -> None:
     before = moved("db1", "patroni", role="replica")
-    assert between(stories.calm(), before) == [("failover", "the database has no primary, before db1")]
     after = replace(before, readings=spoiled(dict(before.readings), "db2", "patroni", Status.OK, "", role="primary"))
-    assert between(stories.calm(), after) == [("failover", "db2 is primary of the database, before db1")]
-    assert between(before, after) == [("failover", "db2 is primary of the database")]
+    assert between(stories.calm(), after) == []
+    assert between(stories.calm(), moved("app2", "app", release="r2")) == []
 
 
-def test_an_address_moves_and_a_release_is_new() -> None:
+def test_an_address_moves() -> None:
     both = moved("lb2", "keepalived", addresses=("203.0.113.10", "203.0.113.11"))
     assert between(stories.calm(), both) == [("address", "203.0.113.10 is held by lb1 and lb2")]
-    assert between(stories.calm(), moved("app2", "app", release="r2")) == [("deploy", "app2 has release r2, before r1")]
 
 
 def test_what_is_seen_for_the_first_time_has_not_just_happened() -> None:

@@ -4,19 +4,32 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager
+from dataclasses import dataclass
 from time import perf_counter, time
 
 from colonnade.errors import UserError
+from colonnade.html.text import clean
+from colonnade.model import events
 from colonnade.model.site import Role, Site
-from colonnade.model.textfile import Sample, as_text, write_command
+from colonnade.model.textfile import Sample, as_text, prepend_command, write_command
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.spec.secrets.operator_key import own_name
 
 HELP = {
     "colonnade_verb_end_timestamp_seconds": "When the operator last ran this verb to its end.",
     "colonnade_verb_success": "1 when that run did what it was asked to.",
     "colonnade_verb_duration_seconds": "How long it took.",
 }
+LONGEST_TEXT = 300
+
+
+@dataclass
+class Run:
+    """What a command adds to its event while it runs."""
+
+    subject: str = ""
+    """What it changes: a release, keys of the spec."""
 
 
 def run_samples(
@@ -30,16 +43,32 @@ def run_samples(
 
 
 @asynccontextmanager
-async def recorded_run(site: Site, fleet: Fleet, verb: str, **labels: str) -> AsyncIterator[None]:
+async def recorded_run(site: Site, fleet: Fleet, verb: str, subject: str = "", **labels: str) -> AsyncIterator[Run]:
     """Leaves an account of what happens inside, also when it fails."""
-    started, success = perf_counter(), False
+    started, run, problem = perf_counter(), Run(subject), "interrupted"
     try:
-        yield
-        success = True
+        yield run
+        problem = ""
+    except UserError as error:
+        problem = ": ".join(filter(None, (error.where, error.problem)))
+        raise
     finally:
-        name = "-".join((verb, *labels.values()))
+        words = (verb, *labels.values())
         # A monitor that cannot be written to is no failure of the verb: its graph lacks one mark.
-        await write_metrics(site, fleet, name, run_samples(verb, success, perf_counter() - started, labels))
+        samples = run_samples(verb, not problem, perf_counter() - started, labels)
+        await write_metrics(site, fleet, "-".join(words), samples)
+        await write_event(site, fleet, verb, ": ".join(filter(None, (" ".join(words), run.subject))), problem)
+
+
+async def write_event(site: Site, fleet: Fleet, kind: str, text: str, problem: str = "") -> None:
+    """Adds a run that has just ended to the timeline on every monitor that is reached."""
+    at, cause = round(time(), 3), f"by {own_name()}" + (f"; failed: {problem}" if problem else "")
+    # node-exporter refuses a whole file for one label that is not UTF-8.
+    texts = (("text", clean(text)[:LONGEST_TEXT]), ("cause", clean(cause)[:LONGEST_TEXT]))
+    sample = Sample(events.METRIC, at, (("kind", kind), ("subject", ""), *texts, ("at", f"{at:.3f}")))
+    content = as_text([sample], {events.METRIC: events.HELP}).encode()
+    command = prepend_command("run-events", events.MOST)
+    await fleet.run_on(lambda remote: remote.run(command, content), fleet.reached(site.with_role(Role.MONITOR)))
 
 
 async def write_metrics(

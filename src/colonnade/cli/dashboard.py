@@ -22,11 +22,14 @@ from colonnade.dashboard.live_updates import LiveUpdates
 from colonnade.dashboard.refresh import keep_refreshing
 from colonnade.dashboard.routes import application
 from colonnade.dashboard.server import open_socket, server
-from colonnade.dashboard.sources.ssh import ssh_source
+from colonnade.dashboard.sources.ssh import SshSource, ssh_source
 from colonnade.model.outline import make_outline
+from colonnade.operations.top import follow_top
 from colonnade.spec import atomic_files as files
 
 LOCALHOST = "127.0.0.1"
+# Each look reads a minute of every access log.
+TOP_SECONDS = 10
 
 PortOption = Annotated[int, typer.Option("--port", min=0, max=65535, help="port on 127.0.0.1; 0 takes a free one")]
 BrowserOption = Annotated[bool, typer.Option("--browser/--no-browser", help="open the page in a browser")]
@@ -61,12 +64,19 @@ async def _serve(session: Session, port: int, browser: bool) -> None:
 async def _run_together(session: Session, hub: LiveUpdates, web: uvicorn.Server, opened: socket) -> None:
     shape = make_outline(session.site, discover().values(), one_server_warning(session.site))
     async with ssh_source(session.layout()) as source:
-        refresh_task = asyncio.create_task(keep_refreshing(hub, shape, source.observation))
+        work = (keep_refreshing(hub, shape, source.observation), _keep_top(source))
+        tasks = [asyncio.create_task(coroutine) for coroutine in work]
         try:
             await web.serve(sockets=[opened])
         finally:
-            refresh_task.cancel()
-            await asyncio.gather(refresh_task, return_exceptions=True)
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def _keep_top(source: SshSource) -> None:
+    async for top in follow_top(source.layout, source.servers, TOP_SECONDS):
+        source.top = top
 
 
 @contextmanager

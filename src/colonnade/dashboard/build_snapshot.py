@@ -48,6 +48,7 @@ def build_snapshot(outline: Outline, observation: Observation) -> Snapshot:
         tuple(sorted(observation.events, key=lambda event: -event.at)),
         observation.sources,
         observation.diagnosis,
+        observation.top,
     )
 
 

@@ -18,7 +18,7 @@ HEIGHT, TOP, FOOT = 74.0, 8.0, 18.0
 HOLE = 45.0
 STEP = 300.0
 # Shown as strokes in every chart; others would only be noise there.
-MARKED = ("deploy", "apply", "drill", "failover", "lost")
+MARKED = ("deploy", "apply", "drill", "failover", "lost", "rollback", "restore", "memory")
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from datetime import UTC, datetime
 
 from colonnade.model.probe import Status
@@ -34,6 +35,14 @@ def milliseconds(seconds: float | None) -> str:
 
 def percent(value: float | None) -> str:
     return "unknown" if value is None else f"{value:.0f} %"
+
+
+def figure(row: Mapping[str, float], key: str) -> str:
+    return number(row[key]) if key in row else "unknown"
+
+
+def share(row: Mapping[str, float], key: str) -> str:
+    return percent(100 * row[key] if key in row else None)
 
 
 def clock(at: float) -> str:

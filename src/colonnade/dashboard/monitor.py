@@ -22,13 +22,15 @@ from colonnade.dashboard.refresh import keep_refreshing
 from colonnade.dashboard.routes import guarded, routes
 from colonnade.dashboard.server import open_socket, server
 from colonnade.dashboard.snapshot import Observation
-from colonnade.dashboard.sources.prometheus_poll import BOTH, Ask, History
+from colonnade.dashboard.sources.prometheus_poll import BOTH, Ask, History, PrometheusAnswer
 from colonnade.model.outline import Outline, from_json
 from colonnade.observe.prometheus import query
+from colonnade.observe.top import LIVE_SECONDS, Top, load_queries, load_tables
 
 SECONDS = 5.0
 LONGEST = 16 << 20
 """Bytes of an answer."""
+LOAD = load_queries(LIVE_SECONDS)
 
 
 @dataclass(frozen=True)
@@ -72,7 +74,14 @@ def observe(settings: Settings, history: History) -> Observation:
         events=answer.events if answer else (),
         diagnosis=answer.diagnosis if answer else None,
         sources=(history.source(now),),
+        top=_top(answer) if answer else None,
     )
+
+
+def _top(answer: PrometheusAnswer) -> Top:
+    """Paths, queries and locks are on servers on which a monitor does not log in."""
+    load = load_tables({key: answer.answers.get(" ".join(key)) or () for key in LOAD})
+    return Top(answer.at - LIVE_SECONDS, (), (), (), (), load, (), is_whole=False)
 
 
 def prometheus_client(name: str, address: str, port: int, context: ssl.SSLContext) -> Ask:
@@ -112,7 +121,8 @@ async def serve(settings: Settings) -> None:
     monitors = [
         (m["name"], prometheus_client(m["name"], m["address"], m["port"], context)) for m in settings.data["monitors"]
     ]
-    history = History(monitors, {**BOTH, **{name: query(promql) for name, promql in metrics.NOW.items()}})
+    questions = metrics.NOW | {" ".join(key): promql for key, promql in LOAD.items()}
+    history = History(monitors, {**BOTH, **{name: query(promql) for name, promql in questions.items()}})
     hub = LiveUpdates(settings.outline.name)
     tls = settings.data["tls"]
     web = server(application(settings, hub), hub, ssl_certfile=tls["certificate"], ssl_keyfile=tls["key"])

@@ -23,11 +23,11 @@ from colonnade.observe.status import certificate_days, public_certificates, uplo
 
 PAGE = Path(__file__).parent / "page"
 # In the order in which an incident is worked.
-PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "findings", "servers", "sources")
+PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "slow", "findings", "servers", "sources")
 # More are counted and folded away: a page with 500 alerts is unreadable.
 MOST_ALERTS = 20
 MOST_IN_GROUP = 30
-MOST_EVENTS = 40
+MOST_EVENTS = 12
 MOST_REASONS = 4
 MOST_FINDINGS = 20
 
@@ -71,6 +71,7 @@ def _view(snapshot: Snapshot) -> dict[str, Any]:
         "charts": charts(snapshot),
         "alerts": None if snapshot.alerts is None else grouped(snapshot.alerts),
         "events": snapshot.events[:MOST_EVENTS],
+        "older_events": snapshot.events[MOST_EVENTS:],
         "reasons": snapshot.status.reasons[:MOST_REASONS],
         "more_reasons": snapshot.status.reasons[MOST_REASONS:],
         "releases": releases_by_app(snapshot.status.servers),

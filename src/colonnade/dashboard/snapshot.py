@@ -10,6 +10,7 @@ from colonnade.model.outline import Outline
 from colonnade.model.probe import Reading, Status
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.status import SiteStatus
+from colonnade.observe.top import Top
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,9 +53,10 @@ class Event:
 
     at: float
     kind: str
-    """deploy, apply, drill, failover, lost, back, address, alert."""
+    """failover, memory, lost, back, address, or a command: deploy, apply, restore, drill and others."""
     text: str
     server: str = ""
+    cause: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +85,7 @@ class Observation:
     sources: tuple[Source, ...] = ()
     diagnosis: Diagnosis | None = None
     """None if `colonnade doctor` has not run, or its result cannot be queried."""
+    top: Top | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,3 +117,4 @@ class Snapshot:
     events: tuple[Event, ...]
     sources: tuple[Source, ...]
     diagnosis: Diagnosis | None = None
+    top: Top | None = None

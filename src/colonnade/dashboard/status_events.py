@@ -1,4 +1,7 @@
-"""What changed from one look to the next, as events of the timeline. Pure."""
+"""What changed from one look to the next, as events of the timeline. Pure.
+
+Only what nobody records: failovers and deploys come from Prometheus alone, so each is listed once.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,7 @@ from collections.abc import Iterable
 
 from colonnade.dashboard.snapshot import Event, Snapshot
 from colonnade.model.probe import NOT_CHECKED, Status
-from colonnade.observe.status import UNKNOWN, address_holders, cluster_primaries, primaries
+from colonnade.observe.status import UNKNOWN, address_holders
 
 
 def status_events(before: Snapshot, after: Snapshot) -> Iterable[Event]:
@@ -16,14 +19,6 @@ def status_events(before: Snapshot, after: Snapshot) -> Iterable[Event]:
     if first or UNKNOWN in (before.status.verdict, after.status.verdict):
         return
     yield from _servers(before, after)
-    for part in cluster_primaries(after.outline, after.status.servers):
-        old, new = primaries(before.status.servers, part.cluster.component, part.app), part.servers
-        what = f"the {part.cluster.title}{part.of}"
-        if new and old != new and len(new) == 1:
-            previously = f", before {old[0]}" if old else ""
-            yield Event(after.at, "failover", f"{new[0]} is primary of {what}{previously}", new[0])
-        elif old and not new:
-            yield Event(after.at, "failover", f"{what} has no primary, before {old[0]}", old[0])
     for address in after.outline.addresses:
         old, new = (address_holders(snapshot.status.servers, address) for snapshot in (before, after))
         if old != new and new:
@@ -36,5 +31,3 @@ def _servers(before: Snapshot, after: Snapshot) -> Iterable[Event]:
             yield Event(after.at, "lost", f"{new.name}: {new.remarks}", new.name)
         elif old.state is Status.UNKNOWN is not new.state:
             yield Event(after.at, "back", f"{new.name} is seen", new.name)
-        elif new.release and old.release and new.release != old.release:
-            yield Event(after.at, "deploy", f"{new.name} has release {new.release}, before {old.release}", new.name)

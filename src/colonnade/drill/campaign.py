@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from time import perf_counter
 
 from colonnade.apply.lock import site_lock
-from colonnade.apply.run_metrics import run_samples, write_metrics
+from colonnade.apply.run_metrics import run_samples, write_event, write_metrics
 from colonnade.drill.definition import Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.inject import Injector
@@ -105,6 +105,7 @@ async def _sum_up(target: DrillTarget, outcome: Outcome, seconds: float) -> None
     samples = run_samples("drill", outcome.verdict is Verdict.PASS, seconds, {"drill": outcome.drill})
     async with open_fleet(target.site.with_role(Role.MONITOR), target.site.access) as fleet:
         await write_metrics(target.site, fleet, f"drill-{outcome.drill}", samples)
+        await write_event(target.site, fleet, "drill", f"drill {outcome.drill}: {outcome.verdict}")
 
 
 async def run_with_retries(

@@ -28,6 +28,12 @@ def write_command(name: str) -> str:
     return f"mkdir -p {FOLDER} && cat >{part} && mv {part} {path_of(name)}"
 
 
+def prepend_command(name: str, most: int) -> str:
+    """Shell that puts its standard input, samples of one name, before the newest `most` that the file has."""
+    older = f"grep -sv '^#' {path_of(name)} | head -n {most}"
+    return f"{{ cat; {older}; }} | {{ {write_command(name)}; }}"
+
+
 def as_text(samples: Iterable[Sample], help_of: Mapping[str, str]) -> str:
     """Samples in the text format, those of one name together, with what each name means."""
     by_name: dict[str, list[Sample]] = {}

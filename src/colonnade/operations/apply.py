@@ -23,6 +23,7 @@ from colonnade.backups.new_bucket import require_bucket
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
+from colonnade.model.spec_history import changes_to
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
 from colonnade.operations.session import Session
@@ -57,7 +58,7 @@ async def apply(
             await require_room(session, state, plan)
             untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
             await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
-            async with lock_site(session, state.fleet, "apply", record="apply"):
+            async with lock_site(session, state.fleet, "apply", record="apply", subject=_changed_keys(session, state)):
                 if not yes:
                     await _require_same(session, plan)
                 store_vault(session.loaded, session.vault)
@@ -65,6 +66,13 @@ async def apply(
             if untried and (error := await bucket_error(site, session.vault, untried)):
                 session.log(f"warning: the site makes no backups: {error}")
     return Applied(site, plan, perf_counter() - started, len(state.actual))
+
+
+def _changed_keys(session: Session, state: SiteState) -> str:
+    """For the timeline. Without their values."""
+    if not state.history:
+        return "the whole spec"
+    return ", ".join(changes_to(state.history, session.loaded.values)) or "no change of the spec"
 
 
 def _require_current(session: Session, state: SiteState, overwrite: bool) -> None:

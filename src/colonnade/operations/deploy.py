@@ -58,9 +58,10 @@ async def deploy(
             servers = AppServers(layout, fleet, app)
             servers.require(reachable)
             releases = Releases(servers, session.visitor_cas, session.log, again=again)
-            async with recorded_run(session.site, fleet, "deploy", app=app.name):
+            async with recorded_run(session.site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
                 with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
                     live = await releases.deploy(bundle, Path(folder), session.operator.upload_progress())
+                run.subject = f"release {live}" if live else "its release was live already"
             seconds = round(perf_counter() - started, 1)
             if live:
                 await _save_release(session, fleet, app, bundle)

@@ -15,24 +15,30 @@ from colonnade.remote.fleet import Fleet, open_fleet
 
 
 @asynccontextmanager
-async def open_operation(session: Session, verb: str, *, record: str = "") -> AsyncIterator[Fleet]:
+async def open_operation(session: Session, verb: str, *, record: str = "", subject: str = "") -> AsyncIterator[Fleet]:
     """Connections to all servers that answer, under `lock_site`."""
     site = session.site
-    async with open_fleet(site.servers, site.access) as fleet, lock_site(session, fleet, verb, record=record):
+    async with (
+        open_fleet(site.servers, site.access) as fleet,
+        lock_site(session, fleet, verb, record=record, subject=subject),
+    ):
         yield fleet
 
 
 @asynccontextmanager
-async def lock_site(session: Session, fleet: Fleet, verb: str, *, record: str = "") -> AsyncIterator[None]:
+async def lock_site(
+    session: Session, fleet: Fleet, verb: str, *, record: str = "", subject: str = ""
+) -> AsyncIterator[None]:
     """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work,
     and of a spec that is behind the site.
 
-    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any.
+    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any,
+    and `subject` what its event says beside that.
     """
     site = session.site
     async with (
         site_lock(site, session.vault, fleet, verb),
-        recorded_run(site, fleet, record) if record else nullcontext(),
+        recorded_run(site, fleet, record, subject) if record else nullcontext(),
     ):
         # An apply has looked before it asked.
         if verb != "apply" and (error := stale_spec_error(session.loaded, await read_history(site, fleet))):

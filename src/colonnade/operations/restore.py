@@ -67,7 +67,7 @@ class Restored:
 async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bool = False) -> Restored:
     """Raises UserError on any failure; the maintenance page stays up once the database has been touched."""
     site = session.site
-    async with open_operation(session, "restore", record="restore") as fleet:
+    async with open_operation(session, "restore", record="restore", subject=request.command) as fleet:
         databases = database_fleet(site, fleet, request.lost)
         plan = await _plan(session, fleet, databases, request)
         earlier = await unfinished_restore(site, databases)

@@ -45,7 +45,7 @@ async def restore_from_bucket(
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
     # A key that can only read must not stop a recovery.
     on_applied(await apply(session, yes=True, try_bucket=False))
-    async with open_operation(session, "restore") as fleet:
+    async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
         databases = database_fleet(session.site, fleet)
         if not await read_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")

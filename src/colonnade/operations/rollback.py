@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from colonnade.apply.run_metrics import recorded_run
 from colonnade.model.app import App
 from colonnade.operations.opening import open_operation
 from colonnade.operations.session import Session
@@ -16,4 +17,7 @@ async def rollback(
     async with open_operation(session, "rollback") as fleet:
         servers = AppServers(session.layout(), fleet, app)
         servers.require(reachable)
-        return await Releases(servers, session.visitor_cas, session.log).rollback(release, across)
+        async with recorded_run(session.site, fleet, "rollback", app=app.name) as run:
+            live = await Releases(servers, session.visitor_cas, session.log).rollback(release, across)
+            run.subject = f"release {live}"
+        return live

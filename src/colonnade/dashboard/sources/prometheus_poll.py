@@ -86,4 +86,4 @@ async def ask_all(name: str, ask: Ask, questions: Mapping[str, str]) -> Promethe
     if firing_alerts is None and not any(answer is not None for answer in answers.values()):
         return None
     diagnosis = from_samples([(sample.labels, sample.value) for sample in answers.get("doctor") or ()], now)
-    return PrometheusAnswer(now, name, answers, firing_alerts, flow(answers), events(answers, now), diagnosis)
+    return PrometheusAnswer(now, name, answers, firing_alerts, flow(answers), events(answers), diagnosis)

@@ -23,6 +23,7 @@ from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.heartbeat import LiveServer, live_servers
 from colonnade.observe.prometheus import curl
 from colonnade.observe.run_probes import probes_of
+from colonnade.observe.top import Top
 from colonnade.observe.visitor_cas import visitor_cas
 
 SHOW_STAT = "show stat"
@@ -43,6 +44,8 @@ class SshSource:
     history: History
     outside: tuple[Reading, ...] = ()
     outside_at: float | None = None
+    top: Top | None = None
+    """Set by whoever reads it."""
     points: deque[Point] = field(default_factory=lambda: deque(maxlen=KEPT))
     _totals: dict[str, tuple[int, int]] = field(default_factory=dict)
     _counted_at: float = 0.0
@@ -66,6 +69,7 @@ class SshSource:
             alerts=told_before.alerts if told_before else None,
             events=told_before.events if told_before else (),
             diagnosis=told_before.diagnosis if told_before else None,
+            top=self.top,
             sources=(*self._sources(now), self.history.source(now)),
         )
 

@@ -40,6 +40,9 @@ groups:
       tier: cache
   - record: site:serves:bool
     expr: min(tier:spare:count{tier=~"app|etcd|balancer|web|database"}) >= bool 0
+  - record: site:event:timestamp
+    expr: topk by (kind) (50, max by (kind, subject, text, cause, at) (colonnade_event_timestamp_seconds or last_over_time(site:event:timestamp[30m]))
+      > time() - 2592000)
 - name: site
   rules:
   - alert: TierDown

@@ -1,0 +1,50 @@
+"""Failovers and kills for memory, from the journal of each server, for the dashboard's timeline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.events.lines import RULES
+from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.rendering import render
+from colonnade.model import events
+from colonnade.model.component import Component
+from colonnade.model.layout import Layout
+from colonnade.model.resources import Directory, File, Resource, Unit
+from colonnade.model.rules import Recording, Rule
+from colonnade.model.site import Role, Server
+from colonnade.model.textfile import FOLDER, path_of
+
+ROOT, UNIT = "/etc/colonnade/events", "colonnade-events.service"
+PROGRAM, SETTINGS = f"{ROOT}/record", f"{ROOT}/record.json"
+UNIT_FILE = f"/etc/systemd/system/{UNIT}"
+
+
+def settings(layout: Layout, server: Server) -> str:
+    return json_settings(
+        server=server.name,
+        names={cache.address: cache.name for cache in layout.with_role(Role.CACHE) if server.has(Role.CACHE)},
+        file=path_of("journal-events"),
+        metric=events.METRIC,
+        help=events.HELP,
+        days=events.DAYS,
+        most=events.MOST,
+        rules=RULES,
+    )
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield Directory(ROOT)
+    yield File(PROGRAM, program("events", "record.py"), mode=0o755)
+    yield File(SETTINGS, settings(layout, server))
+    yield File(UNIT_FILE, render("events", UNIT_FILE, program=PROGRAM, folder=FOLDER))
+    yield Unit(UNIT, restart_on=(PROGRAM, SETTINGS, UNIT_FILE), interrupts=False)
+
+
+def rules(layout: Layout) -> Iterable[Rule]:
+    """The series is its own input: a query over weeks would read every scrape. It outlasts a monitor's reboot."""
+    known = f"max by ({events.LABELS}) ({events.METRIC} or last_over_time({events.KEPT}[30m]))"
+    yield Recording(events.KEPT, f"topk by (kind) ({events.MOST}, {known} > time() - {events.DAYS * 86400})")
+
+
+COMPONENT = Component(name="events", after=("exporters",), resources=resources, alerts=rules)
