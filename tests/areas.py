@@ -101,6 +101,11 @@ AREAS = {
         _in("lab/guestbook", "watching") + _in("lab", "dashboard"),
         "components/alertmanager components/dashboard dashboard",
     ),
+    "observing": Area(
+        _in("lab/observing", "app_metrics slow events forwarding"),
+        "components/app_metrics components/events components/forwarding components/statements "
+        "components/shared/postgres/slow_queries */top apply/run_metrics dashboard/sources/prometheus_events",
+    ),
     "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "patch operations/patch"),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
@@ -130,7 +135,9 @@ AREAS = {
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
-    "trio": Area(_in("lab/trio", "site addresses etcd_restart memory_limit ports"), "components/etcd design/ports"),
+    "trio": Area(
+        _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"), "components/etcd design/ports"
+    ),
     "upgrade": Area(
         "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
     ),
