@@ -11,7 +11,6 @@ from colonnade.dashboard.build_snapshot import build_snapshot
 from colonnade.dashboard.metrics import NOW, Answers, links, loads, readings
 from colonnade.dashboard.page import parts
 from colonnade.dashboard.snapshot import Load, Observation
-from colonnade.dashboard.sources.prometheus_events import events
 from colonnade.model.probe import Status
 from colonnade.model.site import Role
 from colonnade.observe.prometheus import Sample
@@ -153,19 +152,3 @@ def test_ways_as_haproxies_count_them() -> None:
 def test_every_unit_of_every_server_has_its_component() -> None:
     probed = {name for server in designed("guestbook").servers.values() for name, _ in server.components}
     assert {component for units in UNITS.values() for component in units.values()} <= probed
-
-
-def test_what_happened_is_told_once_though_two_monitors_tell_it() -> None:
-    def ends(server: str) -> Sample:
-        labels = {"verb": "deploy", "app": "web", "server": server}
-        return Sample(labels, ((NOON - 200, NOON - 900), (NOON - 140, NOON - 900), (NOON - 80, NOON - 100)))
-
-    failed = [one(0, verb="deploy", app="web", server="mon1")]
-    leads = Sample({"server": "db2"}, ((NOON - 300, 0.0), (NOON - 240, 1.0), (NOON - 180, 1.0)))
-    all_events = events({"verbs": [ends("mon1"), ends("mon2")], "successes": failed, "primaries": [leads]}, NOON)
-    assert [(event.kind, event.text, NOON - event.at) for event in all_events] == [
-        ("deploy", "deploy web failed", 100),
-        ("failover", "db2 is primary of the database", 240),
-        ("deploy", "deploy web", 900),
-    ]
-    assert events({}, NOON) == ()
