@@ -99,8 +99,9 @@ def test_new_servers_are_applied_restored_and_deployed(steps):
     assert steps.events == [
         "site_lock",
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
-        *("end site_lock", "apply", "site_lock", "read_backups", "primary_by_files", "unmounted_uploads", "marked"),
-        *("replace, b leads", "end unmounted_uploads", "unmarked", "end site_lock", "load", "deploy"),
+        *("end site_lock", "apply", "site_lock", "recorded_run", "read_backups", "primary_by_files"),
+        *("unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
+        *("end recorded_run", "end site_lock", "load", "deploy"),
     ]
 
 

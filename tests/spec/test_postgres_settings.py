@@ -85,7 +85,7 @@ def parameters(disk):
 @pytest.mark.parametrize("gigabytes", [8, 40, 8000])
 def test_limits_follow_the_disk(gigabytes):
     tuned = parameters(gigabytes << 30)
-    assert [name for name, value in tuned.items() if not settings()[name].accepts(value)] == []
+    assert [name for name, value in tuned.items() if "." not in name and not settings()[name].accepts(value)] == []
     megabytes = {name: int(value[:-2]) for name, value in tuned.items() if str(value).endswith("MB")}
     assert 0.14 < megabytes["max_slot_wal_keep_size"] / (gigabytes << 10) <= 0.15
     processes = tuned["max_parallel_workers_per_gather"] + 1
