@@ -5,7 +5,11 @@ from __future__ import annotations
 import gc
 import os
 
+import pytest
 from hypothesis import HealthCheck, settings
+
+# An assertion in one of its helpers shows its values, too.
+pytest.register_assert_rewrite("tests.lab")
 
 # Designs of whole sites live as long as the tests do; looking through them for garbage as often as Python does by
 # itself took a tenth of the time.

@@ -15,7 +15,7 @@ ATTEMPTS = (
 import os, psycopg
 url = os.environ['DATABASE_URL'].rpartition('/')[0] + '/notes'
 print('GOT IN', psycopg.connect(url, connect_timeout=5).execute('SELECT current_user').fetchone())" 2>&1""",
-        r"OperationalError: .*(no authentication method|authentication failed|permission denied)",
+        r'OperationalError: .*database "notes" does not exist; this app has "web"',
     ),
     Attempt("the other app's code", f"cat {NOTES}/current/app/notes/main.py", DENIED),
     Attempt(
