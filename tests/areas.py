@@ -61,6 +61,10 @@ AREAS = {
         "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
     ),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
+    "ci": Area(
+        _in("lab", "deploy_key"),
+        "components/deploy_keys onhost/deploy_ operations/deploy_key release/key_servers model/deploy_key",
+    ),
     "disasters": Area(
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
     ),

@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import re
-import shutil
-import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -15,6 +12,7 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.operations.copy_data import copy_data
 from tests.lab.backups.queries import COUNT, ask
+from tests.lab.ci import Job
 from tests.lab.conftest import example
 from tests.lab.curl import asked
 from tests.lab.database import roles, sql
@@ -24,7 +22,6 @@ from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.lab.upgrade.sessions import counted_visits
 from tests.lab.uploaded_files import run
-from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
@@ -54,35 +51,6 @@ def test_one_server_says_what_it_is_and_deploys_without_a_failed_request(site: L
     site.run("backup", "now", "-e", "lab")
 
 
-def test_ci_deploys_from_a_fresh_clone_as_the_manual_says(site: LabSite, tmp_path: Path) -> None:
-    """The lab's machine is the production server of this repository."""
-    repository, keys, page = tmp_path / "repository", tmp_path / "keys", (ROOT / "docs/ci.md").read_text()
-    shutil.copytree(site.spec.parents[1] / "guestbook", repository)
-    spec = site.spec.read_text().replace("../guestbook", ".").replace("10.0.0.11", site.address_of("a"))
-    (repository / "colonnade.toml").write_text(spec + '[ssh]\nknown_hosts = "known_hosts"\n')
-    (repository / "deploy.sh").write_text(re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S)[0])
-    for name in ("known_hosts", "colonnade.secrets.age"):
-        shutil.copy(site.state / name, repository)
-    api = repository / "guestbook/api.py"
-    api.write_text(api.read_text().replace('"ok\\n"', '"from CI\\n"'))
-
-    def shell(command: str, folder: Path, variables: Mapping[str, str] = os.environ) -> None:
-        path = {"PATH": f"{Path(site.command).parent}:{os.defpath}"}
-        subprocess.run(
-            ["sh", "-ec", command], cwd=folder, env={**variables, **path}, stdin=subprocess.DEVNULL, check=True
-        )
-
-    shell(f"colonnade secrets share $(XDG_CONFIG_HOME={keys} colonnade secrets key) ci", repository)
-    shell("git init -q; git add -A; git -c user.name=a -c user.email=a@example.com commit -qm app", repository)
-    shell("git clone -q repository clone; mkdir home", tmp_path)
-    secrets = {"COLONNADE_KEY": keys / "colonnade/key.txt", "SSH_KEY": site.state / "id_ed25519"}
-    variables = {name: file.read_text().strip() for name, file in secrets.items()}
-    # Where this computer gets its packages.
-    sources = {name: value for name, value in os.environ.items() if re.match("PIP_|UV_|SSL_|.*_(?i:proxy)$", name)}
-    shell("sh deploy.sh", tmp_path / "clone", {"HOME": str(tmp_path / "home"), **variables, **sources})
-    assert asked(site, "trio.example.com", "/healthz")[2] == "from CI\n"
-
-
 def test_it_serves_again_after_a_power_cut(site: LabSite) -> None:
     site.lab("stop", "a")
     site.lab("start", "a")
@@ -102,6 +70,17 @@ def test_it_grows_to_three_and_nobody_notices(site: LabSite) -> None:
     assert sql(site, roles(site)[0], "SHOW synchronous_standby_names").startswith("ANY 1")
     assert on(site, "a", "/etc/colonnade/valkey/ask web CONFIG GET min-replicas-to-write").split()[1] == "1"
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+
+
+def test_ci_deploys_to_all_three_with_a_deploy_key(site: LabSite, tmp_path: Path) -> None:
+    job = Job(site, tmp_path)
+    job.grant("web")
+    with traffic(site) as visitors:
+        job.deploy("from CI")
+        assert asked(site, "trio.example.com", "/healthz")[2] == "from CI\n"
+        job.run("colonnade rollback")
+    assert asked(site, "trio.example.com", "/healthz")[2] == "deployed\n"
+    assert visitors.seen.failures == []
 
 
 def as_staging(site: LabSite) -> None:

@@ -14,7 +14,7 @@ import pytest
 from colonnade.onhost import fault_undo as undoing
 from colonnade.onhost import lock, manifest, packages
 from colonnade.onhost import shared as host
-from colonnade.remote.agent import COMMAND, MODULES, last_request, payload
+from colonnade.remote.agent import COMMAND, MODULES, payload, program
 from colonnade.version import VERSION
 
 PYTHON = Path("/usr/bin/python3")
@@ -62,11 +62,21 @@ def test_no_verb_names_its_request_in_a_command_line(verb: str) -> None:
     assert "s3cret" not in COMMAND
 
 
-def test_sources_lose_only_comments_on_their_way() -> None:
-    sources = dict(module for verb in MODULES for module in json.loads(last_request(verb, {}))["modules"])
+def without_docstrings(source: str) -> str:
+    tree = ast.parse(source)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+            node.value.value = ""
+    return ast.dump(tree)
+
+
+def test_sources_lose_only_comments_and_docstrings_on_their_way() -> None:
+    sources = dict(
+        module for verb in MODULES for module in json.loads(payload(verb, {}).removeprefix(program()))["modules"]
+    )
     for name, source in sources.items():
         original = Path(host.__file__).with_stem(name).read_text()
-        assert ast.dump(ast.parse(source)) == ast.dump(ast.parse(original)), name
+        assert without_docstrings(source) == without_docstrings(original), name
         assert source.count("\n") == original.count("\n")
 
 

@@ -27,7 +27,7 @@ from colonnade.onhost import collect, layers, migrate, release
 from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.release import health_gate as gate
-from colonnade.release import migration, server_update, worker_rotation
+from colonnade.release import server_steps
 from colonnade.remote import agent
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -116,7 +116,7 @@ class FakeRemote:
         return done.returncode, done.stdout, done.stderr
 
     async def require(self, words: str, problem: str, stdin: bytes, hint: str) -> bytes:
-        assert words == migration.RECONNECT
+        assert words == server_steps.RECONNECT
         self.world.step(f"{self.server.name}: reconnect")
         return b""
 
@@ -158,7 +158,7 @@ class FakeRemote:
             {"release": release, "migrate": migrate, "collect": collect}[verb].main(request)
         return json.dumps(said[-1]).encode()
 
-    def _text(self, path: str) -> str:
+    def _text(self, path: str, opener: object = None) -> str:
         found = Path(path.replace("/run/", f"{self.machine.folder}/"))
         return found.read_text().strip() if found.exists() else ""
 
@@ -225,6 +225,4 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
         without_operator_drains,
     ]
     for fake in fakes:
-        for module in (server_update, worker_rotation):
-            if hasattr(module, fake.__name__):
-                patch.setattr(module, fake.__name__, fake)
+        patch.setattr(server_steps, fake.__name__, fake)

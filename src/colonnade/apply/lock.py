@@ -19,7 +19,7 @@ from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
-from colonnade.remote.agent import COMMAND, agent_error, last_request, program
+from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
 from colonnade.remote.connection import Process, Remote
 from colonnade.remote.fleet import Fleet
 
@@ -35,10 +35,17 @@ def holder(verb: str) -> str:
 
 @asynccontextmanager
 async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
-    """UserError with exit code 5 that names the holder when the lock is taken.
+    """Another operator may have rotated secrets until now: with older ones nothing is changed."""
+    async with majority_lock(site, fleet, verb, wait):
+        await require_newest(site, vault, fleet)
+        if verb not in DURING_RESTORE:
+            await require_no_restore(site, fleet)
+        yield
 
-    Another operator may have rotated secrets until now: with older ones nothing is changed either.
-    """
+
+@asynccontextmanager
+async def majority_lock(site: Site, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
+    """UserError with exit code 5 that names the holder when the lock is taken."""
     voters = site.with_role(Role.ETCD)
     async with AsyncExitStack() as stack:
         # One whose connection was lost meanwhile has no voice; the majority decides.
@@ -65,21 +72,18 @@ async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: flo
                 exit_code=Exit.UNREACHABLE,
                 detail="\n".join(str(error) for error in errors),
             )
-        await require_newest(site, vault, fleet)
-        if verb not in DURING_RESTORE:
-            await require_no_restore(site, fleet)
         yield
 
 
 async def _start(stack: AsyncExitStack, remote: Remote) -> Process:
     process = await stack.enter_async_context(remote.connection.create_process(remote.command(COMMAND), encoding=None))
-    process.stdin.write(program())
+    process.stdin.write(opening(remote))
     stack.callback(process.stdin.write_eof)
     return process
 
 
 async def _take(remote: Remote, agent: Process, who: str, wait: float) -> dict[str, str]:
-    agent.stdin.write(last_request("lock", {"holder": who, "wait": wait}))
+    agent.stdin.write(request_line(remote, "lock", {"holder": who, "wait": wait}))
     if not (line := await agent.stdout.readline()):
         raise agent_error(remote, "lock", await agent.stderr.read())
     answer: dict[str, str] = json.loads(line)

@@ -81,7 +81,7 @@ def _prepare(design: ServerDesign, actual: Actual) -> Iterator[Change]:
 
 def _user(server: str, component: str, user: User) -> Change:
     step = {"op": "user", "component": component, "name": user.name, "home": user.home, "groups": list(user.groups)}
-    return Change(server, PREPARE, "add", f"user {user.name}", step=step)
+    return Change(server, PREPARE, "add", f"user {user.name}", step={**step, "shell": user.login_shell})
 
 
 def _directory(server: str, component: str, directory: Directory, actual: Actual) -> Change:

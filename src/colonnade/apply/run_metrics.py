@@ -12,7 +12,7 @@ from colonnade.html.text import clean
 from colonnade.model import events
 from colonnade.model.site import Role, Site
 from colonnade.model.textfile import Sample, as_text, prepend_command, write_command
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import KeyRemote, Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.operator_key import own_name
 
@@ -78,6 +78,10 @@ async def write_metrics(
     text = as_text(samples, help_of)
 
     async def write(remote: Remote) -> None:
-        await remote.require(write_command(name), "this run could not be recorded", text.encode(), hint="")
+        problem = "this run could not be recorded"
+        if isinstance(remote, KeyRemote):
+            await remote.require_step("record", problem, text)
+        else:
+            await remote.require(write_command(name), problem, text.encode(), hint="")
 
     return (await fleet.run_on(write, fleet.reached(site.with_role(Role.MONITOR))))[1]

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from colonnade.components.pgbackrest.api import ROOT
 from colonnade.errors import UserError
-from colonnade.onhost.layers import FOLDER
+from colonnade.onhost.layers import FOLDER, KEY
 from colonnade.release.build.archive import Member, extract
 from colonnade.release.build.bundle import Bundle
 from colonnade.release.build.layer import Layer, Part
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import KeyRemote, Remote
 
 KEEP = f"{ROOT}/keep"
 LAYER = ("kind", "name", "entries", "python", "machine")
@@ -33,7 +34,7 @@ class ReleaseStore:
 
         Raises UserError when the bucket has backups of another database: that one's release may still be needed.
         """
-        status, output, errors = await self.remote.run(f"{KEEP} ls")
+        status, output, errors = await self._keep("ls")
         if status:
             hint = "after the loss of all servers: colonnade restore --from-nothing"
             raise UserError(self.remote.server.name, errors.decode(errors="replace").strip(), hint)
@@ -48,7 +49,7 @@ class ReleaseStore:
         await self._put(index.name, index)
         for name in there - needed.keys():
             if name.rpartition("-")[0] == app:
-                await self.remote.run(f"{KEEP} rm {name}")
+                await self._keep("rm", name)
 
     async def load(self, app: str) -> Bundle | None:
         """None where the app was never deployed."""
@@ -56,6 +57,7 @@ class ReleaseStore:
         if f"{app}.json" not in (await self.remote.require(f"{KEEP} ls", problem, hint=hint)).decode().split():
             return None
         index = json.loads(await self.remote.require(f"{KEEP} get {app}.json", problem, hint=hint))
+        _require_plain_names(app, index)
         layers = [await self._layer(app, layer) for layer in index["layers"]]
         return Bundle(index["release"], tuple(layers), index["revision"], tuple(index["requirements"]))
 
@@ -71,10 +73,24 @@ class ReleaseStore:
         return Layer(layer["kind"], layer["name"], parts, layer.get("python", ""), layer.get("machine", ""))
 
     async def _put(self, name: str, path: Path) -> None:
-        status, _, errors = await self.remote.feed(f"{KEEP} put {name}", b"", path, lambda size: None)
+        status, _, errors = await self._keep("put", name, path)
         if status:
             detail = errors.decode(errors="replace")
             raise UserError(self.remote.server.name, "the release could not be saved with the backups", detail=detail)
+
+    async def _keep(self, verb: str, name: str = "", source: Path | None = None) -> tuple[int, bytes, bytes]:
+        if isinstance(self.remote, KeyRemote):
+            return await self.remote.run_step(f"keep {verb}", name, source)
+        words = f"{KEEP} {verb} {name}".rstrip()
+        return await (self.remote.feed(words, b"", source, lambda size: None) if source else self.remote.run(words))
+
+
+def _require_plain_names(app: str, index: dict[str, Any]) -> None:
+    """They become paths and commands of root, and a deploy key may have written them."""
+    names = (index["release"], *(layer[field] for layer in index["layers"] for field in ("name", "kind")))
+    keys = (entry[1] for layer in index["layers"] for entry in layer["entries"] if entry[1] != FOLDER)
+    if not (all(re.fullmatch(r"\w+", name) for name in names) and all(re.fullmatch(KEY, key) for key in keys)):
+        raise UserError(app, "the saved release has names that no build gives", f"colonnade deploy --app {app}")
 
 
 def _index(bundle: Bundle) -> dict[str, Any]:

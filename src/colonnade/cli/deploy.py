@@ -11,13 +11,14 @@ import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
-from colonnade.cli.common.session import Session, lower_priority, open_session, print_json
+from colonnade.cli.common.session import Session, lower_priority, open_session, print_json, terminal
 from colonnade.cli.output import rehearsal
-from colonnade.errors import Exit
+from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.operations import deploy as operation
 from colonnade.operations import rehearse as rehearsing
 from colonnade.operations.deploy import Deployed, bundles
+from colonnade.operations.deploy_key import take_deploy_key
 from colonnade.release.build.bundle import Bundle
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
@@ -50,16 +51,24 @@ def deploy(
     output: OutputOption = "text",
 ) -> None:
     """Build a release and deploy it, one server at a time. Rolls back if it is unhealthy."""
-    session = open_session(file, environment)
+    key = take_deploy_key(file, environment, terminal())
+    if key and rehearse:
+        raise UserError("--rehearse", "a deploy key cannot rehearse", "run it as an operator", exit_code=Exit.USAGE)
+    session = key or open_session(file, environment)
     refuse_unanswered(session.loaded.path)
-    lower_priority(session)
-    if rehearse:
-        return _rehearse(session, selected_apps(session.site, app), reachable, output)
+    if isinstance(session, Session):
+        lower_priority(session)
+        if rehearse:
+            return _rehearse(session, selected_apps(session.site, app), reachable, output)
     deployed = list[Deployed]()
     report = deployed.append if output == "json" else show_deployed
     try:
-        built = bundles(session, selected_apps(session.site, app))
-        asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
+        if isinstance(session, Session):
+            built = bundles(session, selected_apps(session.site, app))
+            asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
+        else:
+            for chosen in session.apps(app):
+                report(asyncio.run(session.deploy(chosen, reachable=reachable, again=again)))
     finally:
         # Also of the apps that are live when the next one fails.
         if output == "json":

@@ -72,7 +72,8 @@ def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
     designs = (design for name, design in servers if suite in (None, suites.get(name)))
     names = {package.name for design in designs for _, package in design.all(Package)}
     # A machine has the packages of its birth: with this one an app can become an image later.
-    return tuple(sorted({*names, SHELL_PACKAGE}))
+    # Every image has sudo, so deploy keys need no image of their own.
+    return tuple(sorted({*names, SHELL_PACKAGE} - {"sudo"}))
 
 
 @app.command()

@@ -10,9 +10,10 @@ import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
-from colonnade.cli.common.session import lower_priority, open_session
+from colonnade.cli.common.session import lower_priority, open_session, terminal
 from colonnade.cli.deploy import ReachableOption
 from colonnade.operations import rollback as operation
+from colonnade.operations.deploy_key import take_deploy_key
 
 
 def rollback(
@@ -28,8 +29,14 @@ def rollback(
     reachable: ReachableOption = False,
 ) -> None:
     """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
-    session = open_session(file, environment)
-    lower_priority(session)
-    chosen, started = selected_app(session.site, app), perf_counter()
-    live = asyncio.run(operation.rollback(session, chosen, release, across=across, reachable=reachable))
+    if key := take_deploy_key(file, environment, terminal()):
+        chosen = key.app(app)
+        work = key.rollback(chosen, release, across=across, reachable=reachable)
+    else:
+        session = open_session(file, environment)
+        lower_priority(session)
+        chosen = selected_app(session.site, app)
+        work = operation.rollback(session, chosen, release, across=across, reachable=reachable)
+    started = perf_counter()
+    live = asyncio.run(work)
     print(f"{chosen.name}: release {live} is live, {perf_counter() - started:.1f} s")

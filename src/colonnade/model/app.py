@@ -174,6 +174,8 @@ class App:
     """Seconds after which a migration is ended."""
     keep: int = 5
     """Releases kept on the servers, the live one among them."""
+    deploy_keys: tuple[str, ...] = ()
+    """Public SSH keys, without comments, that may deploy it and roll it back."""
     env: tuple[tuple[str, str], ...] = ()
     secrets: tuple[str, ...] = ()
     processes: tuple[Process, ...] = ()

@@ -21,6 +21,7 @@ class User:
     name: str
     home: str = "/nonexistent"
     groups: tuple[str, ...] = ()
+    login_shell: str = "/usr/sbin/nologin"
 
 
 @dataclass(frozen=True, slots=True)

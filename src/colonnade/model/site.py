@@ -83,6 +83,8 @@ class Access:
     """The operator's ~/.ssh/config counts for all that is not set here."""
     timeout: int = 60
     """Seconds that a server which is on may make no progress with a login or the start of a unit."""
+    deploy_key: str | None = field(default=None, repr=False)
+    """A private key in place of `key`. Servers take no code from it, only the requests of onhost/deploy_key.py."""
 
     def is_direct(self, server: Server) -> bool:
         return not self.via or bool(server.ssh or server.public) or any(server.name == jump.name for jump in self.via)

@@ -124,7 +124,7 @@ def record(step: dict, manifest: dict, kind: str) -> None:
 def user(step: dict, manifest: dict) -> None:
     name = step["name"]
     if run(["id", "-u", name]).returncode:
-        home = ["--home-dir", step["home"], "--no-create-home", "--shell", "/usr/sbin/nologin"]
+        home = ["--home-dir", step["home"], "--no-create-home", "--shell", step["shell"]]
         require(["useradd", "--system", "--user-group", *home, name])
     for group in step["groups"]:
         require(["usermod", "--append", "--groups", group, name])

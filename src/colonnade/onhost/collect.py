@@ -9,6 +9,7 @@ import os
 import shutil
 import time
 
+from colonnade.onhost.layers import is_inside
 from colonnade.onhost.opened_files import OpenedFiles
 from colonnade.onhost.release_state import ROOT, active, text
 from colonnade.onhost.shared import Failed, reply, run, write_atomically
@@ -48,10 +49,19 @@ def collect(root: str, request: dict) -> dict:
 
 def begin(unit: str, root: str, request: dict) -> None:
     folder, output_folder = f"{root}/collect", f"{root}/collect/files"
-    place = f"{root}/releases/{request['release']}/app/{request['static']}"
+    app = f"{root}/releases/{request['release']}/app"
+    place = f"{app}/{request['static']}"
+
+    def refuse_links_out(parent: str, names: list) -> tuple:
+        for name in names:
+            if not is_inside(f"{parent}/{name}", app):
+                raise Failed(f"{os.path.relpath(f'{parent}/{name}', app)!r} is a link that leads outside the release")
+        return ()
+
+    refuse_links_out(app, [request["static"]])
     # What the release itself has there stays there.
     if os.path.isdir(place):
-        shutil.copytree(place, output_folder)
+        shutil.copytree(place, output_folder, ignore=refuse_links_out)
     else:
         os.makedirs(place)
         os.mkdir(output_folder)

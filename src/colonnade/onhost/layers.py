@@ -6,6 +6,7 @@ import json
 import os
 import pwd
 import py_compile
+import re
 import shutil
 import subprocess
 import sys
@@ -27,6 +28,9 @@ FOLDER = "/"
 """The key of an empty folder."""
 USER_BASE = ".user-base"
 """In a layer of packages that have .pth files: PYTHONUSERBASE."""
+KEY = r"[0-9a-f]{64}x?(\.-?\d+)?"
+"""Of a file: its digest, whether it is executable, and its time."""
+ACCOUNTS = ("etc/passwd", "etc/group", ".colonnade/passwd", ".colonnade/group")
 
 
 def lacking(folder: str, layers: dict) -> dict:
@@ -67,6 +71,7 @@ def fill(folder: str, name: str, entries: list, group: str | None, kind: str = "
 
     Only the group may read it; everybody when there is none.
     """
+    require_inside(entries)
     part = f"{folder}/{name}.part"
     shutil.rmtree(part, ignore_errors=True)
     try:
@@ -81,12 +86,47 @@ def fill(folder: str, name: str, entries: list, group: str | None, kind: str = "
         shutil.rmtree(f"{part}/{BLOBS}")
         if kind != IMAGE:
             compiled(part, f"{folder}/{name}")
+        # Last, so that root follows none of them: they may come from a deploy key.
+        add_links(part, entries)
         keep(f"{folder}/{name}.json", {entry[1]: entry[0] for entry in entries if is_file(entry)})
         allow(part, group)
         rename(part, f"{folder}/{name}")
     except OSError as error:
-        shutil.rmtree(part, ignore_errors=True)
         raise Failed(f"the release could not be unpacked: {error.strerror or error}") from error
+    finally:
+        shutil.rmtree(part, ignore_errors=True)
+
+
+def require_inside(entries: list) -> None:
+    for path, *_ in entries:
+        if path.startswith("/") or ".." in path.split("/") or os.path.normpath(path).partition("/")[0] == BLOBS:
+            raise Failed(f"{path!r} is outside the release")
+
+
+def is_inside(path: str, folder: str) -> bool:
+    """With all links followed."""
+    return f"{os.path.realpath(path)}/".startswith(f"{os.path.realpath(folder)}/")
+
+
+def add_links(part: str, entries: list) -> None:
+    for path, key, _, _, link, _ in entries:
+        if link is not None and key != FOLDER:
+            parent = os.path.dirname(f"{part}/{path}")
+            if not is_inside(parent, part):
+                raise Failed(f"{path!r} is outside the release")
+            os.makedirs(parent, exist_ok=True)
+            os.symlink(link, f"{part}/{path}")
+
+
+def require_usable_as(kind: str, layer: str) -> None:
+    """nginx follows links among static files, and root writes an image's accounts anew on a new server."""
+    paths = []
+    if kind == "static":
+        paths = [f"{root}/{name}" for root, folders, files in os.walk(layer) for name in (*folders, *files)]
+    elif kind == IMAGE:
+        paths = [f"{layer}/{name}" for path in ACCOUNTS for name in (os.path.dirname(path), path)]
+    for path in filter(os.path.islink, paths):
+        raise Failed(f"{os.path.relpath(path, layer)!r} must not be a link in the release's {kind} folder")
 
 
 def allow(path: str, group: str | None) -> None:
@@ -101,6 +141,8 @@ def unpacked(folder: str) -> dict:
     layers = {}
     with tarfile.open(fileobj=sys.stdin.buffer, mode="r|gz") as tar:
         for member in tar:
+            if not (member.isfile() and re.fullmatch(KEY, member.name)):
+                raise Failed(f"{member.name!r} is outside the release")
             path = layers[member.name] = f"{folder}/{member.name}"
             with open(path, "wb") as file:
                 content = copy_hashed(tar.extractfile(member), file)
@@ -125,10 +167,9 @@ def grow(part: str, entries: list, sources: dict) -> None:
         if key == FOLDER:
             os.makedirs(target, exist_ok=True)
             continue
-        os.makedirs(os.path.dirname(target), exist_ok=True)
         if link is not None:
-            os.symlink(link, target)
             continue
+        os.makedirs(os.path.dirname(target), exist_ok=True)
         joined(sources[key], target)
         os.chmod(target, 0o755 if executable else 0o644)
         os.utime(target, (time, time))
@@ -137,7 +178,7 @@ def grow(part: str, entries: list, sources: dict) -> None:
 def take_bytecode(part: str, entries: list, sources: dict) -> None:
     """Of modules that another layer has."""
     for path, key, _, _, link, _ in entries:
-        if link is None and path.endswith(".py") and BLOBS not in sources[key]:
+        if link is None and key != FOLDER and path.endswith(".py") and BLOBS not in sources[key]:
             with_bytecode(sources[key], f"{part}/{path}")
 
 
@@ -171,7 +212,7 @@ def joined(source: str, target: str) -> None:
 def with_bytecode(source: str, target: str) -> None:
     """It is valid for the same time and size, wherever the file is."""
     cached, link = bytecode(source), bytecode(target)
-    if os.path.exists(cached):
+    if os.path.exists(cached) and not os.path.islink(cached) and not os.path.islink(os.path.dirname(cached)):
         os.makedirs(os.path.dirname(link), exist_ok=True)
         joined(cached, link)
 

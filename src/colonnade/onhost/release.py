@@ -57,6 +57,11 @@ def fill(root: str, request: dict) -> None:
 def place(root: str, request: dict) -> None:
     """A release of layers that are there."""
     folder = f"{root}/releases/{request['release']}"
+    for kind, layer in request["layers"].items():
+        # A layer that came later would not have been looked at.
+        if not os.path.isdir(f"{root}/layers/{layer}"):
+            raise Failed(f"the release's {kind} folder has not arrived")
+        layers.require_usable_as(kind, f"{root}/layers/{layer}")
     os.makedirs(folder, exist_ok=True)
     for kind, layer in request["layers"].items():
         link(f"{folder}/{kind}", f"../../layers/{layer}")

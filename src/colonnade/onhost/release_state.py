@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import sys
+from collections.abc import Callable
 
 from colonnade.onhost.shared import run, shown_by_systemd
 
@@ -104,12 +105,17 @@ def started_with(path: str, unit: str) -> str:
         outdated = os.path.getmtime(path) < os.path.getmtime(f"/etc/colonnade/apps/{app}.env")
     except FileNotFoundError:
         outdated = False
-    return "" if outdated else text(path)
+    return "" if outdated else text(path, opener=open_untrusted)
 
 
-def text(path: str) -> str:
+def open_untrusted(path: str, flags: int) -> int:
+    """An app may put a link or a pipe in place of its file."""
+    return os.open(path, flags | os.O_NOFOLLOW | os.O_NONBLOCK)
+
+
+def text(path: str, opener: Callable[[str, int], int] | None = None) -> str:
     try:
-        with open(path, errors="replace") as file:
+        with open(path, errors="replace", opener=opener) as file:
             return file.read().strip()
     except OSError:
         return ""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from colonnade.components.app.api import account, placeholders, root, unit_properties
+from colonnade.components.app.api import collect_unit
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log
@@ -74,16 +74,7 @@ class Collection:
     async def _collect(self, server: Server, release: str, kept: KeptOutput) -> Path:
         app = self.servers.app
         answer = await self._ask(
-            server,
-            "collect",
-            release=release,
-            user=account(app.name),
-            static=app.static,
-            command=app.collect,
-            limit=LIMIT,
-            most=MOST,
-            variables=placeholders(app),
-            properties=unit_properties(app, f"colonnade-{app.name}-collect", f"releases/{release}", secrets=False),
+            server, "collect", release=release, limit=LIMIT, most=MOST, **collect_unit(app, release)
         )
         try:
             require_success(app, server, answer)
@@ -92,12 +83,7 @@ class Collection:
             await self._ask(server, "clear")
 
     async def _fetch(self, server: Server) -> bytes:
-        remote = self.servers.fleet.remotes[server.name]
-        # As the app's user: a link may lead to any file of the server.
-        reader = f"runuser -u {account(self.servers.app.name)} --"
-        status, archive, error = await remote.run(
-            f"{reader} tar -C {root(self.servers.app)}/collect -chz --hard-dereference files"
-        )
+        status, archive, error = await self.servers.read_collected(server)
         if status:
             raise UserError(server.name, "the collected files could not be read", detail=error.decode(errors="replace"))
         return archive

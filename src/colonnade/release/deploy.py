@@ -13,9 +13,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from colonnade.apply.new_servers.execute import copy_files
 from colonnade.errors import Exit, UserError
-from colonnade.model.plan import RELEASE, Change
 from colonnade.model.progress import Log, UploadProgress
 from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
@@ -106,12 +104,10 @@ class Releases:
     async def _complete_webs(self, app_state: AppState, release: str) -> None:
         """A web server that is newer than the release has no static files of it."""
         webs = app_state.with_release(Role.WEB)
-        holders = [state.server.name for state in webs if release in state.releases]
+        holders = [state.server for state in webs if release in state.releases]
         for state in webs if holders else ():
             if release not in state.releases:
-                step = {"app": self.servers.app.name, "release": release, "source": holders[0], "parts": ("static",)}
-                text = f"static files of release {release}"
-                await copy_files(self.servers.fleet, Change(state.server.name, RELEASE, "ship", text, step=step))
+                await self.servers.copy_static(release, holders[0], state.server)
 
     async def migrate(self) -> None:
         """The live release's migration, for a database that is older than it."""

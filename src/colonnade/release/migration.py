@@ -9,9 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from colonnade.components.app.api import REPORTS, guard_unit, release_command, unit_properties
-from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
-from colonnade.components.shared.postgres.clients import Client
+from colonnade.components.app.api import migrate_unit
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Server
 from colonnade.release.fleet_state import AppState, Intent
@@ -21,8 +19,6 @@ from colonnade.remote.agent import ask
 
 # systemd ends it at the limit; then come the stop and the answer.
 AFTER_LIMIT = 30.0
-# A PgBouncer that does not run has no connections to replace.
-RECONNECT = f"echo all | socat -t 10 - UNIX-CONNECT:{RECONNECT_SOCKET} || true"
 
 
 @dataclass(frozen=True)
@@ -93,8 +89,7 @@ class Migration:
 
     async def _forget_plans(self) -> None:
         """The pools' connections have statements that were prepared for the tables as they were."""
-        names = [server.name for server in self.servers.apps]
-        await self.servers.fleet.require(RECONNECT, "PgBouncer could not reconnect", names)
+        await self.servers.reconnect_pools()
 
     async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> Any:
         """Until it has ended."""
@@ -109,18 +104,14 @@ class Migration:
     async def _ask(self, server: Server, release: str, limit: int, *, start: bool, seen: int) -> Any:
         app = self.servers.app
         within = limit + AFTER_LIMIT + QUICK
-        unit = f"colonnade-{app.name}-migrate"
         answer = ask(
             self.servers.fleet.remotes[server.name],
             "migrate",
             app=app.name,
             release=release,
             start=start,
-            command=list(release_command(app, str(app.migrate))),
             limit=limit,
-            properties=list(unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)),
-            guard=guard_unit(app),
-            reports=REPORTS.format(app=app.name),
             seen=seen,
+            **migrate_unit(app, release),
         )
         return only_answer(server, await in_time(server, "the migration", within, answer))

@@ -7,15 +7,21 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from colonnade.components.app.api import end_command, process_units, unit
+from colonnade.apply.drain.execute import drain_servers, undrain_servers, without_operator_drains
+from colonnade.apply.new_servers.execute import copy_files
+from colonnade.components.app.api import end_command, pack_collected, process_units, unit
+from colonnade.components.endpoints.api import worker_drains
+from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
+from colonnade.model.plan import RELEASE, Change
 from colonnade.model.site import Role, Server
 from colonnade.release.fleet_state import AppState, ServerAppState, from_answer
 from colonnade.remote.agent import ask
-from colonnade.remote.connection import Remote
+from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 
 # Seconds for what only looks or renames; a busy server needs 1.
@@ -107,6 +113,32 @@ class AppServers:
         """Does not wait for them to exit."""
         end = end_command(self.app, generation)
         await self.on(server, "retire", names=self.generations[generation], end=end, kill=kill)
+
+    def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
+        """Of these workers, one at each web server."""
+        return tuple(worker_drains(self.layout, server, self.app, (generation,)))
+
+    async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
+        await drain_servers(self.fleet, drains, lease)
+
+    async def undrain(self, drains: Iterable[Drain]) -> None:
+        await undrain_servers(self.fleet, drains)
+
+    async def without_operator_drains(self, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
+        return await without_operator_drains(self.fleet, drains)
+
+    async def reconnect_pools(self) -> None:
+        await self.fleet.require(RECONNECT, "PgBouncer could not reconnect", [server.name for server in self.apps])
+
+    async def read_collected(self, server: Server) -> Result:
+        """An archive of what `collect` made."""
+        return await self.fleet.remotes[server.name].run(pack_collected(self.app))
+
+    async def copy_static(self, release: str, source: Server, target: Server) -> None:
+        step = {"app": self.app.name, "release": release, "source": source.name, "parts": ("static",)}
+        await copy_files(
+            self.fleet, Change(target.name, RELEASE, "ship", f"static files of release {release}", step=step)
+        )
 
     async def _run_on(self, work: Any, servers: Iterable[Server]) -> dict[str, Any]:
         return await self.fleet.run_or_raise(work, [server.name for server in servers])

@@ -6,7 +6,6 @@ import asyncio
 import time
 from dataclasses import dataclass, field
 
-from colonnade.apply.drain.execute import drain_servers, undrain_servers
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
@@ -63,11 +62,11 @@ class ServerUpdates:
         if turn.release:
             live = self.gate.names(server, self.servers.generations[1 - new]) if beside else ()
             await self.wait_healthy(server, new, turn, since, live if turn.judge_pages else None)
-        await undrain_servers(self.servers.fleet, drains)
+        await self.servers.undrain(drains)
         if beside:
             old = await self._rotation(server).in_rotation(1 - new, 1 - new)
             # The lease ends when no worker is left to get a request.
-            await drain_servers(self.servers.fleet, old, self.servers.app.drain + GRACE)
+            await self.servers.drain(old, self.servers.app.drain + GRACE)
             await self.servers.retire(server, 1 - new, kill=turn.kill)
 
     async def _start_early(self, server: Server, turn: ServerUpdate) -> None:
@@ -89,7 +88,7 @@ class ServerUpdates:
         drains = await self._rotation(state.server).in_rotation(new, 1 - new if beside else new)
         # A release that failed beside it has not kept the old one from serving.
         if not (generation.runs(turn.release) and generation.serves):
-            await drain_servers(self.servers.fleet, drains, turn.start + turn.hold + GRACE)
+            await self.servers.drain(drains, turn.start + turn.hold + GRACE)
         return drains
 
     def _rotation(self, server: Server) -> WorkerRotation:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from colonnade.apply.drain.execute import drain_servers, without_operator_drains
-from colonnade.components.endpoints.api import worker_drains
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
 from colonnade.release.server_steps import AppServers
@@ -26,11 +24,8 @@ class WorkerRotation:
         What an operator did shows in the generation that is present."""
         if not self.enabled:
             return ()
-        present_drains = await without_operator_drains(self.servers.fleet, self._drains(present))
+        present_drains = await self.servers.without_operator_drains(self.servers.drains(self.server, present))
         places = {drain.run_on for drain in present_drains}
-        drains = self._drains(generation)
-        await drain_servers(self.servers.fleet, [drain for drain in drains if drain.run_on not in places])
+        drains = self.servers.drains(self.server, generation)
+        await self.servers.drain([drain for drain in drains if drain.run_on not in places])
         return tuple(drain for drain in drains if drain.run_on in places)
-
-    def _drains(self, generation: int) -> tuple[Drain, ...]:
-        return tuple(worker_drains(self.servers.layout, self.server, self.servers.app, (generation,)))

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.remote.connection import AgentProcess, Remote
+from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.login import unreachable
 from colonnade.version import VERSION
 
@@ -56,7 +56,7 @@ MODULES = {
     "drill_files": ("shared", "drill_files"),
     "release": ("document_versions", "shared", "file_lists", "layers", "release_state", "worker_ports", "release"),
     "migrate": ("shared", "release_state", "waiting", "migrate"),
-    "collect": ("shared", "release_state", "waiting", "opened_files", "collect"),
+    "collect": ("shared", "layers", "release_state", "waiting", "opened_files", "collect"),
     "watch": ("shared", "watch"),
     "processes_with_passwords": ("shared", "processes_with_passwords"),
     "preflight": ("document_versions", "shared", "manifest", "read", "preflight"),
@@ -80,13 +80,14 @@ CAUSES = (
 
 @cache
 def _source(name: str) -> str:
-    """Comment lines are sent empty: the agent is most of what the deploy of a changed line sends."""
-    return re.sub(r"(?m)^ *# .*", "", resources.files("colonnade.onhost").joinpath(f"{name}.py").read_text())
+    """Comments and short docstrings are sent empty: the agent is most of what the deploy of a changed line sends."""
+    text = resources.files("colonnade.onhost").joinpath(f"{name}.py").read_text()
+    return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
 
 
 def payload(verb: str, request: Mapping[str, Any]) -> bytes:
     """What goes to standard input of a process for this request alone."""
-    return program() + last_request(verb, request)
+    return program() + _line(verb, MODULES[verb], request, more=False)
 
 
 def program() -> bytes:
@@ -94,9 +95,18 @@ def program() -> bytes:
     return b"%d\n%s" % (len(BOOT), BOOT.encode())
 
 
-def last_request(verb: str, request: Mapping[str, Any]) -> bytes:
+def opening(remote: Remote) -> bytes:
+    """What comes before the first request. For a deploy key the server has its own copy of the code."""
+    return b"" if isinstance(remote, KeyRemote) else program()
+
+
+def request_line(remote: Remote, verb: str, request: Mapping[str, Any]) -> bytes:
     """A request after which the agent ends."""
-    return _line(verb, MODULES[verb], request, more=False)
+    return _line(verb, _modules(remote, verb), request, more=False)
+
+
+def _modules(remote: Remote, verb: str) -> tuple[str, ...]:
+    return () if isinstance(remote, KeyRemote) else MODULES[verb]
 
 
 def _line(verb: str, names: Iterable[str], request: Mapping[str, Any], *, more: bool) -> bytes:
@@ -108,8 +118,10 @@ def _line(verb: str, names: Iterable[str], request: Mapping[str, Any], *, more: 
 async def ask(remote: Remote, verb: str, **request: Any) -> Any:
     """One request, one answer, from a process that stays for the next one as long as the connection does."""
     async with remote.borrow_agent(COMMAND) as agent_process:
-        lacking = [name for name in MODULES[verb] if name not in agent_process.known]
-        agent_process.write((b"" if agent_process.known else program()) + _line(verb, lacking, request, more=True))
+        lacking = [name for name in _modules(remote, verb) if name not in agent_process.known]
+        agent_process.write(
+            (b"" if agent_process.known else opening(remote)) + _line(verb, lacking, request, more=True)
+        )
         agent_process.known.update(lacking)
         if not (answer := await agent_process.line()):
             raise await _ended(remote, verb, agent_process)
@@ -133,7 +145,8 @@ async def follow(remote: Remote, verb: str, on_answer: Callable[[dict[str, Any]]
 
 async def send(remote: Remote, verb: str, source: Path, sent: Callable[[int], None], **request: Any) -> Any:
     """One request with a file after it, one answer; `sent` gets the size of each piece."""
-    status, output, error = await remote.feed(COMMAND, payload(verb, request), source, sent)
+    head = opening(remote) + request_line(remote, verb, request)
+    status, output, error = await remote.feed(COMMAND, head, source, sent)
     if status != 0:
         raise agent_error(remote, verb, error)
     return json.loads(output)

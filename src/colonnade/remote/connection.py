@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from colonnade.errors import UserError
+from colonnade.model.deploy_key import COMMAND
 from colonnade.model.site import Access, Server
 from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
@@ -196,6 +198,27 @@ class Remote:
         idle.append(agent_process)
 
 
+class KeyRemote(Remote):
+    """The connection of a deploy key. It has one command, which reads requests from standard input."""
+
+    def command(self, words: str) -> str:
+        return COMMAND
+
+    def shell(self, script: str) -> str:
+        return COMMAND
+
+    async def run_step(self, name: str, argument: str = "", source: Path | None = None) -> Result:
+        """One of the scripts that `apply` has left there for the key."""
+        request = json.dumps({"verb": "step", "name": name, "argument": argument}).encode() + b"\n"
+        return Result(*await self.feed(COMMAND, request, source or iter(()), lambda size: None))
+
+    async def require_step(self, name: str, problem: str, argument: str = "") -> bytes:
+        result = await self.run_step(name, argument)
+        if result.status:
+            raise UserError(self.server.name, problem, "see colonnade status", detail=result.detail)
+        return result.output
+
+
 def _pieces(source: Path) -> Iterator[bytes]:
     with source.open("rb") as file:
         while piece := file.read(PIECE):
@@ -216,4 +239,4 @@ async def connect(server: Server, access: Access) -> AsyncIterator[Remote]:
     async with AsyncExitStack() as way:
         connection = await log_in(server, access, way)
         async with connection:
-            yield Remote(server, connection, sudo=access.user != "root")
+            yield (KeyRemote if access.deploy_key else Remote)(server, connection, sudo=access.user != "root")

@@ -63,7 +63,9 @@ def login_options(access: Access) -> dict[str, object]:
         "keepalive_count_max": 3,
         "compression_algs": None,
     }
-    if access.key:
+    if access.deploy_key:
+        options |= {"client_keys": [access.deploy_key.encode()], "agent_path": None}
+    elif access.key:
         options |= _key_options(access.key)
     if access.known_hosts:
         options["known_hosts"] = str(access.known_hosts)
@@ -98,7 +100,8 @@ async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh
         raise _host_key_refused(server, access) from error
     except asyncssh.PermissionDenied as error:
         problem = f"login as {access.user} was refused"
-        raise unreachable(server, problem, "add your public key on the server") from error
+        hint = "an operator must apply deploy_keys first" if access.deploy_key else "add your public key on the server"
+        raise unreachable(server, problem, hint) from error
     except (ValueError, OSError, asyncssh.Error) as error:
         raise _not_opened(server, error) from error
 

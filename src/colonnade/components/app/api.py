@@ -6,7 +6,7 @@ from colonnade.components.app.ending import CLOSING_UNITS, close_connections, en
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
-from colonnade.components.app.migration_guard import REPORTS, guard_unit
+from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 
@@ -15,7 +15,6 @@ __all__ = [
     "CROWDED",
     "REFERENCES",
     "RELEASES",
-    "REPORTS",
     "ROOT",
     "RUNTIME",
     "RUN_JOB",
@@ -24,9 +23,11 @@ __all__ = [
     "adopt_image",
     "claim_properties",
     "close_connections",
+    "collect_unit",
     "end_command",
-    "guard_unit",
     "instances",
+    "migrate_unit",
+    "pack_collected",
     "placeholders",
     "port",
     "position_of",

@@ -6,7 +6,7 @@ from colonnade.components.haproxy.balancer_targets import balancer_targets
 from colonnade.components.haproxy.latency_buckets import HISTOGRAM
 from colonnade.components.haproxy.maintenance import FILE, turn_off, turn_on
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.haproxy.own_requests import own_headers
+from colonnade.components.haproxy.own_requests import deploy_passes, own_headers
 
 __all__ = [
     "ALIVE_PORT",
@@ -16,6 +16,7 @@ __all__ = [
     "RECENT",
     "HaproxyOptions",
     "balancer_targets",
+    "deploy_passes",
     "own_headers",
     "turn_off",
     "turn_on",

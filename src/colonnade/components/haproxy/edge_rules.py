@@ -45,6 +45,15 @@ def edge_rules(layout: Layout) -> str:
         page_hosts=sorted({listener.host for listener in layout.listeners if listener.host}),
         own_header=own_requests.HEADER,
         own_digests=own_requests.accepted_digests(layout.vault),
+        deploy_passes=[
+            (
+                app,
+                own_requests.deploy_digests(layout.vault, app),
+                [*map(_quoted, dict.fromkeys((app.health, *app.warm)))],
+            )
+            for app in site.apps
+            if app.deploy_keys
+        ],
         logins=logins.LOGINS if logins.login_files(layout) else None,
         salt=b64encode(logins.salt(layout)).decode(),
         first_counter=COUNTERS,

@@ -5,8 +5,10 @@ No rule of the spec applies to them, and they reach private apps. The operator's
 
 from __future__ import annotations
 
+import hmac
 from hashlib import sha256
 
+from colonnade.model.app import App
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 
@@ -24,4 +26,17 @@ def own_headers(site: Site, vault: Vault) -> dict[str, str]:
 
 
 def accepted_digests(vault: Vault) -> list[str]:
-    return [sha256(password.encode()).hexdigest().upper() for password in vault.passwords(PURPOSE)]
+    return [_digest(password) for password in vault.passwords(PURPOSE)]
+
+
+def deploy_passes(vault: Vault, app: App) -> list[str]:
+    """For deploy keys: they open only the pages of the app's health gate. The one in use comes first."""
+    return [hmac.new(password.encode(), app.name.encode(), sha256).hexdigest() for password in vault.passwords(PURPOSE)]
+
+
+def deploy_digests(vault: Vault, app: App) -> list[str]:
+    return [_digest(password) for password in deploy_passes(vault, app)]
+
+
+def _digest(password: str) -> str:
+    return sha256(password.encode()).hexdigest().upper()

@@ -2,4 +2,6 @@
 
 RECONNECT_SOCKET = "/run/colonnade-reconnect.sock"
 """Takes one line, `replicas` or `all`: the pools whose connections PgBouncer replaces."""
+RECONNECT = f"echo all | socat -t 10 - UNIX-CONNECT:{RECONNECT_SOCKET} || true"
+"""Shell. A PgBouncer that does not run has no connections to replace."""
 ENDPOINTS_USER = "colonnade-endpoints"

@@ -25,6 +25,7 @@ from colonnade.spec.tables.values import (
     Host,
     Line,
     Page,
+    PublicKey,
     Text,
     Variable,
     command_or_table,
@@ -253,6 +254,9 @@ class AppTable(Table):
     )
     migrate_limit: int = Field(default=600, ge=1, le=86400, description="seconds after which a migration is ended")
     keep: int = Field(default=5, ge=2, le=100, description="releases kept on the servers for rollbacks")
+    deploy_keys: tuple[PublicKey, ...] = Field(
+        default=(), description="public SSH keys that can deploy this app and roll it back, and do nothing else"
+    )
     env: dict[Variable, Text] = Field(default_factory=dict, description="environment variables")
     secrets: tuple[Variable, ...] = Field(
         default=(), description="names set with `colonnade secrets set`, given as variables"

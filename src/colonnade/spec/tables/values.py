@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from ipaddress import ip_address
 from typing import Annotated, Any
 
@@ -39,6 +40,9 @@ LOGIN = r"^[a-z_][a-z0-9_-]*$"
 EVENTS = r"^[KEg$lshzxetmdnA]+$"
 EXTENSION = r"^[a-z0-9_-]{1,63}$"
 LOCALE = r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$"
+
+# The beginning is the same for all keys of the type.
+PUBLIC_KEY = r"(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43})( .*)?"
 
 RULES = {
     MEMORY: 'a size of memory, like "256mb"',
@@ -119,3 +123,14 @@ def path_or_table(value: Any) -> Any:
 def names_or_servers(value: Any) -> str:
     """Which of the two forms a role has."""
     return "<names>" if isinstance(value, list | tuple) else "<servers>"
+
+
+def _without_comment(key: str) -> str:
+    """The error does not repeat the text: it may be the private key."""
+    if not (match := re.fullmatch(PUBLIC_KEY, key.strip())):
+        hint = "make one with ssh-keygen -t ed25519 -N '' -f deploy, and paste the line of deploy.pub"
+        raise wrong_value('expected a public key that begins with "ssh-ed25519 "', hint)
+    return match[1]
+
+
+PublicKey = Annotated[str, AfterValidator(_without_comment)]

@@ -19,10 +19,12 @@ def drain_script(drain: Drain, lease: float | None) -> str:
     """A shell script. With a lease (seconds) the server's own systemd undrains it when the lease ends, or at boot."""
     if lease is None:
         return f"{_end_lease(drain)}\n{drain.drain}"
+    return leased_drain_script(drain, f"{lease:.0f}")
+
+
+def leased_drain_script(drain: Drain, seconds: str) -> str:
     unit = lease_unit(drain)
-    arm = shell_script(
-        "apply/drain", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=f"{lease:.0f}", UNDRAIN=drain.undrain
-    )
+    arm = shell_script("components/shared", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=seconds, UNDRAIN=drain.undrain)
     return f"{_end_lease(drain)}\n{arm} && {drain.drain}"
 
 

@@ -1,0 +1,37 @@
+"""The transient units of a deploy, as the on-host code takes them: a release's `migrate` and its `collect`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from colonnade.components.app.app_servers import release_command
+from colonnade.components.app.environment import placeholders
+from colonnade.components.app.migration_guard import REPORTS, guard_unit
+from colonnade.components.app.sandbox import account, root, unit_properties
+from colonnade.components.shared.postgres.clients import Client
+from colonnade.model.app import App
+
+
+def migrate_unit(app: App, release: str) -> dict[str, Any]:
+    unit = f"colonnade-{app.name}-migrate"
+    return {
+        "command": release_command(app, str(app.migrate)),
+        "properties": unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS),
+        "guard": guard_unit(app),
+        "reports": REPORTS.format(app=app.name),
+    }
+
+
+def collect_unit(app: App, release: str) -> dict[str, Any]:
+    return {
+        "user": account(app.name),
+        "static": app.static,
+        "command": app.collect,
+        "variables": placeholders(app),
+        "properties": unit_properties(app, f"colonnade-{app.name}-collect", f"releases/{release}", secrets=False),
+    }
+
+
+def pack_collected(app: App) -> str:
+    """Shell. As the app's user: a link may lead to any file of the server."""
+    return f"runuser -u {account(app.name)} -- tar -C {root(app)}/collect -chz --hard-dereference files"

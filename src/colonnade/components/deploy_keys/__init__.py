@@ -1,0 +1,67 @@
+"""For each app with `deploy_keys`: an account whose only command takes the requests of that app's deploys."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+from functools import cache
+from importlib.resources import files
+
+from colonnade.components.deploy_keys.grant import grant
+from colonnade.components.shared.managed import MANAGED
+from colonnade.components.shared.programs import program
+from colonnade.model.app import App
+from colonnade.model.component import Component
+from colonnade.model.deploy_key import deploy_account
+from colonnade.model.layout import Layout
+from colonnade.model.resources import Directory, File, Package, Resource, User
+from colonnade.model.site import Server, host_port
+
+ROOT = "/etc/colonnade/deploy-keys"
+LOGIN, SERVE = f"{ROOT}/login", f"{ROOT}/serve"
+# Of onhost/: deploy_key.py and all that it imports.
+MODULES = (
+    *("collect", "deploy_key", "deploy_requests", "document_versions", "file_lists", "layers", "lock", "migrate"),
+    *("opened_files", "release", "release_state", "shared", "waiting", "worker_ports"),
+)
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    apps = [app for app in layout.site.apps if app.deploy_keys]
+    if apps:
+        yield from _programs()
+    for app in apps:
+        account, home = deploy_account(app), f"{ROOT}/accounts/{app.name}"
+        # sshd starts a forced command with the account's shell.
+        yield User(account, home=home, login_shell="/bin/sh")
+        yield from (Directory(path) for path in (home, f"{home}/.ssh"))
+        yield File(f"{home}/.ssh/authorized_keys", authorized_keys(layout, server, app))
+        yield File(
+            f"{home}/grant.json", json.dumps(grant(layout, server, app), indent=1) + "\n", mode=0o600, secret=True
+        )
+        rule = f"# {MANAGED}\n{account} ALL=(root) NOPASSWD: {SERVE} {app.name}\n"
+        yield File(f"/etc/sudoers.d/colonnade-{account}", rule, mode=0o440, check="visudo -cqf {path}")
+
+
+def authorized_keys(layout: Layout, server: Server, app: App) -> str:
+    """A balancer passes the key on to sshd on the private servers, as it does for operators."""
+    access, options = layout.site.access, ["restrict", f'command="{LOGIN} {app.name}"']
+    private = [other for other in layout.site.servers if not access.is_direct(other)]
+    if private and server in access.via:
+        options += ["port-forwarding", *(f'permitopen="{host_port(other.address, 22)}"' for other in private)]
+    return f"# {MANAGED}\n" + "".join(f"{','.join(options)} {key}\n" for key in app.deploy_keys)
+
+
+@cache
+def _programs() -> tuple[Resource, ...]:
+    sources = ("version.py", *(f"onhost/{name}.py" for name in MODULES))
+    return (
+        Package("sudo"),
+        *(Directory(f"{ROOT}{path}") for path in ("", "/accounts", "/colonnade", "/colonnade/onhost")),
+        File(LOGIN, program("deploy_keys", "login.sh"), mode=0o755),
+        File(SERVE, program("deploy_keys", "serve.py"), mode=0o755),
+        *(File(f"{ROOT}/colonnade/{path}", files("colonnade").joinpath(path).read_text()) for path in sources),
+    )
+
+
+COMPONENT = Component(name="deploy_keys", after=("app", "nginx"), resources=resources)

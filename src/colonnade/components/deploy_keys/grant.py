@@ -1,0 +1,102 @@
+"""All that a deploy key may have one server do, by the server's roles. onhost/deploy_requests.py holds it to that."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from colonnade.components.app.api import (
+    account,
+    collect_unit,
+    end_command,
+    migrate_unit,
+    pack_collected,
+    process_units,
+    unit,
+)
+from colonnade.components.endpoints.api import gate_password, worker_drains
+from colonnade.components.haproxy.api import deploy_passes
+from colonnade.components.pgbackrest.api import ROOT as BACKUPS
+from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.components.pgbouncer.api import RECONNECT
+from colonnade.components.shared.generations import instance
+from colonnade.components.shared.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
+from colonnade.model.app import App
+from colonnade.model.deploy_key import PROTOCOL, drain_step, terms
+from colonnade.model.drain import Drain
+from colonnade.model.layout import Layout
+from colonnade.model.recovery import UNFINISHED_RESTORE
+from colonnade.model.site import Role, Server
+from colonnade.model.textfile import write_command
+from colonnade.onhost.deploy_requests import ARGUMENT, RELEASE
+
+Steps = dict[str, tuple[str, str]]
+"""By name: a script, and the pattern of its argument."""
+
+
+def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
+    runs, hello = server.has(Role.APP), {"protocol": PROTOCOL, "terms": terms(layout.site, app)}
+    if runs:
+        passwords = {"gate": gate_password(layout), "edge": deploy_passes(layout.vault, app)[0]}
+        hello |= {"ca_certs": layout.vault.ca_certs, "passwords": passwords}
+    return {
+        "app": app.name,
+        "hello": hello,
+        "lock": server.has(Role.ETCD),
+        "release": _release(app, runs) if runs or server.has(Role.WEB) else None,
+        "migrate": {**migrate_unit(app, RELEASE), "limit": app.migrate_limit} if runs and app.migrate else None,
+        "collect": collect_unit(app, RELEASE) if runs and app.collect else None,
+        "step": {
+            **({"reconnect": (RECONNECT, ""), "collected": (pack_collected(app), "")} if runs else {}),
+            **(_drains(layout, server, app) if server.has(Role.WEB) else {}),
+            **(_database(layout, app) if server.has(Role.DB) else {}),
+            **(_metrics(app) if server.has(Role.MONITOR) else {}),
+        },
+    }
+
+
+def _release(app: App, runs: bool) -> dict[str, Any]:
+    workers, processes = range(1, app.workers + 1), process_units(app) if runs else ()
+    generations = [
+        {
+            "names": [instance(worker, generation) for worker in workers],
+            "units": [*(unit(app, worker, generation) for worker in workers), *processes],
+            "end": end_command(app, generation),
+        }
+        for generation in ((0, 1) if runs else ())
+    ]
+    return {"generations": generations, "processes": processes, "group": account(app.name), "runtime": app.runtime}
+
+
+def _drains(layout: Layout, web: Server, app: App) -> Steps:
+    steps: Steps = {}
+    for server in layout.with_role(Role.APP):
+        for generation in (0, 1):
+            drain = next(d for d in worker_drains(layout, server, app, (generation,)) if d.run_on == web.name)
+            scripts = {
+                "drain": (_for_good_or_leased(drain), "[0-9]{0,5}"),
+                "undrain": (undrain_script(drain), ""),
+                "drained": (f"if {drained_by_operator(drain)}; then echo yes; fi", ""),
+            }
+            steps |= {drain_step(action, server.name, generation): step for action, step in scripts.items()}
+    return steps
+
+
+def _for_good_or_leased(drain: Drain) -> str:
+    """The argument is the lease in seconds, or empty."""
+    return f"if [ -z {ARGUMENT} ]; then\n{drain_script(drain, None)}\nelse\n{leased_drain_script(drain, ARGUMENT)}\nfi"
+
+
+def _database(layout: Layout, app: App) -> Steps:
+    steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes", "")}
+    if layout.site.option(BackupOptions).bucket:
+        own = rf"{app.name}(\.json|-[0-9a-f]{{16}})"
+        steps["keep ls"] = (f"{BACKUPS}/keep ls", "")
+        steps |= {f"keep {verb}": (f"{BACKUPS}/keep {verb} {ARGUMENT}", own) for verb in ("put", "rm")}
+    return steps
+
+
+def _metrics(app: App) -> Steps:
+    name = "colonnade_verb_(end_timestamp_seconds|success|duration_seconds)"
+    sample = rf'{name}\{{verb="deploy",app="{app.name}"\}} [0-9.]{{1,20}}'
+    line = f"# HELP {name} [A-Za-z0-9 .]{{1,80}}|# TYPE {name} gauge|{sample}"
+    return {"record": (f"printf %s {ARGUMENT} | {{ {write_command(f'deploy-{app.name}')}; }}", f"(({line})\n){{1,9}}")}

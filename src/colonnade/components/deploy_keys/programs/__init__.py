@@ -1,0 +1,1 @@
+"""Programs that colonnade installs on app servers byte for byte."""

@@ -1,0 +1,41 @@
+"""What a deploy key and the servers agree on. docs/design/deploy-keys.md"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from colonnade.model.app import App
+from colonnade.model.site import Site
+
+COMMAND = "colonnade-deploy"
+PROTOCOL = 1
+"""Raised when a request or a step changes so that the other side would misread it."""
+
+
+def deploy_account(app: App) -> str:
+    return f"deploy-{app.name}"
+
+
+def terms(site: Site, app: App) -> dict[str, Any]:
+    """The keys of the spec for which servers use the applied values, whatever a deploy key's checkout has."""
+    own = {
+        "workers": app.workers,
+        "processes": {process.name: process.count for process in app.processes},
+        "migrate": app.migrate,
+        "migrate_limit": app.migrate_limit,
+        "collect": app.collect,
+        "static": app.static,
+        "host": site.host_of(app),
+        "health": app.health,
+        "warm": list(app.warm),
+    }
+    return {
+        "servers": {server.name: sorted(server.roles) for server in site.servers},
+        f"the runtime of {app.name}": app.runtime,
+        **{f"apps.{app.name}.{key}": value for key, value in own.items()},
+    }
+
+
+def drain_step(action: str, server: str, generation: int) -> str:
+    """The name of a web server's script for these workers."""
+    return f"{action} {server} {generation}"
