@@ -95,6 +95,19 @@ def test_a_release_that_crashes_is_rolled_back(job: Job) -> None:
     assert health(job) == "ok\n"
 
 
+def test_an_operator_still_deploys_and_rolls_back(job: Job) -> None:
+    app = job.site.spec.parents[1] / "guestbook"
+    api = app / "guestbook/api.py"
+    (app / "guestbook/linked.py").symlink_to("api.py")
+    with traffic(job.site) as visitors, rewritten(api, api.read_text().replace('"ok\\n"', '"by hand\\n"')):
+        job.site.run("deploy", "-e", "lab", "--app", "web")
+        assert health(job) == "by hand\n"
+        assert on(job.site, "a", "readlink /srv/colonnade/web/current/app/guestbook/linked.py").strip() == "api.py"
+        job.site.run("rollback", "-e", "lab", "--app", "web")
+        assert health(job) == "ok\n"
+    assert visitors.seen.failures == []
+
+
 def test_it_opens_no_shell(job: Job) -> None:
     for command in ((), ("id",)):
         refused = ssh(job, *command)
