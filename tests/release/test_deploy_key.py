@@ -151,7 +151,7 @@ def test_the_installed_program_runs_by_itself(tmp_path: Path) -> None:
     done = subprocess.run([tmp_path / "serve", "web"], input=stdin, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (
         1,
-        "refused: this is not a request of colonnade deploy or colonnade rollback\n",
+        "refused: this is not a request of a deploy or a rollback\n",
     )
     require_same_terms(layout.site, APP, "app1", json.loads(done.stdout))
     with pytest.raises(UserError, match=r"differs from the applied one in apps\.web\.workers"):

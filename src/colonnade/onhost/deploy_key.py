@@ -30,7 +30,7 @@ def serve(grant_file: str) -> int:
         except Failed as failed:
             return refuse(failed.problem)
         except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
-            return refuse("this is not a request of colonnade deploy or colonnade rollback")
+            return refuse("this is not a request of a deploy or a rollback")
         try:
             status = answer(verb, request)
         except BlockingIOError:
