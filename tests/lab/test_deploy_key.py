@@ -84,6 +84,7 @@ def test_it_deploys_and_rolls_back_without_a_failed_request(job: Job) -> None:
     assert visitors.seen.failures == []
     assert not [*job.clone.glob("*.age")]
     assert 'app="web"} 1' in on(job.site, "a", "cat /var/lib/colonnade-metrics/deploy-web.prom")
+    assert 'text="rollback web: release ' in on(job.site, "a", "cat /var/lib/colonnade-metrics/key-events-web.prom")
     assert "nothing to do" in job.site.run("plan", "-e", "lab", "--exit-code").stdout
 
 

@@ -15,6 +15,7 @@ from typing import Any
 import asyncssh
 import pytest
 
+from colonnade.apply.run_metrics import recorded_run, write_event
 from colonnade.components.deploy_keys import ROOT, authorized_keys, resources
 from colonnade.components.deploy_keys.grant import grant
 from colonnade.design import lay_out
@@ -94,6 +95,22 @@ def test_deploys_and_rollbacks_pass_the_grants_of_all_servers(bench: Bench) -> N
     with pytest.raises(UserError, match="keeps exiting"):
         bench.deploy()
     assert bench.world.serving(first)
+
+
+@pytest.mark.parametrize("verb", ["deploy", "rollback"])
+def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> None:
+    monitor = replace(bench.world.fleet.remotes["app1"], server=LAYOUT.site.by_name["mon1"])
+    fleet = Fleet({"mon1": Guarded(monitor, APP)})
+
+    async def fail(app: str) -> None:
+        async with recorded_run(LAYOUT.site, fleet, verb, f"release {RELEASE}", app=app):
+            raise UserError("app1", 'no table "größe" in C:\\')
+
+    with pytest.raises(UserError, match="no table"):
+        asyncio.run(fail("web"))
+    assert [line.split()[1] for line in bench.world.log] == ["record", "event"]
+    with pytest.raises(Failed, match="is not an argument of event"):
+        asyncio.run(write_event(LAYOUT.site, fleet, verb, f"{verb} shop"))
 
 
 @pytest.mark.parametrize(

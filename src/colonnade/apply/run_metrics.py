@@ -66,9 +66,15 @@ async def write_event(site: Site, fleet: Fleet, kind: str, text: str, problem: s
     # node-exporter refuses a whole file for one label that is not UTF-8.
     texts = (("text", clean(text)[:LONGEST_TEXT]), ("cause", clean(cause)[:LONGEST_TEXT]))
     sample = Sample(events.METRIC, at, (("kind", kind), ("subject", ""), *texts, ("at", f"{at:.3f}")))
-    content = as_text([sample], {events.METRIC: events.HELP}).encode()
-    command = prepend_command("run-events", events.MOST)
-    await fleet.run_on(lambda remote: remote.run(command, content), fleet.reached(site.with_role(Role.MONITOR)))
+    content = as_text([sample], {events.METRIC: events.HELP})
+
+    async def write(remote: Remote) -> None:
+        if isinstance(remote, KeyRemote):
+            await remote.run_step("event", content)
+        else:
+            await remote.run(prepend_command("run-events", events.MOST), content.encode())
+
+    await fleet.run_on(write, fleet.reached(site.with_role(Role.MONITOR)))
 
 
 async def write_metrics(
@@ -80,7 +86,7 @@ async def write_metrics(
     async def write(remote: Remote) -> None:
         problem = "this run could not be recorded"
         if isinstance(remote, KeyRemote):
-            await remote.require_step("record", problem, text)
+            await remote.require_step(f"record {name}", problem, text)
         else:
             await remote.require(write_command(name), problem, text.encode(), hint="")
 

@@ -92,10 +92,11 @@ class DeployKey:
             bundle = await asyncio.to_thread(build, app, self.operator.log, targets, secret=_build_secret)
             started = perf_counter()
             async with self._lock(fleet, "deploy"):
-                async with recorded_run(self.site, fleet, "deploy", app=app.name):
+                async with recorded_run(self.site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
                     with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
                         sending = self.operator.upload_progress()
                         live = await replace(releases, again=again).deploy(bundle, Path(folder), sending)
+                    run.subject = f"release {live}" if live else "its release was live already"
                 seconds = round(perf_counter() - started, 1)
                 if live and self.site.option(BackupOptions).bucket:
                     await self._save_release(fleet, app, bundle)
@@ -105,7 +106,10 @@ class DeployKey:
         self, app: App, release: str | None = None, *, across: bool = False, reachable: bool = False
     ) -> str:
         async with self._connect(app, reachable) as releases, self._lock(releases.servers.fleet, "rollback"):
-            return await releases.rollback(release, across)
+            async with recorded_run(self.site, releases.servers.fleet, "rollback", app=app.name) as run:
+                live = await releases.rollback(release, across)
+                run.subject = f"release {live}"
+            return live
 
     @asynccontextmanager
     async def _connect(self, app: App, reachable: bool) -> AsyncIterator[Releases]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from colonnade.components.app.api import (
@@ -20,17 +21,22 @@ from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
 from colonnade.components.shared.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
+from colonnade.model import events
 from colonnade.model.app import App
 from colonnade.model.deploy_key import PROTOCOL, drain_step, terms
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Server
-from colonnade.model.textfile import write_command
+from colonnade.model.textfile import prepend_command, write_command
 from colonnade.onhost.deploy_requests import ARGUMENT, RELEASE
 
 Steps = dict[str, tuple[str, str]]
 """By name: a script, and the pattern of its argument."""
+RECORDED = ("deploy", "rollback")
+# As Prometheus's text format has them.
+NUMBER = r"[0-9]{1,12}(\.[0-9]{1,9})?"
+LABEL = r'([^"\\\x00-\x1f\ud800-\udfff]|\\["\\n]){0,300}'
 
 
 def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
@@ -97,6 +103,22 @@ def _database(layout: Layout, app: App) -> Steps:
 
 def _metrics(app: App) -> Steps:
     name = "colonnade_verb_(end_timestamp_seconds|success|duration_seconds)"
-    sample = rf'{name}\{{verb="deploy",app="{app.name}"\}} [0-9.]{{1,20}}'
-    line = f"# HELP {name} [A-Za-z0-9 .]{{1,80}}|# TYPE {name} gauge|{sample}"
-    return {"record": (f"printf %s {ARGUMENT} | {{ {write_command(f'deploy-{app.name}')}; }}", f"(({line})\n){{1,9}}")}
+    steps = {"event": _event(app)}
+    for verb in RECORDED:
+        sample = rf'{name}\{{verb="{verb}",app="{app.name}"\}} {NUMBER}'
+        line = f"# HELP {name} [A-Za-z0-9 .]{{1,80}}|# TYPE {name} gauge|{sample}"
+        run = f"{verb}-{app.name}"
+        steps[f"record {run}"] = (_piped_to(write_command(run)), f"(({line})\n){{1,9}}")
+    return steps
+
+
+def _event(app: App) -> tuple[str, str]:
+    """In a file of its own, so that the key pushes out no operator's events."""
+    name, verb = events.METRIC, f"({'|'.join(RECORDED)})"
+    labels = f'kind="{verb}",subject="",text="{verb} {app.name}(: {LABEL})?",cause="{LABEL}",at="{NUMBER}"'
+    text = rf"# HELP {name} {re.escape(events.HELP)}\n# TYPE {name} gauge\n{name}\{{{labels}\}} {NUMBER}\n"
+    return _piped_to(prepend_command(f"key-events-{app.name}", events.MOST)), text
+
+
+def _piped_to(command: str) -> str:
+    return f"printf %s {ARGUMENT} | {{ {command}; }}"
