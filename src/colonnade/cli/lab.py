@@ -19,7 +19,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.deploy import deploy_apps
 from colonnade.components.public_certificates.api import ordered_names
-from colonnade.lab import front, internet, provider, rough
+from colonnade.lab import front, internet, provider, quota, rough
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
@@ -36,6 +36,15 @@ BareOption = Annotated[
 ]
 RoughOption = Annotated[
     bool, typer.Option("--rough", help="lose packets and pause machines at random, until the next `lab up` without it")
+]
+CoresOption = Annotated[
+    float | None,
+    typer.Option(
+        "--cores",
+        min=quota.LEAST,
+        max=1024,
+        help="processor time of each server, like 0.25, until the next `lab up` without it",
+    ),
 ]
 
 app = typer.Typer(help="Run the same site on machines of this computer. Requires root.", no_args_is_help=True)
@@ -77,13 +86,19 @@ def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
 
 
 @app.command()
-def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False, is_rough: RoughOption = False) -> None:
+def up(
+    file: FileOption = DEFAULT_FILE, bare: BareOption = False, is_rough: RoughOption = False, cores: CoresOption = None
+) -> None:
     """Create the machines, apply the spec and deploy the apps. May be called again at any time."""
     started = perf_counter()
     session = open_session(file, LAB)
     rough.smooth(session.site.name)
+    if lab.exists(session.site.name):
+        # The apply and the deploy get all that the computer has.
+        lab.limit_cores(spec_of(session), session.site.by_name, None)
     if bare:
         _start_machines(session, bare=tuple(session.site.by_name))
+        lab.limit_cores(spec_of(session), session.site.by_name, cores)
         if is_rough:
             rough.roughen(spec_of(session), log)
         print(f"{session.site.name} has bare machines after {perf_counter() - started:.0f} s")
@@ -101,6 +116,7 @@ def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False, is_rough: Roug
         # Only the machines know which Python their Debian has.
         built = bundles(session, session.site.apps)
     asyncio.run(deploy_apps(session, built))
+    lab.limit_cores(spec_of(session), session.site.by_name, cores)
     if is_rough:
         rough.roughen(spec_of(session), log)
     addresses = " ".join(dashboard_url(address) for address in session.site.addresses)
@@ -109,7 +125,11 @@ def up(file: FileOption = DEFAULT_FILE, bare: BareOption = False, is_rough: Roug
 
 def rescale(file: Path) -> None:
     """For a spec that was edited a moment ago: machines come before the apply, and go after it."""
-    _converge(open_session(file, LAB))
+    session = _converge(open_session(file, LAB))
+    spec = spec_of(session)
+    # New servers get the size of the others.
+    if cores := max(quota.cores_of(machine) or 0.0 for machine in spec.all):
+        lab.limit_cores(spec, session.site.by_name, cores)
 
 
 def _converge(session: Session) -> Session:

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import errno
 import time
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
@@ -18,6 +20,9 @@ ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1/cgroup.procs" || exit; shift; do
 """Enters control groups, then becomes the command: `sh -c ENTER sh GROUP… -- COMMAND…`."""
 PATIENCE = 30
 """Seconds for a killed process to end; one that waits for a disk ends only once the disk has answered."""
+MOUNTS = Path("/proc/self/mountinfo")
+# Microseconds. In a new group of version 1 no real-time process may run, and keepalived is one. Enough for 31 machines.
+REAL_TIME = {"cpu.rt_period_us": 100_000, "cpu.rt_runtime_us": 3_000}
 
 
 def paths(machine: Machine) -> tuple[str, ...]:
@@ -54,7 +59,7 @@ def remove(machine: Machine) -> None:
     if _systemd_runs():
         host.attempt("systemctl", "stop", f"{_name(machine)}.scope")
         return
-    for group in _groups(machine):
+    for group in (*_groups(machine), *_processor_groups(machine)):
         if not emptied(group, PATIENCE):
             raise _busy(machine, group)
 
@@ -80,6 +85,36 @@ def is_frozen(machine: Machine) -> bool:
     return switch is not None and switch.read_text().strip() == "1"
 
 
+def limit_processor(machine: Machine, quota: int | None, period: int, members: Callable[[], Iterable[int]]) -> None:
+    """So many microseconds in each period, or no limit. `members` lists its processes. Raises OSError."""
+    if _systemd_runs():
+        share = f"{100 * quota / period:.1f}%" if quota else ""
+        properties = (f"CPUQuota={share}", f"CPUQuotaPeriodSec={period}us")
+        host.run("systemctl", "set-property", "--runtime", f"{_name(machine)}.scope", *properties)
+    elif groups := _processor_groups(machine):
+        _limit_version_1(groups[0], quota, period, members)
+    elif group := unified(machine):
+        (group.parent / "cgroup.subtree_control").write_text("+cpu")
+        (group / "cpu.max").write_text(f"{quota or 'max'} {period}")
+    else:
+        raise OSError("no hierarchy has the controller")
+
+
+def _limit_version_1(group: Path, quota: int | None, period: int, members: Callable[[], Iterable[int]]) -> None:
+    """Only machines with a quota are in this hierarchy, so their processes move there first."""
+    group.mkdir(exist_ok=True)
+    for name, microseconds in REAL_TIME.items():
+        if (group / name).exists():
+            (group / name).write_text(str(microseconds))
+    # Twice: a process may fork before it is moved.
+    for _ in range(2):
+        for pid in members():
+            with suppress(ProcessLookupError):
+                (group / "cgroup.procs").write_text(str(pid))
+    (group / "cpu.cfs_period_us").write_text(str(period))
+    (group / "cpu.cfs_quota_us").write_text(str(quota or -1))
+
+
 def unified(machine: Machine) -> Path | None:
     """The machine's group of version 2, if this computer has that."""
     switch = _freezer(machine)
@@ -87,7 +122,7 @@ def unified(machine: Machine) -> Path | None:
 
 
 def _freezer(machine: Machine) -> Path | None:
-    tops = hierarchies(Path("/proc/self/mountinfo").read_text())
+    tops = hierarchies(MOUNTS.read_text())
     switches = (Path(f"{top}{path}cgroup.freeze") for top in tops for path in paths(machine))
     return next((switch for switch in switches if switch.exists()), None)
 
@@ -111,13 +146,22 @@ def emptied(group: Path, seconds: float) -> bool:
 
 def hierarchies(mountinfo: str) -> tuple[Path, ...]:
     """Where cgroup v2 and version 1's `name=systemd` are mounted."""
-    paths = []
+    mounts = _mounts(mountinfo)
+    return tuple(path for path, kind, options in mounts if kind == "cgroup2" or "name=systemd" in options)
+
+
+def _processor_groups(machine: Machine) -> tuple[Path, ...]:
+    """Its group below version 1's controller `cpu`, if this computer has that."""
+    return tuple(path / _name(machine) for path, _, options in _mounts(MOUNTS.read_text()) if "cpu" in options)
+
+
+def _mounts(mountinfo: str) -> Iterable[tuple[Path, str, list[str]]]:
+    """Path, type and options of each hierarchy."""
     for line in mountinfo.splitlines():
         mount, _, source = line.partition(" - ")
         kind, _, options = source.split(" ", 2)
-        if kind == "cgroup2" or (kind == "cgroup" and "name=systemd" in options.split(",")):
-            paths.append(Path(mount.split()[4]))
-    return tuple(paths)
+        if kind in ("cgroup", "cgroup2"):
+            yield Path(mount.split()[4]), kind, options.split(",")
 
 
 def _name(machine: Machine) -> str:
@@ -129,7 +173,7 @@ def _systemd_runs() -> bool:
 
 
 def _groups(machine: Machine) -> tuple[Path, ...]:
-    tops = hierarchies(Path("/proc/self/mountinfo").read_text())
+    tops = hierarchies(MOUNTS.read_text())
     return tuple(top / _name(machine) for top in tops)
 
 

@@ -19,6 +19,7 @@ from colonnade.lab import (
     owner,
     package_source,
     processes,
+    quota,
     root_filesystem,
     rough,
 )
@@ -143,6 +144,13 @@ def heal(spec: LabSpec, name: str) -> None:
         network.connect(machine, spec.bridge)
 
 
+def limit_cores(spec: LabSpec, names: Iterable[str], cores: float | None) -> None:
+    """Gives each of these machines that runs so much processor time; None lifts the limit."""
+    for machine in (_named(spec, name) for name in names):
+        if nspawn.is_running(machine):
+            quota.set_cores(machine, cores)
+
+
 def _no_log(line: str) -> None:
     pass
 
@@ -185,6 +193,7 @@ def _start(spec: LabSpec, machine: Machine, log: host.Log) -> None:
         return
     nspawn.halt(machine)
     nspawn.boot(spec, machine)
+    quota.restore(machine)
     log(f"{machine.name}: up at {machine.address}")
 
 
