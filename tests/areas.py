@@ -60,6 +60,7 @@ AREAS = {
         "backups/bucket backups/new_bucket operations/readiness operations/try_alerts "
         "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
     ),
+    "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
     "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),

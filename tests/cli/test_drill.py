@@ -10,6 +10,7 @@ import pytest
 
 from colonnade.cli import drill
 from colonnade.drill.judgement.outcome import Outcome
+from colonnade.errors import UserError
 from tests.drill.stories import primary_lost
 
 
@@ -31,3 +32,12 @@ def test_drills_that_have_ended_are_told_when_a_later_one_is_interrupted(
     assert "primary-lost" in output.out and str(tmp_path / "here/report.html") in output.err
     kept = {path.name for path in (tmp_path / "here").iterdir()}
     assert kept == {"report.html", "report.json", "primary-lost-1.jsonl.gz"}
+
+
+def test_capacity_runs_alone_and_in_production_only_when_the_site_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(drill, "open_session", lambda *words: None)
+    monkeypatch.setattr(drill, "drill_target", lambda _: SimpleNamespace(lab=None, site=SimpleNamespace(name="shop")))
+    with pytest.raises(UserError, match="shop is not a lab"):
+        drill.run_drills(["capacity"])
+    with pytest.raises(UserError, match="does not go with all, --runs, --error-budget"):
+        drill.run_drills(["all", "capacity"], runs=2, error_budget=0, on_production="shop")

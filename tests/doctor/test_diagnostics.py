@@ -67,6 +67,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     "disks": [""],
     "last patch": [f"{METRIC} {NOW - 20 * DAY:.0f}\n"],
     "tests of backups": [""],
+    "capacity": [""],
     "replication slots": ["", rows()],
     "transaction wraparound": ["", rows({"age": 199_000_000, "holder": "none", "held": 0})],
     "open transactions": [""],
@@ -277,3 +278,28 @@ def test_a_backup_that_was_last_restored_long_ago() -> None:
 def test_garbled_output_is_no_traceback(diagnostic: Diagnostic, text: str) -> None:
     findings = findings_of("a", diagnostic, Output(0, text), {}, NOW)
     assert all(finding.server == "a" for finding in findings)
+
+
+@pytest.mark.parametrize(
+    ("peak", "figures", "expected"),
+    [
+        (900, {}, None),
+        (310, {"0": 800, "1": 400}, None),
+        (
+            340,
+            {"0": 800, "1": 400},
+            "340 requests a second is 85% of the 400 that the site carries with one server lost",
+        ),
+        (700, {"0": 800}, "700 requests a second is 88% of the 800 that the site carries"),
+    ],
+)
+def test_a_peak_near_the_measured_capacity_is_a_warning(
+    peak: float, figures: Mapping[str, float], expected: str | None
+) -> None:
+    diagnostic = DIAGNOSTICS["capacity"]
+    now = [Series({}, [(NOW, peak)]), *(Series({"lost": lost}, [(NOW, rate)]) for lost, rate in figures.items())]
+    earlier = Series({}, [(NOW - 9 * DAY, 5000)])
+    findings = findings_of("a", diagnostic, Output(0, ""), {diagnostic.promql: (earlier, *now)}, NOW)
+    assert [(f.severity, f.problem) for f in findings] == (
+        [("warning", f"the week's peak of {expected}")] if expected else []
+    )

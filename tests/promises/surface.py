@@ -15,6 +15,7 @@ from colonnade.cli.main import VERBS, build
 from colonnade.cli.schema import json_schema
 from colonnade.components import discover
 from colonnade.design import lay_out
+from colonnade.drill.capacity.run import NAME as CAPACITY
 from colonnade.drill.catalogue import CATALOGUE
 from colonnade.errors import Exit
 from colonnade.model.rules import AlertRule
@@ -32,7 +33,7 @@ def surface(sites, vault):
     by_name = commands()
     names = {
         "spec keys": (name for path, node in _schema() for name in _spec_names(path, node)),
-        "commands": (*by_name, *(f"colonnade drill run {drill.name}" for drill in CATALOGUE)),
+        "commands": (*by_name, *(f"colonnade drill run {name}" for name in (*(d.name for d in CATALOGUE), CAPACITY))),
         "options": (f"{name} {option}" for name, command in by_name.items() for option in _options(command)),
         "exit statuses": (f"{status.value} {status.name}" for status in Exit),
         "JSON keys": json_keys(),

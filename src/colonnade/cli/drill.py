@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -19,6 +19,8 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
 from colonnade.drill.applicable import is_applicable, is_promised, spares_the_others
 from colonnade.drill.campaign import Run, faults_of, run_all
+from colonnade.drill.capacity import report as capacity_report
+from colonnade.drill.capacity import run as capacity
 from colonnade.drill.catalogue import CATALOGUE
 from colonnade.drill.definition import Drill
 from colonnade.drill.error_budget import USUAL
@@ -76,6 +78,7 @@ def list_drills(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption 
     faults = faults_of(target)
     for drill in CATALOGUE:
         print(f"{'  ' if _applies(drill, faults, target) else '- '}{drill.name:<24} {drill.title}")
+    print(f"  {capacity.NAME:<24} {capacity.TITLE}")
     print("\n- does not apply here")
 
 
@@ -98,14 +101,25 @@ def run_drills(
     session = open_session(file, environment)
     target = drill_target(session)
     _require_permission(target, on_production)
+    first = SystemRandom().randrange(10_000) if seed is None else seed
+    require = no_requirement if anyway else require_healthy_site
+    if capacity.NAME in names:
+        _require_alone(
+            names, {"--runs": runs != 1 or None, "--hold": hold, "--data": data, "--error-budget": error_budget}
+        )
+        folder = report or _new_folder(session)
+        measured = asyncio.run(capacity.measure_capacity(target, session.loaded.listed, first, log, require))
+        document = capacity_report.as_document(measured)
+        print_json(document) if output == "json" else print(capacity_report.as_text(measured))
+        _write_pages(folder, capacity_report.as_html(measured), document)
+        log(f"report: {folder / 'report.html'}")
+        raise typer.Exit(Exit.OK if measured.verdict is Verdict.PASS else Exit.FAILED)
     drills = [drill if hold is None else drill.held(hold) for drill in selected_drills(names, target)]
     if data is not None:
         drills = [replace(drill, data=_data_size(data, target)) for drill in drills]
-    first = SystemRandom().randrange(10_000) if seed is None else seed
     budget = USUAL if error_budget is None and not target.lab else error_budget
     planned = [Run(drill, first + number, budget) for drill in drills for number in range(runs)]
-    require = no_requirement if anyway else require_healthy_site
-    folder = report or session.loaded.state / "drills" / datetime.now(UTC).strftime("%Y%m%d-%H%M%S")
+    folder = report or _new_folder(session)
     ended: list[Outcome] = []
     try:
         asyncio.run(run_all(target, planned, log, require, ended.append))
@@ -133,10 +147,25 @@ def selected_drills(names: list[str], target: DrillTarget) -> list[Drill]:
     drills = {drill.name: drill for drill in CATALOGUE}
     for name in names:
         if name not in drills:
-            raise UserError(name, "there is no such drill", nearest(name, drills), exit_code=Exit.USAGE)
+            raise UserError(
+                name, "there is no such drill", nearest(name, [*drills, capacity.NAME]), exit_code=Exit.USAGE
+            )
         if not _applies(drills[name], faults, target):
             raise UserError(name, f"does not apply to {target.site.name}", "colonnade drill list", exit_code=Exit.USAGE)
     return [drills[name] for name in names]
+
+
+def _require_alone(names: list[str], options: Mapping[str, object]) -> None:
+    """`options` are None where they were not given."""
+    others = [name for name in names if name != capacity.NAME]
+    others += [option for option, value in options.items() if value is not None]
+    if others:
+        problem = f"does not go with {', '.join(others)}"
+        raise UserError(capacity.NAME, problem, "colonnade drill run capacity", exit_code=Exit.USAGE)
+
+
+def _new_folder(session: Session) -> Path:
+    return session.loaded.state / "drills" / datetime.now(UTC).strftime("%Y%m%d-%H%M%S")
 
 
 def _data_size(text: str, target: DrillTarget) -> int:
@@ -172,8 +201,12 @@ def _report_campaign(campaign: Campaign, folder: Path, output: str) -> None:
 
 
 def _write_report(campaign: Campaign, folder: Path) -> None:
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / "report.html").write_text(as_html(campaign))
-    (folder / "report.json").write_text(json.dumps(as_document(campaign), indent=1))
+    _write_pages(folder, as_html(campaign), as_document(campaign))
     for outcome in campaign.outcomes:
         (folder / recorded.file_name(outcome)).write_bytes(recorded.as_lines(outcome))
+
+
+def _write_pages(folder: Path, page: str, document: Mapping[str, object]) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "report.html").write_text(page)
+    (folder / "report.json").write_text(json.dumps(document, indent=1))

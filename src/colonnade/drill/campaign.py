@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AsyncExitStack
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
@@ -35,7 +35,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.probe import Readings
 from colonnade.model.site import Role
 from colonnade.observe.status import SiteStatus
-from colonnade.remote.fleet import open_fleet
+from colonnade.remote.fleet import Fleet, open_fleet
 
 # How often a run begins that is not the first, and seconds in between: a balancer that returned takes its address back
 # after ten.
@@ -97,15 +97,15 @@ async def run_all(
         outcome = await run_with_retries(target, run, inner, require, first=number == 1)
         done(outcome)
         log(f"  {outcome.verdict}")
-        await _sum_up(target, outcome, perf_counter() - began)
+        await record_drill(target, outcome.drill, outcome.verdict, perf_counter() - began)
 
 
-async def _sum_up(target: DrillTarget, outcome: Outcome, seconds: float) -> None:
+async def record_drill(target: DrillTarget, name: str, verdict: Verdict, seconds: float) -> None:
     """Recorded on the monitors, so that the drill and its effects are on one timeline."""
-    samples = run_samples("drill", outcome.verdict is Verdict.PASS, seconds, {"drill": outcome.drill})
+    samples = run_samples("drill", verdict is Verdict.PASS, seconds, {"drill": name})
     async with open_fleet(target.site.with_role(Role.MONITOR), target.site.access) as fleet:
-        await write_metrics(target.site, fleet, f"drill-{outcome.drill}", samples)
-        await write_event(target.site, fleet, "drill", f"drill {outcome.drill}: {outcome.verdict}")
+        await write_metrics(target.site, fleet, f"drill-{name}", samples)
+        await write_event(target.site, fleet, "drill", f"drill {name}: {verdict}")
 
 
 async def run_with_retries(
@@ -134,17 +134,7 @@ def _refused(target: DrillTarget, run: Run, why: str) -> Outcome:
 
 async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteStatus], None]) -> Outcome:
     """One drill from beginning to end. UserError when it cannot begin: then nothing was broken."""
-    if target.lab:
-        for name in restore_lost(target.lab):
-            log(f"{name}: started again, an earlier drill had left it powered off")
-    async with AsyncExitStack() as stack:
-        fleet = await stack.enter_async_context(open_fleet(target.site.servers, target.site.access))
-        if not _applies_itself(run.drill):
-            await stack.enter_async_context(
-                site_lock(target.site, target.layout.vault, fleet, f"drill {run.drill.name}")
-            )
-        for line in _log_outcome(await undo_leftovers(fleet)):
-            log(line)
+    async with open_drill(target, run.drill.name, log, locked=not _applies_itself(run.drill)) as fleet:
         status = await check_status(target)
         require(status)
         readings = readings_of(target.app, status.servers)
@@ -161,6 +151,21 @@ async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteSt
             target, run.drill, planned, budget, run.seed, injector, log, Recorder(), run.error_budget, known_reasons
         )
         return await (run_with_slow_clients(drill_run) if run.drill.disturbs_nothing else drill_run.run())
+
+
+@asynccontextmanager
+async def open_drill(target: DrillTarget, name: str, log: Log, *, locked: bool = True) -> AsyncIterator[Fleet]:
+    """Connections to all servers, without the faults of an earlier drill."""
+    if target.lab:
+        for server in restore_lost(target.lab):
+            log(f"{server}: started again, an earlier drill had left it powered off")
+    async with AsyncExitStack() as stack:
+        fleet = await stack.enter_async_context(open_fleet(target.site.servers, target.site.access))
+        if locked:
+            await stack.enter_async_context(site_lock(target.site, target.layout.vault, fleet, f"drill {name}"))
+        for line in _log_outcome(await undo_leftovers(fleet)):
+            log(line)
+        yield fleet
 
 
 def _applies_itself(drill: Drill) -> bool:

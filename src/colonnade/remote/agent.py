@@ -49,6 +49,7 @@ MODULES = {
     "install_program": ("document_versions", "shared", "manifest", "install_program"),
     "probe": ("shared", "probe"),
     "uploads": ("shared", "uploads"),
+    "usage": ("shared", "usage"),
     "sum_paths": ("shared", "sum_paths"),
     "lock": ("shared", "lock"),
     "fault": ("shared", "fault_undo", "fault"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.slo.alerts import alerts
+from colonnade.components.slo.capacity import diagnostics
 from colonnade.components.slo.options import SloOptions
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
@@ -23,4 +24,5 @@ COMPONENT = Component(
     roles=frozenset({Role.MONITOR}),
     resources=resources,
     alerts=alerts,
+    diagnostics=diagnostics,
 )

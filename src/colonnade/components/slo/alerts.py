@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from colonnade.components.haproxy.api import HISTOGRAM
-from colonnade.components.slo.options import SloOptions
+from colonnade.components.slo.options import SloOptions, allowed_share
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 
@@ -66,7 +66,7 @@ def _answered(options: SloOptions) -> Objective:
 
 
 def _fast(options: SloOptions) -> Objective:
-    fast, every = f'{HISTOGRAM}_bucket{{le="{_seconds(options.latency):g}"}}', f"{HISTOGRAM}_count"
+    fast, every = f'{HISTOGRAM}_bucket{{le="{options.latency_seconds:g}"}}', f"{HISTOGRAM}_count"
     return Objective(
         "LatencyBudgetBurns",
         "visitors wait",
@@ -80,7 +80,7 @@ def _fast(options: SloOptions) -> Objective:
 
 def _burns(promise: Objective, long: str, short: str, factor: float, severity: Severity) -> AlertRule:
     # A share has a ceiling: of a promise of 90 % a factor of 14 would be more than all requests.
-    limit = f"{min(0.9, factor * _budget(promise.promised)):g}"
+    limit = f"{min(0.9, factor * allowed_share(promise.promised)):g}"
     expr = f"({promise.share(long)}) > {limit} and ({promise.share(short)}) > {limit}"
     text = f"{{{{ $value | humanizePercentage }}}} of the {promise.subject} of {long} {promise.broken}"
     return AlertRule(
@@ -94,14 +94,6 @@ def _burns(promise: Objective, long: str, short: str, factor: float, severity: S
         reads_days=long.endswith("d"),
         labels=(("window", long),),
     )
-
-
-def _budget(percent: str) -> float:
-    return round(1 - float(percent.removesuffix("%")) / 100, 8)
-
-
-def _seconds(step: str) -> float:
-    return float(step.removesuffix("ms")) / 1000 if step.endswith("ms") else float(step.removesuffix("s"))
 
 
 def _days(factor: float) -> str:

@@ -30,3 +30,13 @@ class SloOptions(Table):
     )
     latency: Steps = Field(default="1s", description="within this time an answer should begin")
     fast: Percent = Field(default="99%", examples=["99.5%"], description="share of answers that begin within `latency`")
+
+    @property
+    def latency_seconds(self) -> float:
+        step = self.latency
+        return float(step.removesuffix("ms")) / 1000 if step.endswith("ms") else float(step.removesuffix("s"))
+
+
+def allowed_share(percent: str) -> float:
+    """Of requests that may miss an objective."""
+    return round(1 - float(percent.removesuffix("%")) / 100, 8)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
+from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
 
 from colonnade.drill.history import Operation, StatusSample
@@ -49,16 +49,8 @@ class RunView:
 
 def as_html(campaign: Campaign) -> str:
     """The whole file."""
-    environment = Environment(
-        loader=FileSystemLoader((Path(__file__).parent / "page", FOLDER)),
-        undefined=StrictUndefined,
-        autoescape=True,
-        trim_blocks=True,
-        lstrip_blocks=True,
-    )
-    environment.filters["sentence"] = words.sentence
     views = [_view(f"d{count}", series) for count, series in enumerate(campaign.series, 1)]
-    template = environment.get_template("report.html.j2")
+    template = page_template("report.html.j2")
     return clean(
         template.render(
             campaign=campaign,
@@ -73,6 +65,18 @@ def as_html(campaign: Campaign) -> str:
             Verdict=Verdict,
         )
     )
+
+
+def page_template(name: str) -> Template:
+    environment = Environment(
+        loader=FileSystemLoader((Path(__file__).parent / "page", FOLDER)),
+        undefined=StrictUndefined,
+        autoescape=True,
+        trim_blocks=True,
+        lstrip_blocks=True,
+    )
+    environment.filters["sentence"] = words.sentence
+    return environment.get_template(name)
 
 
 def _view(id_: str, series: Series) -> RunView:

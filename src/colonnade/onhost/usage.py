@@ -1,0 +1,47 @@
+"""Counters of what the server and each of its units have used. Two answers give a rate."""
+
+from __future__ import annotations
+
+import os
+import time
+
+from colonnade.onhost.shared import reply
+
+# Control groups of version 2, alone or beside version 1.
+ROOTS = ("/sys/fs/cgroup", "/sys/fs/cgroup/unified")
+
+
+def seconds(path: str, key: str) -> float:
+    """The first counter of microseconds with this name; 0 if the kernel keeps none, or the unit has ended."""
+    try:
+        with open(path) as file:
+            words = file.read().replace("=", " ").split()
+        return int(words[words.index(key) + 1]) / 1e6
+    except (OSError, ValueError):
+        return 0.0
+
+
+def units(root: str) -> dict[str, float]:
+    used = {}
+    for folder, below, _ in os.walk(root):
+        if folder.endswith(".service"):
+            used[os.path.basename(folder)[: -len(".service")]] = seconds(folder + "/cpu.stat", "usage_usec")
+            below.clear()
+    return used
+
+
+def main(request: dict) -> None:
+    root = next((path for path in ROOTS if os.path.exists(path + "/cgroup.controllers")), ROOTS[0])
+    with open("/proc/stat") as file:
+        ticks = [int(word) for word in file.readline().split()[1:9]]
+    reply(
+        {
+            "at": time.monotonic(),
+            "cores": os.cpu_count() or 1,
+            "ticks": sum(ticks),
+            "idle": ticks[3] + ticks[4],
+            "used": seconds(root + "/cpu.stat", "usage_usec"),
+            "disk": seconds(root + "/io.pressure", "total"),
+            "units": units(root + "/system.slice"),
+        }
+    )

@@ -1,0 +1,62 @@
+"""The drill `capacity` on three servers with a quota, whose app is bound by the processor."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+import shutil
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+
+from colonnade.cli.drill import drill_target
+from colonnade.cli.lab import spec_of
+from colonnade.drill.capacity.run import measure_capacity
+from colonnade.drill.preconditions import require_healthy_site
+from colonnade.lab import quota
+from tests.lab.conftest import standing
+from tests.lab.sites import LabSite, renamed
+from tests.sites import ROOT
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+CORES = 0.4
+SERVERS = 'all = { a = "10.0.0.11", b = "10.0.0.12", c = "10.0.0.13" }'
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
+    folder = tmp_path_factory.mktemp("capacity") / "app"
+    spec = shutil.copytree(ROOT / "bench/app", folder, ignore=shutil.ignore_patterns(".*", "*.age")) / "colonnade.toml"
+    spec.write_text('vip = "10.0.0.20"\n' + re.sub(r"^all = .*", SERVERS, spec.read_text(), flags=re.M))
+    renamed(spec)
+    with standing(LabSite(spec)) as site:
+        site.lab("up", "--cores", str(CORES))
+        site.await_verdict()
+        yield site
+
+
+def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
+    done = site.run("drill", "run", "capacity", "-e", "lab", "-o", "json", timeout=1000)
+    print(done.stderr)
+    capacity = json.loads(done.stdout)["capacity"]
+    whole, reduced = capacity["all_servers"], capacity["one_lost"]
+    assert 0 < reduced["rate"] < whole["rate"]
+    assert (whole["bottleneck"]["tier"], whole["bottleneck"]["scale"]) == ("app", "colonnade scale all=4")
+    assert quota.cores_of(spec_of(site.session).named(reduced["without"])) == CORES
+    assert site.status()["verdict"] == "serving"
+
+
+def test_doctor_does_not_take_the_drills_load_for_the_peak(site: LabSite) -> None:
+    findings = site.run("doctor", "-e", "lab", check=False).stdout
+    assert "week's peak" not in findings and "capacity: cannot be checked" not in findings
+
+
+def test_in_production_the_server_is_drained_and_comes_back(site: LabSite) -> None:
+    session, lines = site.session, list[str]()
+    target = replace(drill_target(session), lab=None)
+    capacity = asyncio.run(measure_capacity(target, session.loaded.listed, 1, lines.append, require_healthy_site))
+    assert capacity.reduced and capacity.reduced.rate and not capacity.error, lines
+    assert f"{capacity.reduced.without}: it is drained" in lines
+    assert site.status()["verdict"] == "serving"
