@@ -14,6 +14,7 @@ from typing import Any
 from bench.command import best, colonnade, run
 from bench.row import Row, at_most, skipped
 from bench.single_server import slowest_read
+from colonnade.cli.common.session import Session
 from colonnade.spec import load
 
 PATIENCE = 300
@@ -65,13 +66,25 @@ def coming_up(spec: Path) -> Iterable[Row]:
     began = monotonic()
     done = colonnade("lab", "up", "-f", str(spec))
     up = monotonic() - began
-    while done.code == 0 and not (serves := _verdict(spec) == "serving") and monotonic() - began < PATIENCE:
-        sleep(0.5)
     name = "`lab up`, nothing running to serving"
-    if done.code or not serves:
+    if done.code or not await_serving(spec):
         yield skipped(name, done.errors.strip().split("\n")[-1])
     else:
         yield at_most(name, monotonic() - began, 60, "s", 0, remark=f"the command alone {up:.0f} s")
+
+
+def await_serving(spec: Path) -> bool:
+    """False when the time is over."""
+    deadline = monotonic() + PATIENCE
+    while _status(spec).get("verdict") != "serving":
+        if monotonic() > deadline:
+            return False
+        sleep(0.5)
+    return True
+
+
+def primary_of(session: Session) -> str:
+    return str(_status(session.loaded.path)["primary"]["patroni"])
 
 
 def why_not(spec: Path) -> str:
@@ -87,6 +100,6 @@ def _machines(spec: Path) -> list[dict[str, Any]]:
     return found
 
 
-def _verdict(spec: Path) -> str:
+def _status(spec: Path) -> dict[str, Any]:
     output = colonnade("status", "-f", str(spec), "-e", "lab", "-o", "json").output
-    return str(json.loads(output)["verdict"]) if output else "unknown"
+    return dict(json.loads(output or "{}"))

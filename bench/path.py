@@ -1,4 +1,5 @@
-"""What a request costs on its way to the app: processor time of each daemon, beside HAProxy and nginx set up by hand.
+"""What a request costs on its way to the app: processor time of each daemon, beside HAProxy and nginx set up by hand,
+and beside Caddy.
 
 On the lab of the spec, which must run. The chains are asked in turns, since the speed of a computer drifts.
 """
@@ -15,7 +16,7 @@ from statistics import median
 
 from bench.lab_site import why_not
 from bench.processor_time import used_by_units
-from bench.reference_chains import CHECKED_PORT, DIRECT_PORT, reference_chains
+from bench.reference_chains import CADDY_PORT, CHECKED_PORT, DIRECT_PORT, reference_chains
 from bench.row import Row, at_most, skipped
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.lab import spec_of
@@ -23,10 +24,12 @@ from colonnade.drill.load import Load, Stream, Summary
 from colonnade.drill.load.wire import load_line, read_line
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.site import Role
 
 SITE_PORT = 443
+RATE, SECONDS = 300, 4.0
 # Prometheus scrapes each target once in this time.
-RATE, SECONDS = 300, 10.0
+IDLE_SECONDS = 10.0
 # More writes overload two cores: their ratios then differed by a factor of two.
 WRITE_RATE = 100
 # Single ratios differ by a quarter.
@@ -42,22 +45,31 @@ PATH = (
     "bench-haproxy",
     "bench-nginx",
     "bench-endpoints",
+    "bench-caddy",
 )
 Round = dict[int, Counter[str]]
 """By the chain's port: microseconds of each unit."""
 
 
-def asked(spec: Path) -> Iterable[Row]:
+SMALLEST = "the smallest page"
+
+
+def smallest(spec: Path) -> Iterable[Row]:
+    return asked(spec, SMALLEST)
+
+
+def asked(spec: Path, only: str = "") -> Iterable[Row]:
     if why := why_not(spec):
         yield skipped("what a request costs on its way", why)
         return
     session = open_session(spec, "lab")
-    app, ports = session.site.apps[0], (SITE_PORT, DIRECT_PORT, CHECKED_PORT)
-    idle = _used(session, None, 0)
+    app, ports = session.site.apps[0], (SITE_PORT, DIRECT_PORT, CHECKED_PORT, CADDY_PORT)
+    streams = {name: stream for name, stream in _streams(app).items() if only in ("", name)}
     try:
         with reference_chains(session, app):
-            for name, stream in _streams(app).items():
-                rounds = [{port: _used(session, stream, port) - idle for port in ports} for _ in range(ROUNDS)]
+            idle = _used(session, None, 0)
+            for name, stream in streams.items():
+                rounds = [{port: _used(session, stream, port, idle) for port in ports} for _ in range(ROUNDS)]
                 yield from _rows(name, rounds, stream.rate)
     except UserError as error:
         yield skipped("what a request costs on its way", f"{error.problem}; try: {error.hint}")
@@ -70,6 +82,9 @@ def _rows(name: str, rounds: list[Round], rate: float) -> Iterator[Row]:
     yield at_most("  its way against HAProxy and nginx by hand", ratio, LIMIT, "times", remark=spread)
     ratio, spread = _ratio(rounds, CHECKED_PORT)
     yield Row("  by hand with a bare HAProxy behind nginx", f"{ratio:.2f} times ({spread})")
+    yield Row("  Caddy", _shares(rounds, CADDY_PORT, rate))
+    ratio, spread = _ratio(rounds, SITE_PORT, CADDY_PORT)
+    yield at_most("  its way against Caddy", ratio, 1, "times", remark=spread)
 
 
 def _shares(rounds: list[Round], port: int, rate: float) -> str:
@@ -77,9 +92,9 @@ def _shares(rounds: list[Round], port: int, rate: float) -> str:
     return ", ".join(f"{unit} {used / (rate * SECONDS * len(rounds)):.0f}" for unit, used in total.most_common(7))
 
 
-def _ratio(rounds: list[Round], port: int) -> tuple[float, str]:
-    """To the direct chain of the same round: the median, and the range as text."""
-    ratios = [sum(each[port][unit] for unit in PATH) / sum(each[DIRECT_PORT][unit] for unit in PATH) for each in rounds]
+def _ratio(rounds: list[Round], port: int, against: int = DIRECT_PORT) -> tuple[float, str]:
+    """To another chain of the same round: the median, and the range as text."""
+    ratios = [sum(each[port][unit] for unit in PATH) / sum(each[against][unit] for unit in PATH) for each in rounds]
     return median(ratios), f"{min(ratios):.2f} to {max(ratios):.2f}"
 
 
@@ -87,7 +102,7 @@ def _streams(app: App) -> dict[str, Stream]:
     """A static file, the smallest page, one with a query and one that writes; those that the spec names."""
     files = sorted(path for path in (app.path / "static").rglob("*") if path.is_file())
     found = {"a static file": f"/static/{files[0].relative_to(app.path / 'static')}"} if files else {}
-    found |= {"the smallest page": app.health} | ({"a page with a query": app.drill.read} if app.drill.read else {})
+    found |= {SMALLEST: app.health} | ({"a page with a query": app.drill.read} if app.drill.read else {})
     streams = {name: Stream(kind="http.get", path=path, rate=RATE) for name, path in found.items()}
     if app.drill.write:
         streams["a POST"] = Stream(
@@ -96,23 +111,25 @@ def _streams(app: App) -> dict[str, Stream]:
     return streams
 
 
-def _used(session: Session, stream: Stream | None, port: int) -> Counter[str]:
-    """Microseconds of each unit while the requests are made, or for as long without any."""
+def _used(session: Session, stream: Stream | None, port: int, idle: Counter[str] | None = None) -> Counter[str]:
+    """Microseconds of each unit while the requests are made, beyond `idle`. Without a stream that is the result."""
     machines = spec_of(session).all
-    before = used_by_units(machines)
+    before, began = used_by_units(machines), time.monotonic()
     if stream is None:
-        time.sleep(SECONDS)
+        time.sleep(IDLE_SECONDS)
     else:
         _make(session, stream, port)
     used = used_by_units(machines)
     used.subtract(before)
-    return used
+    share = (time.monotonic() - began) / IDLE_SECONDS
+    return used - Counter({unit: round(share * microseconds) for unit, microseconds in (idle or {}).items()})
 
 
 def _make(session: Session, stream: Stream, port: int) -> None:
+    web_servers = tuple(server.address for server in session.site.with_role(Role.WEB))
     load = Load(
         domain=session.site.domain,
-        addresses=session.site.addresses,
+        addresses=web_servers if port == CADDY_PORT else session.site.addresses,
         ca_cert=session.vault.ca_cert,
         origin=time.monotonic(),
         streams=(stream,),

@@ -44,9 +44,7 @@ def used_by_units(machines: tuple[Machine, ...]) -> Counter[str]:
     """
     used = Counter[str]()
     for machine in machines:
-        group = cgroups.unified(machine)
-        if group is None:
-            raise UserError(machine.name, "it has no control group of version 2", "colonnade lab ps")
+        group = group_of(machine)
         used["others"] += _used_by_group(group)
         for folder, _, _ in os.walk(group):
             if folder.endswith(".service"):
@@ -54,6 +52,13 @@ def used_by_units(machines: tuple[Machine, ...]) -> Counter[str]:
                 used[Path(folder).stem.partition("@")[0]] += microseconds
                 used["others"] -= microseconds
     return used
+
+
+def group_of(machine: Machine) -> Path:
+    group = cgroups.unified(machine)
+    if group is None:
+        raise UserError(machine.name, "it has no control group of version 2", "colonnade lab ps")
+    return group
 
 
 def _used_by_group(group: Path) -> int:

@@ -1,7 +1,8 @@
 """HAProxy and nginx set up by hand, on the load balancers and web servers of a lab, at ports of their own.
 
 They have the site's TLS at each hop and its workers. In the second chain nginx passes to a HAProxy without rules or a
-log: the least that health checks and drains of workers cost, which nginx does not have.
+log: the least that health checks and drains of workers cost, which nginx does not have. The third is Debian's Caddy
+alone on the web servers, with an access log.
 """
 
 from __future__ import annotations
@@ -11,11 +12,12 @@ from contextlib import contextmanager
 
 from colonnade.cli.common.session import Session
 from colonnade.cli.lab import spec_of
+from colonnade.components.tls.leaf import issue
 from colonnade.lab import nspawn
 from colonnade.model.app import App
 from colonnade.model.site import Role
 
-DIRECT_PORT, CHECKED_PORT = 8444, 8447
+DIRECT_PORT, CHECKED_PORT, CADDY_PORT = 8444, 8447, 8448
 HAPROXY = """global
     maxconn 4000
     max-spread-checks 10ms
@@ -64,31 +66,67 @@ NGINX_SERVER = """    upstream app-{port} {{
         location / {{ proxy_pass {scheme}://app-{port}; }}
     }}
 """
+CADDY = """{{
+    admin off
+    auto_https off
+}}
+https://:{port} {{
+    tls /run/bench/caddy.pem /run/bench/caddy.pem
+    log {{
+        output file /run/bench/caddy.log
+    }}
+    reverse_proxy {workers} {{
+        fail_duration 1h
+        lb_try_duration 2s
+        transport http {{
+            tls_insecure_skip_verify
+            versions 1.1
+        }}
+    }}
+}}
+"""
+# Unpacked, not installed: the package would start a server at port 80.
+GET_CADDY = """set -e
+mkdir -p /run/bench /opt/bench
+cd /opt/bench
+apt-get -qq update
+apt-get -qq download caddy
+dpkg -x caddy_*.deb .
+umask 077
+"""
 START = f"""set -e
 mkdir -p /run/bench
 cat >/run/bench/{{name}}.cfg <<'END'
 {{config}}END
 for chain in input output; do
-    for port in {DIRECT_PORT} {CHECKED_PORT}; do nft insert rule inet colonnade $chain tcp dport $port accept; done
+    for port in {DIRECT_PORT} {CHECKED_PORT} {CADDY_PORT}; do
+        nft insert rule inet colonnade $chain tcp dport $port accept
+    done
 done
 systemd-run --quiet --collect --unit=bench-{{name}} {{command}} /run/bench/{{name}}.cfg
 """
-STOP = "systemctl stop 'bench-*'; nft -f /etc/nftables.conf; rm -rf /run/bench"
+STOP = "systemctl stop 'bench-*'; nft -f /etc/nftables.conf; rm -rf /run/bench /opt/bench"
 
 
 @contextmanager
 def reference_chains(session: Session, app: App) -> Iterator[None]:
-    """Their units are `bench-haproxy`, `bench-nginx` and `bench-endpoints`."""
+    """Their units are `bench-haproxy`, `bench-nginx`, `bench-endpoints` and `bench-caddy`."""
     lab, site = spec_of(session), session.site
     layout = session.layout()
     # Half of them are instances that only run during a deploy: the first failure takes them out.
     workers = [f"{layout.address(each)}:{each.port}" for each in layout.listeners_of("app", app.name)]
+    caddy = CADDY.format(port=CADDY_PORT, workers=" ".join(workers))
+    leaf = issue(session.vault, layout.certificate("haproxy", site.with_role(Role.LB)[0]))
+    get_caddy = GET_CADDY + nspawn.write_files({"/run/bench/caddy.pem": leaf.certificate + leaf.key})[0]
     daemons = (
+        (Role.WEB, "caddy", "/opt/bench/usr/bin/caddy run --adapter caddyfile --config", caddy),
         (Role.WEB, "endpoints", "haproxy -db -f", _endpoints(workers)),
         (Role.WEB, "nginx", "nginx -g 'daemon off;' -c", _nginx(app, workers)),
         (Role.LB, "haproxy", "haproxy -db -f", _edge([server.address for server in site.with_role(Role.WEB)])),
     )
     try:
+        for server in site.with_role(Role.WEB):
+            nspawn.run_script(lab, lab.named(server.name), get_caddy)
         for role, name, command, config in daemons:
             for server in site.with_role(role):
                 nspawn.run_script(lab, lab.named(server.name), START.format(name=name, command=command, config=config))

@@ -19,5 +19,10 @@ def at_most(target: str, measured: float, limit: float, unit: str, digits: int =
     return Row(target, said, f"{limit:g} {unit}".rstrip(), measured <= limit)
 
 
+def at_least(target: str, measured: float, limit: float, unit: str, digits: int = 2, remark: str = "") -> Row:
+    row = at_most(target, measured, limit, unit, digits, remark)
+    return Row(target, row.measured, f"≥ {row.limit}", measured >= limit)
+
+
 def skipped(target: str, why: str) -> Row:
     return Row(target, f"skipped: {why}")

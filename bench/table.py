@@ -17,13 +17,16 @@ from bench import (
     dashboard_page,
     deploy,
     edge,
+    growth,
     health_checks,
     idle,
     judging,
     lab_site,
     load,
     path,
+    pgbench,
     scale,
+    sockets,
     uploads,
     watching,
 )
@@ -70,6 +73,15 @@ PARTS: dict[str, Part] = {
     "uploads": uploads.uploaded,
     "bulk": bulk.failover_with_data,
     "reads": consistent_reads.compared,
+    "pgbench": pgbench.compared,
+    "sockets": sockets.held,
+}
+# Only when they are named: the first is a part of `path`, the others make labs of their own.
+NAMED: dict[str, Part] = {
+    "proxies": path.smallest,
+    "apps": growth.app_servers,
+    "replicas": growth.replicas,
+    "plans": growth.plans,
 }
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {
@@ -85,7 +97,7 @@ def main() -> int:
     parser.add_argument("-f", "--file", type=Path, default=SPEC)
     parser.add_argument("--up", action="store_true", help="take the lab down first, and time how it comes up")
     parser.add_argument("--rate", type=int, default=lab_site.RATE, help="requests a second of deploy, bad and scale")
-    names = (*PARTS, *LOADED)
+    names = (*PARTS, *LOADED, *NAMED)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(names)}; all when none is named")
     args = parser.parse_args()
     if unknown := set(args.parts) - set(names):
@@ -94,6 +106,7 @@ def main() -> int:
     chosen: list[Part] = [lab_site.coming_up] if args.up else []
     chosen += [part for name, part in PARTS.items() if not args.parts or name in args.parts]
     chosen += [under(part, args.rate) for name, part in LOADED.items() if not args.parts or name in args.parts]
+    chosen += [part for name, part in NAMED.items() if name in args.parts]
     return show(row for part in chosen for row in part(spec))
 
 

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import shutil
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 
+import pytest
 from bench.deploy import first_module
 from bench.failover_table import Failover, append, free_numbers, read_table, summary
 from bench.failovers import TABLE
+from bench.growth import APP, FOUR_APPS, FOUR_REPLICAS, Roles, spec_text, with_servers
 from bench.random_failures import random_failure
 
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.model.container_image import ContainerImage
+from colonnade.model.site import Role
 from colonnade.spec import load
 from tests.sites import ROOT, designed, example
 
@@ -67,3 +71,11 @@ def test_the_table_has_what_its_numbers_stand_for() -> None:
     for failover in read_table(TABLE):
         step = random_failure(int(failover.number)).steps[0]
         assert failover.faults.startswith(f"{step.component} {step.fault} {step.duration} s")
+
+
+@pytest.mark.parametrize("roles", [FOUR_APPS, FOUR_REPLICAS, with_servers(10), with_servers(30)])
+def test_the_sites_that_benchmarks_make_are_valid(roles: Roles, tmp_path: Path) -> None:
+    spec = shutil.copytree(APP, tmp_path / "app") / "colonnade.toml"
+    spec.write_text(spec_text(roles))
+    site = load(spec).site
+    assert {role: len(site.with_role(Role(role))) for role in roles} == {role: len(roles[role]) for role in roles}
