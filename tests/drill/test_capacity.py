@@ -21,7 +21,7 @@ from colonnade.drill.capacity.bottleneck import Bottleneck, Evidence, find_bottl
 from colonnade.drill.capacity.loss import most_important, single_point_of_failure
 from colonnade.drill.capacity.offer import Offer
 from colonnade.drill.capacity.ramp import MOST_STEPS, PRECISION, Limits, Step, highest_held, judge_step, next_rate
-from colonnade.drill.capacity.report import as_document, as_html
+from colonnade.drill.capacity.report import capacity_document, capacity_page
 from colonnade.drill.capacity.usage import Usage, usage_between
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.judgement.verdict import Verdict
@@ -219,14 +219,25 @@ def test_a_site_that_does_not_recover_from_the_overload_loses_no_server(monkeypa
     assert (site.lost, capacity.verdict) == ([], Verdict.UNKNOWN) and "had not recovered" in capacity.sentence
 
 
+def test_the_queue_of_a_first_step_that_is_too_high_does_not_lower_the_answer(monkeypatch: pytest.MonkeyPatch) -> None:
+    site, rates = Simulated(monkeypatch), [0.0]
+
+    async def offer_step(offer: Offer, rate: float, seconds: float) -> Step:
+        rates.append(rate)
+        return step(rate, max(rates[-2:]) > 20)
+
+    monkeypatch.setattr(Offer, "step", offer_step)
+    assert 20 / PRECISION <= site.measure().whole.rate <= 20 < rates[1]
+
+
 def test_the_report_draws_each_step_and_escapes_what_the_site_said() -> None:
     cause = Bottleneck("unknown", "requests fail with: <script>", "look")
     whole, reduced = (tuple(search(lambda rate, most=most: rate > most)) for most in (800, 400))
     capacity = Capacity("shop", "2026-12-28T10:00:00", LIMITS, Ramp(whole, cause), Ramp(reduced, cause, "app1"))
-    page = as_html(capacity)
+    page = capacity_page(capacity)
     plot = ElementTree.fromstring(re.search(r"<figure>\s*(<svg.*</svg>)\s*<figcaption", page, re.S)[1])  # noqa: S314
     points = [(float(point.get("cx")[:-1]), point.get("class")) for point in plot.find("g").iter("circle")]
     assert [kind for _, kind in sorted(points)] == sorted("over" if each.broken else "held" for each in whole)
     assert len(list(plot.iter("circle"))) == len(whole) + len(reduced) and "<script>" not in page
-    document = json.loads(json.dumps(as_document(capacity)))["capacity"]
+    document = json.loads(json.dumps(capacity_document(capacity)))["capacity"]
     assert (document["one_lost"]["without"], len(document["all_servers"]["steps"])) == ("app1", len(whole))

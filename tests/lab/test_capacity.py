@@ -13,9 +13,11 @@ import pytest
 
 from colonnade.cli.drill import drill_target
 from colonnade.cli.lab import spec_of
+from colonnade.doctor.diagnose import diagnose
 from colonnade.drill.capacity.run import measure_capacity
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.lab import quota
+from colonnade.remote.fleet import open_fleet
 from tests.lab.conftest import standing
 from tests.lab.sites import LabSite, renamed
 from tests.sites import ROOT
@@ -38,9 +40,11 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 
 
 def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
-    done = site.run("drill", "run", "capacity", "-e", "lab", "-o", "json", timeout=1000)
+    done = site.run("drill", "run", "capacity", "-e", "lab", "-o", "json", check=False, timeout=1000)
     print(done.stderr)
     capacity = json.loads(done.stdout)["capacity"]
+    print(capacity["answer"])
+    assert done.returncode == 0
     whole, reduced = capacity["all_servers"], capacity["one_lost"]
     assert 0 < reduced["rate"] < whole["rate"]
     assert (whole["bottleneck"]["tier"], whole["bottleneck"]["scale"]) == ("app", "colonnade scale all=4")
@@ -48,15 +52,27 @@ def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
     assert site.status()["verdict"] == "serving"
 
 
-def test_doctor_does_not_take_the_drills_load_for_the_peak(site: LabSite) -> None:
+def test_doctor_warns_of_such_a_peak_unless_it_was_the_drills(site: LabSite, monkeypatch: pytest.MonkeyPatch) -> None:
     findings = site.run("doctor", "-e", "lab", check=False).stdout
     assert "week's peak" not in findings and "capacity: cannot be checked" not in findings
 
+    async def problems() -> list[str]:
+        async with open_fleet(site.session.site.servers, site.session.site.access) as fleet:
+            return [finding.problem for finding in await diagnose(site.session.layout(), fleet)]
 
-def test_in_production_the_server_is_drained_and_comes_back(site: LabSite) -> None:
+    # Without the drill's mark its requests are those of visitors.
+    monkeypatch.setattr("colonnade.components.slo.capacity.LOADED_UNTIL", "no_such_metric")
+    assert re.search(r"the week's peak of \d+ .* with one server lost", "\n".join(asyncio.run(problems())))
+
+
+def test_in_production_the_server_is_drained_and_comes_back(site: LabSite, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Rough figures are enough here.
+    monkeypatch.setattr("colonnade.drill.capacity.run.STEP", 3.0)
+    monkeypatch.setattr("colonnade.drill.capacity.ramp.PRECISION", 2.0)
     session, lines = site.session, list[str]()
     target = replace(drill_target(session), lab=None)
     capacity = asyncio.run(measure_capacity(target, session.loaded.listed, 1, lines.append, require_healthy_site))
-    assert capacity.reduced and capacity.reduced.rate and not capacity.error, lines
+    print(*lines, capacity.sentence, sep="\n")
+    assert capacity.reduced and capacity.reduced.rate and not capacity.error
     assert f"{capacity.reduced.without}: it is drained" in lines
     assert site.status()["verdict"] == "serving"

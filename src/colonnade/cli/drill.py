@@ -19,8 +19,9 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
 from colonnade.drill.applicable import is_applicable, is_promised, spares_the_others
 from colonnade.drill.campaign import Run, faults_of, run_all
-from colonnade.drill.capacity import report as capacity_report
 from colonnade.drill.capacity import run as capacity
+from colonnade.drill.capacity.answer import Capacity
+from colonnade.drill.capacity.report import capacity_document, capacity_page
 from colonnade.drill.catalogue import CATALOGUE
 from colonnade.drill.definition import Drill
 from colonnade.drill.error_budget import USUAL
@@ -33,6 +34,7 @@ from colonnade.drill.report.html import as_html
 from colonnade.drill.report.text import as_text
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import Exit, UserError
+from colonnade.html.text import clean
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
 from colonnade.spec.checks.problems import nearest
@@ -107,12 +109,8 @@ def run_drills(
         _require_alone(
             names, {"--runs": runs != 1 or None, "--hold": hold, "--data": data, "--error-budget": error_budget}
         )
-        folder = report or _new_folder(session)
         measured = asyncio.run(capacity.measure_capacity(target, session.loaded.listed, first, log, require))
-        document = capacity_report.as_document(measured)
-        print_json(document) if output == "json" else print(capacity_report.as_text(measured))
-        _write_pages(folder, capacity_report.as_html(measured), document)
-        log(f"report: {folder / 'report.html'}")
+        _report_capacity(measured, report or _new_folder(session), output)
         raise typer.Exit(Exit.OK if measured.verdict is Verdict.PASS else Exit.FAILED)
     drills = [drill if hold is None else drill.held(hold) for drill in selected_drills(names, target)]
     if data is not None:
@@ -197,6 +195,16 @@ def _require_permission(target: DrillTarget, typed: str) -> None:
 def _report_campaign(campaign: Campaign, folder: Path, output: str) -> None:
     _write_report(campaign, folder)
     print_json(as_document(campaign)) if output == "json" else print(as_text(campaign))
+    log(f"report: {folder / 'report.html'}")
+
+
+def _report_capacity(measured: Capacity, folder: Path, output: str) -> None:
+    document = capacity_document(measured)
+    if output == "json":
+        print_json(document)
+    else:
+        print(clean(measured.sentence))
+    _write_pages(folder, capacity_page(measured), document)
     log(f"report: {folder / 'report.html'}")
 
 

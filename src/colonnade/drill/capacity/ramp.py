@@ -109,7 +109,7 @@ def next_rate(steps: Sequence[Step], first: float) -> float | None:
     if len(steps) >= MOST_STEPS:
         return None
     if held is None:
-        return broken[0].rate / 2 if broken[0].rate / 2 >= LOWEST else None
+        return max(LOWEST, broken[0].rate / 2) if broken[0].rate > LOWEST else None
     if not broken:
         return 2 * held.rate
     if broken[0].rate > PRECISION * held.rate:

@@ -1,4 +1,4 @@
-"""The drill's answer as text, as JSON and as a page that draws latency against rate.
+"""The drill's answer as JSON and as a page that draws latency against rate.
 
 The JSON has `version`, `site`, `verdict` and an empty `drills`, as in report/document.py, and `capacity`. Rates are
 requests a second, times are seconds, and shares are between 0 and 1.
@@ -31,11 +31,7 @@ def step_line(step: Step) -> str:
     return f"{step.rate:7,.0f} a second  {times}  {_busiest(step):<16} {_result(step)}"
 
 
-def as_text(capacity: Capacity) -> str:
-    return clean(capacity.sentence)
-
-
-def as_document(capacity: Capacity) -> dict[str, Any]:
+def capacity_document(capacity: Capacity) -> dict[str, Any]:
     limits = capacity.limits
     return {
         "version": VERSION,
@@ -79,7 +75,7 @@ def _step(step: Step) -> dict[str, Any]:
     }
 
 
-def as_html(capacity: Capacity) -> str:
+def capacity_page(capacity: Capacity) -> str:
     page = page_template("capacity.html.j2")
     return clean(page.render(capacity=capacity, plot=_plot(capacity), busiest=_busiest, result=_result))
 

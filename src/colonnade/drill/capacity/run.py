@@ -120,8 +120,10 @@ class _Run:
         while rate := next_rate(steps, first):
             steps.append(step := await offer.step(rate, STEP))
             self.log(f"  {step_line(step)}")
-            if step.broken and (held := highest_held(steps)):
-                await _await_service(offer, held.rate)
+            if step.broken:
+                # Its queue would break the next step too.
+                held = highest_held(steps)
+                await _await_service(offer, held.rate if held else LOWEST)
         if not (broken := broken_above(steps)):
             return Ramp(tuple(steps), None)
         target, top = offer.target, None
