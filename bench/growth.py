@@ -1,4 +1,4 @@
-"""Whether more servers carry more, and what more servers cost `plan`. Each part makes a lab of its own."""
+"""Whether more servers carry more, and what more servers cost `plan`. The parts share a temporary lab."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ import shutil
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 
 from bench.command import Run, best, colonnade
 from bench.lab_site import await_serving, primary_of
 from bench.pgbench import pgbench, through
-from bench.processor_time import computer_ticks
+from bench.processor_time import computer_ticks, used_by_units
 from bench.row import Row, at_least, at_most, skipped
 from colonnade import lab
 from colonnade.cli.common.session import Session, open_session
@@ -28,7 +28,7 @@ from colonnade.model.site import Role
 APP = Path(__file__).with_name("app")
 # Four such servers leave one of two cores to all others and to the load.
 CORES = 0.25
-SECONDS = 20
+SECONDS = 15
 # Queues empty, and a drain reaches every pool.
 SETTLE = 10
 # Four for each of four servers: none waits for work.
@@ -36,29 +36,49 @@ CLIENTS = 16
 QUERY = "SELECT count(*) FROM generate_series(1, 50000)"
 Roles = Mapping[str, Sequence[int]]
 """The numbers of the servers with each role."""
-FOUR_APPS = {"lb": (1, 2), "web": (1, 2), "db": (1, 2, 3), "monitor": (3,), "app": (4, 5, 6, 7)}
-FOUR_REPLICAS = {"lb": (1, 2), "web": (1, 2), "app": (1,), "monitor": (2,), "db": (3, 4, 5, 6, 7)}
+TEN: Roles = {"lb": (1,), "web": (1,), "monitor": (1,), "app": range(2, 6), "db": range(6, 11)}
+# Web servers make the difference: as many app servers would overload two cores.
+THIRTY: Roles = {**TEN, "web": (1, *range(11, 31))}
 
 
-def with_servers(count: int) -> Roles:
-    """Web servers make the difference: as many app servers would overload two cores."""
-    return {"lb": (1, 2), "db": (3, 4, 5), "monitor": (6,), "app": (7, 8), "web": range(9, count + 1)}
+def on_own_lab(parts: Iterable[Callable[[Path], Iterable[Row]]]) -> Iterator[Row]:
+    if os.geteuid() != 0:
+        yield skipped("a lab of ten servers", "the lab needs root")
+        return
+    with tempfile.TemporaryDirectory(prefix="colonnade-bench-") as folder:
+        shutil.copytree(APP, folder, ignore=shutil.ignore_patterns(".*", "*.toml", "*.age"), dirs_exist_ok=True)
+        spec = Path(folder, "colonnade.toml")
+        try:
+            _up(spec, TEN)
+            for part in parts:
+                yield from part(spec)
+        except UserError as error:
+            yield _failed("a lab of ten servers", error)
+        finally:
+            colonnade("lab", "down", "-f", str(spec))
 
 
-def app_servers(_: Path) -> Iterable[Row]:
-    yield from _guarded(
-        "four app servers against one", lambda name: _four_to_one(name, FOUR_APPS, Role.APP, pages, 3.6)
-    )
+def app_servers(spec: Path) -> Iterable[Row]:
+    return _four_to_one("four app servers against one", spec, Role.APP, pages, 3.6)
 
 
-def replicas(_: Path) -> Iterable[Row]:
-    yield from _guarded(
-        "four replicas against one", lambda name: _four_to_one(name, FOUR_REPLICAS, Role.DB, reads, 3.4)
-    )
+def replicas(spec: Path) -> Iterable[Row]:
+    return _four_to_one("four replicas against one", spec, Role.DB, reads, 3.4)
 
 
-def plans(_: Path) -> Iterable[Row]:
-    yield from _guarded("`plan` of 30 servers against 10", _thirty_to_ten)
+def plans(spec: Path) -> Iterable[Row]:
+    """Leaves the lab with thirty servers."""
+    name = "`plan` of 30 servers against 10"
+    try:
+        ten = _plan(spec)
+        yield Row("`plan` of 10 servers", f"{ten.seconds:.2f} s, {ten.cpu:.2f} s of processor")
+        _up(spec, THIRTY)
+        thirty = _plan(spec)
+    except UserError as error:
+        yield _failed(name, error)
+        return
+    remark = f"{thirty.seconds:.2f} s, {thirty.cpu:.2f} s of processor"
+    yield at_most(name, thirty.seconds / ten.seconds, 3, "times", remark=remark)
 
 
 def pages(session: Session) -> float:
@@ -89,34 +109,48 @@ def reads(session: Session) -> float:
     return pgbench(session, through(session, suffix="_replica"), options, QUERY)
 
 
-def _four_to_one(name: str, roles: Roles, role: Role, rate: Callable[[Session], float], aim: float) -> Iterator[Row]:
+def _four_to_one(name: str, spec: Path, role: Role, load: Callable[[Session], float], aim: float) -> Iterator[Row]:
     """The same site both times: three of the four are drained."""
-    with _own_lab() as spec:
-        session = _up(spec, roles)
+    session, site = open_session(spec, "lab"), ("-f", str(spec), "-e", "lab")
+    try:
+        _require_serving(spec)
+        members = [server.name for server in session.site.with_role(role)]
         primary = primary_of(session)
-        four = [server.name for server in session.site.with_role(role) if server.name != primary]
-        lab.limit_cores(spec_of(session), four, CORES)
-        time.sleep(SETTLE)
-        before = computer_ticks()
-        of_four = rate(session)
-        busy = computer_ticks().busy_since(before)
-        for server in four[1:]:
-            _require(colonnade("drain", server, "-f", str(spec), "-e", "lab"))
-        time.sleep(SETTLE)
-        of_one = rate(session)
-    remark = f"{of_four:.0f} to {of_one:.0f} a second; this computer {busy:.0f} % busy"
-    yield at_least(name, of_four / of_one, aim, "times", remark=remark)
+        four = [server for server in members if server != primary]
+        with ExitStack() as stack:
+            stack.callback(lab.limit_cores, spec_of(session), four, None)
+            lab.limit_cores(spec_of(session), four, CORES)
+            of_four, four_used = _measure(session, load, members)
+            for server in four[1:]:
+                stack.callback(colonnade, "undrain", server, *site)
+                _require(colonnade("drain", server, *site))
+            time.sleep(SETTLE)
+            of_one, one_used = _measure(session, load, members)
+    except UserError as error:
+        yield _failed(name, error)
+        return
+    yield at_least(name, of_four / of_one, aim, "times", remark=f"{of_four:.0f} to {of_one:.0f} a second")
+    yield Row("  cores with four", four_used)
+    yield Row("  cores with one", one_used)
 
 
-def _thirty_to_ten(name: str) -> Iterator[Row]:
-    runs = []
-    with _own_lab() as spec:
-        for count in (10, 30):
-            _up(spec, with_servers(count))
-            runs.append(_require(best(lambda: colonnade("plan", "--exit-code", "-f", str(spec), "-e", "lab"))))
-    ten, thirty = runs
-    remark = f"{thirty.seconds:.2f} s to {ten.seconds:.2f} s; processor {thirty.cpu:.2f} s to {ten.cpu:.2f} s"
-    yield at_most(name, thirty.seconds / ten.seconds, 3, "times", remark=remark)
+def _measure(session: Session, load: Callable[[Session], float], servers: Iterable[str]) -> tuple[float, str]:
+    """The rate, and as text who did the work: a ratio says nothing if the computer was the limit."""
+    machines = [spec_of(session).named(server) for server in servers]
+    before = [used_by_units((machine,)).total() for machine in machines]
+    ticks, began = computer_ticks(), time.monotonic()
+    rate = load(session)
+    busy, microseconds = computer_ticks().busy_since(ticks), 1e6 * (time.monotonic() - began)
+    cores = (
+        f"{machine.name} {(used_by_units((machine,)).total() - used) / microseconds:.2f}"
+        for machine, used in zip(machines, before, strict=True)
+    )
+    return rate, f"{', '.join(cores)}; this computer {busy:.0f} % busy"
+
+
+def _plan(spec: Path) -> Run:
+    _require_serving(spec)
+    return _require(best(lambda: colonnade("plan", "--exit-code", "-f", str(spec), "-e", "lab"), 3))
 
 
 def spec_text(roles: Roles) -> str:
@@ -129,34 +163,23 @@ def spec_text(roles: Roles) -> str:
     return text.replace('name = "bench"', 'name = "growth"').replace("[apps.web]\n", "[apps.web]\nworkers = 1\n")
 
 
-@contextmanager
-def _own_lab() -> Iterator[Path]:
-    """The path for its spec."""
-    with tempfile.TemporaryDirectory(prefix="colonnade-bench-") as folder:
-        shutil.copytree(APP, folder, ignore=shutil.ignore_patterns(".*", "*.toml", "*.age"), dirs_exist_ok=True)
-        spec = Path(folder, "colonnade.toml")
-        try:
-            yield spec
-        finally:
-            colonnade("lab", "down", "-f", str(spec))
-
-
-def _up(spec: Path, roles: Roles) -> Session:
+def _up(spec: Path, roles: Roles) -> None:
     spec.write_text(spec_text(roles))
     _require(colonnade("lab", "up", "-f", str(spec)))
+    _require_serving(spec)
+
+
+def _require_serving(spec: Path) -> None:
     if not await_serving(spec):
-        raise UserError("growth", "the site does not serve")
-    return open_session(spec, "lab")
+        status = colonnade("status", "-f", str(spec), "-e", "lab").output
+        raise UserError("growth", "the site is not healthy", detail=status)
 
 
 def _require(run: Run) -> Run:
     if run.code:
-        raise UserError("growth", " ".join((run.errors or run.output).strip().split("\n")[-2:]))
+        raise UserError("growth", " ".join((run.errors or run.output).strip().split("\n")[-4:]))
     return run
 
 
-def _guarded(name: str, part: Callable[[str], Iterable[Row]]) -> Iterator[Row]:
-    try:
-        yield from part(name) if os.geteuid() == 0 else [skipped(name, "the lab needs root")]
-    except UserError as error:
-        yield skipped(name, f"{error.problem} {error.detail.strip()}")
+def _failed(name: str, error: UserError) -> Row:
+    return Row(name, f"failed: {error.problem} {error.detail.strip()}", ok=False)

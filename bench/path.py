@@ -139,6 +139,6 @@ def _make(session: Session, stream: Stream, port: int) -> None:
     command = [sys.executable, "-m", "colonnade.drill.load"]
     lines = subprocess.run(command, input=load_line(load), stdout=subprocess.PIPE, check=True).stdout.splitlines()
     read = [read_line(line) for line in lines]
-    failed = sum(not isinstance(each, Summary) and each.result.value != "ok" for each in read)
-    if failed:
-        raise UserError("path", f"{failed} requests for {stream.path} at port {port} failed", "see colonnade status")
+    if failed := [each.detail for each in read if not isinstance(each, Summary) and each.result.value != "ok"]:
+        problem = f"{len(failed)} requests for {stream.path} at port {port} failed, the first with: {failed[0]}"
+        raise UserError("path", problem, "see colonnade status")

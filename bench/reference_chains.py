@@ -17,7 +17,10 @@ from colonnade.lab import nspawn
 from colonnade.model.app import App
 from colonnade.model.site import Role
 
-DIRECT_PORT, CHECKED_PORT, CADDY_PORT = 8444, 8447, 8448
+DIRECT_PORT, CHECKED_PORT, CADDY_PORT = 8451, 8452, 8453
+# One server may have both HAProxy and nginx.
+NGINX_PORTS = {DIRECT_PORT: 8454, CHECKED_PORT: 8455}
+PORTS = " ".join(map(str, (*NGINX_PORTS, *NGINX_PORTS.values(), CADDY_PORT)))
 HAPROXY = """global
     maxconn 4000
     max-spread-checks 10ms
@@ -99,7 +102,7 @@ mkdir -p /run/bench
 cat >/run/bench/{{name}}.cfg <<'END'
 {{config}}END
 for chain in input output; do
-    for port in {DIRECT_PORT} {CHECKED_PORT} {CADDY_PORT}; do
+    for port in {PORTS}; do
         nft insert rule inet colonnade $chain tcp dport $port accept
     done
 done
@@ -138,8 +141,8 @@ def reference_chains(session: Session, app: App) -> Iterator[None]:
 
 def _edge(web_servers: list[str]) -> str:
     return HAPROXY + "".join(
-        EDGE.format(port=port, servers=_server_lines([f"{address}:{port}" for address in web_servers]))
-        for port in (DIRECT_PORT, CHECKED_PORT)
+        EDGE.format(port=port, servers=_server_lines([f"{address}:{behind}" for address in web_servers]))
+        for port, behind in NGINX_PORTS.items()
     )
 
 
@@ -153,7 +156,7 @@ def _server_lines(servers: list[str]) -> str:
 
 def _nginx(app: App, workers: list[str]) -> str:
     upstream = " ".join(f"server {address} max_fails=1 fail_timeout=1h;" for address in workers)
-    direct = NGINX_SERVER.format(port=DIRECT_PORT, app=app.name, scheme="https", upstream=upstream)
+    direct = NGINX_SERVER.format(port=NGINX_PORTS[DIRECT_PORT], app=app.name, scheme="https", upstream=upstream)
     socket = "server unix:/run/bench/app.sock;"
-    checked = NGINX_SERVER.format(port=CHECKED_PORT, app=app.name, scheme="http", upstream=socket)
+    checked = NGINX_SERVER.format(port=NGINX_PORTS[CHECKED_PORT], app=app.name, scheme="http", upstream=socket)
     return NGINX.format(servers=direct + checked)

@@ -74,6 +74,8 @@ def _open_all(session: Session, count: int, opened: list[ssl.SSLSocket]) -> str:
                 connection.sendall(UPGRADE.format(path=app.drill.socket, host=host).encode())
                 status = connection.recv(4096).partition(b"\r\n")[0].decode()
                 opened.append(connection) if " 101" in status else refusals.append(status or "closed")
+            except TimeoutError:
+                refusals.append(f"no answer in {PATIENCE:.0f} s")
             except OSError as error:
                 refusals.append(str(error))
 

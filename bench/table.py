@@ -76,13 +76,10 @@ PARTS: dict[str, Part] = {
     "pgbench": pgbench.compared,
     "sockets": sockets.held,
 }
-# Only when they are named: the first is a part of `path`, the others make labs of their own.
-NAMED: dict[str, Part] = {
-    "proxies": path.smallest,
-    "apps": growth.app_servers,
-    "replicas": growth.replicas,
-    "plans": growth.plans,
-}
+# Only when they are named. They need the lab of growth.py, which the last one enlarges.
+GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replicas, "plans": growth.plans}
+# Only when it is named: it is a part of `path`.
+NAMED: dict[str, Part] = {"proxies": path.smallest, **GROWTH}
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {
     "deploy": deploy.deployed,
@@ -107,6 +104,8 @@ def main() -> int:
     chosen += [part for name, part in PARTS.items() if not args.parts or name in args.parts]
     chosen += [under(part, args.rate) for name, part in LOADED.items() if not args.parts or name in args.parts]
     chosen += [part for name, part in NAMED.items() if name in args.parts]
+    if GROWTH.keys() & args.parts:
+        return show(growth.on_own_lab(chosen))
     return show(row for part in chosen for row in part(spec))
 
 

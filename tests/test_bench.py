@@ -11,14 +11,14 @@ import pytest
 from bench.deploy import first_module
 from bench.failover_table import Failover, append, free_numbers, read_table, summary
 from bench.failovers import TABLE
-from bench.growth import APP, FOUR_APPS, FOUR_REPLICAS, Roles, spec_text, with_servers
+from bench.growth import APP, TEN, THIRTY, Roles, spec_text
 from bench.random_failures import random_failure
 
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.site import Role
 from colonnade.spec import load
-from tests.sites import ROOT, designed, example
+from tests.sites import ROOT, design_of, designed, example
 
 
 def test_the_changed_file_is_in_the_bundle_and_in_the_image() -> None:
@@ -73,9 +73,10 @@ def test_the_table_has_what_its_numbers_stand_for() -> None:
         assert failover.faults.startswith(f"{step.component} {step.fault} {step.duration} s")
 
 
-@pytest.mark.parametrize("roles", [FOUR_APPS, FOUR_REPLICAS, with_servers(10), with_servers(30)])
-def test_the_sites_that_benchmarks_make_are_valid(roles: Roles, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("roles", "count"), [(TEN, 10), (THIRTY, 30)])
+def test_the_sites_that_benchmarks_make_are_valid(roles: Roles, count: int, tmp_path: Path) -> None:
     spec = shutil.copytree(APP, tmp_path / "app") / "colonnade.toml"
     spec.write_text(spec_text(roles))
     site = load(spec).site
+    assert len(design_of(site).servers) == count
     assert {role: len(site.with_role(Role(role))) for role in roles} == {role: len(roles[role]) for role in roles}
