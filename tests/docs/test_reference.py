@@ -27,7 +27,7 @@ JSON_SOURCES = {
     "trace": ["cli/trace.py"],
     "backup list": ["cli/backup.py"],
     "lab ps": ["cli/lab.py"],
-    "drill run": ["drill/report/document.py"],
+    "drill run": ["drill/report/document.py", "drill/capacity/report.py"],
 }
 
 

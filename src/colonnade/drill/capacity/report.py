@@ -86,9 +86,11 @@ def _busiest(step: Step) -> str:
 
 
 def _result(step: Step) -> str:
-    if step.broken and step.generator:
+    if not step.broken:
+        return "held"
+    if step.generator:
         return "generator too slow"
-    return {"": "held", "latency": "too slow", "errors": f"{sum(step.failures.values())} failed"}[step.broken]
+    return "too slow" if step.broken == "latency" else f"{sum(step.failures.values())} failed"
 
 
 def _plot(capacity: Capacity) -> Markup:
