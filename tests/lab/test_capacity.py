@@ -23,7 +23,8 @@ from tests.lab.sites import LabSite, renamed
 from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
-CORES = 0.4
+# The three leave one of two cores to the load.
+CORES = 0.3
 SERVERS = 'all = { a = "10.0.0.11", b = "10.0.0.12", c = "10.0.0.13" }'
 
 

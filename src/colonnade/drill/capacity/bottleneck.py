@@ -46,7 +46,7 @@ class Evidence:
     listed: Mapping[str, Sequence[str]]
     """Servers by the role under which the spec lists them."""
     step: Step
-    top: Top | None
+    top: Top
     primary: str | None
     in_lab: bool
 
@@ -178,4 +178,4 @@ def _busiest_first(evidence: Evidence) -> list[tuple[str, Usage]]:
 
 
 def _table(evidence: Evidence, name: str) -> Mapping[str, Mapping[str, float]]:
-    return evidence.top.load.get(name, {}) if evidence.top else {}
+    return evidence.top.load.get(name, {})

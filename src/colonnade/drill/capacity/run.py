@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter, time
@@ -126,9 +126,8 @@ class _Run:
                 await _await_service(offer, held.rate if held else LOWEST)
         if not (broken := broken_above(steps)):
             return Ramp(tuple(steps), None)
-        target, top = offer.target, None
-        with suppress(UserError):
-            top = await read_top(target.layout, offer.fleet, since)
+        target = offer.target
+        top = await read_top(target.layout, offer.fleet, since)
         databases = offer.fleet.reached(target.site.with_role(Role.DB))
         primary = server_with_role(await run_probes(target.layout, offer.fleet, databases, ("patroni",)), ("primary",))
         evidence = (
