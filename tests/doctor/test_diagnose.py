@@ -39,6 +39,7 @@ class Servers:
         self.series: dict[str, list[tuple[dict[str, str], list[Any]]]] = {
             "node_filesystem": disks,
             "colonnade_backup": [({}, [[now, str(now)]])],
+            "or vector(0)": [({}, [[now, "0"]])],
         }
         """By a part of the question to Prometheus: labels and values."""
         self.monitor_answers = True
@@ -128,7 +129,7 @@ def test_a_lost_server_and_silent_monitors_are_findings(servers: Servers) -> Non
 
 
 def test_monitors_without_numbers_are_a_finding(servers: Servers) -> None:
-    servers.series = {"colonnade_backup": [], "node_filesystem": servers.series["node_filesystem"][1:]}
+    servers.series |= {"colonnade_backup": [], "node_filesystem": servers.series["node_filesystem"][1:]}
     first = next(iter(DESIGN.servers))
     assert {(finding.server, finding.problem) for finding in diagnosed()} == {
         (first, "disks: cannot be checked: the monitors have no metrics"),
