@@ -56,6 +56,7 @@ def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
         (below / "static/own.css").write_text("p {}")
         site.spec.write_text(site.spec.read_text() + OFTEN + BELOW)
         site.run("apply", "-e", "lab", "--yes")
+        site.run("deploy", "--app", "below", "-e", "lab")
         yield site
 
 
@@ -78,7 +79,6 @@ def test_each_name_leads_to_its_app(pair: LabSite) -> None:
 
 
 def test_a_path_leads_to_its_app_and_a_release_is_proved_and_warmed_there(pair: LabSite) -> None:
-    pair.run("deploy", "--app", "below", "-e", "lab")
     assert [asked(pair, WEB, path)[2] for path in ("/below", "/below/of/it")] == ["/below", "/below/of/it"]
     assert asked(pair, WEB, "/below/static/own.css")[2] == "p {}"
     # Beside it is the app of the whole domain, which has no such page.
