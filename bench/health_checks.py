@@ -32,7 +32,7 @@ SITES: tuple[Tiers, ...] = (
     },
     TIERS,
 )
-# A second, for each server of the site: at 0.2 ms each, 2 % of a processor. docs/design/health-checks.md
+# A second, for each server of the site: at 0.2 ms each, 2 % of a processor. docs/design/request-path.md
 LIMIT = 100
 BACKEND = re.compile(r"^backend app-.*?(?=^\S|\Z)", re.MULTILINE | re.DOTALL)
 CHECKED = re.compile(r"^    server .* check ", re.MULTILINE)

@@ -1,4 +1,4 @@
-"""One read through the read barrier, among commits, replication and failovers: docs/design/consistent-reads.md.
+"""One read through the read barrier, among commits, replication and failovers: docs/design/connections.md.
 
 The model takes for granted what the one in cluster.py shows: a promoted replica has every acknowledged commit, and the
 former primary gets no more commits acknowledged. That primary may answer for any time afterwards, and its replicas may

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -I
 # managed by colonnade: change colonnade.toml and apply, not this file
-"""Tells app servers how far this server's PostgreSQL is: docs/design/consistent-reads.md.
+"""Tells app servers how far this server's PostgreSQL is, for consistent reads.
 
 Each byte from a client is a question. The answer is a line: `primary TIMELINE FLUSHED_LSN`,
 `replica TIMELINE REPLAYED_LSN` or `unknown`. It is never older than its question.
