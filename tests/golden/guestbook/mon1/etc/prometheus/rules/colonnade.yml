@@ -348,7 +348,7 @@ groups:
         - Power it on, or repair its network. It rejoins by itself.
 
         - If it is lost for good, give `colonnade.toml` a server with a new name and address in its place. Then run `colonnade
-        plan` and `colonnade apply --reachable`.
+        plan` and `colonnade apply`.
 
         - Before you stop another server, look at `can lose` of its tiers. At 0 the next failure is an outage.'
   - alert: TargetDown
@@ -599,7 +599,9 @@ groups:
 
         - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
 
-        - If servers do not come back, or none leads, run `colonnade recover`. It says what may be lost, and asks: see Disasters.'
+        - If all are back and none leads, run `colonnade recover`. It says what may be lost, and asks.
+
+        - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
   - alert: TwoPrimaries
     expr: sum(patroni_primary) > 1
     for: 20s
