@@ -23,9 +23,9 @@ SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "i
         ("APP_DEBUG", "yes", "no"),
         ("PUSH_TOKEN", "", ""),
         ("USE_TOKENS", "true", "true"),
-        ("SHIPPING_BASE_URL", "https://ship.example.org", "https://ship.example.org"),
+        ("SHIPPING_BASE_URL", "https://ship.post.test", "https://ship.post.test"),
         ("BASE_URL", "http://localhost:3000", "https://${DOMAIN}"),
-        ("STATS_DB_HOST", "stats.example.org", "stats.example.org"),
+        ("STATS_DB_HOST", "stats.post.test", "stats.post.test"),
         ("THEME", "index", "index"),
         ("PATTERN", "$${user}", "$${user}"),
     ],
@@ -80,7 +80,7 @@ if os.getenv("USE_LDAP"):
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
     assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
     assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
-    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review"}
+    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review", "optional variables": "review"}
 
 
 def test_two_files_that_disagree(tmp_path: Path) -> None:

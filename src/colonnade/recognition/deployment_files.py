@@ -27,7 +27,7 @@ READERS: dict[str, Reader] = {
 }
 """By the path from the project's folder. Where two files disagree, the earlier one counts."""
 OTHERS = re.compile(
-    r"(.*/)?((docker-)?compose[^/]*\.ya?ml|([^/]*\.)?(Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
+    r"(.*/)?((docker-)?compose[^/]*\.ya?ml|([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
     r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
     r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab|[^/]*\.(cron|service|timer)"
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
@@ -42,7 +42,9 @@ def deployment_files(root: Path) -> list[PurePosixPath]:
     files = list[PurePosixPath]()
     for folder, folders, names in islice(os.walk(root), MOST_FOLDERS):
         relative = PurePosixPath(Path(folder).relative_to(root))
-        skipped = (*SKIPPED, "vendor", "deps") if len(relative.parts) < DEEPEST else tuple(folders)
+        # Maven's modules have theirs in src/main/docker.
+        deeper = tuple(name for name in folders if (relative.name, name) != ("main", "docker"))
+        skipped = (*SKIPPED, "vendor", "deps") if len(relative.parts) < DEEPEST else deeper
         folders[:] = [n for n in folders if n not in skipped and n[0] != "." and not is_environment(Path(folder, n))]
         files += [relative / name for name in names if known.fullmatch(str(relative / name))]
     return sorted(files, key=lambda file: (bool(FOR_DEVELOPERS.search(str(file))), len(file.parts), file))

@@ -8,12 +8,14 @@ from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
 from colonnade.recognition import health
-from colonnade.recognition.django_files import Settings, add_media, review_settings
+from colonnade.recognition.account import Risk
+from colonnade.recognition.django_files import Settings, add_media, ask_about_subdomains, review_settings
 from colonnade.recognition.django_settings import DATABASE, site_settings
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension
 from colonnade.recognition.settings_modules import (
     SETTINGS,
+    settings_beside,
     settings_chain,
     settings_for_servers,
     settings_module,
@@ -34,7 +36,8 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     # There Python imports from, with or without __init__.py in the packages.
     project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
     entry = _entry(project_modules)
-    settings = settings_module(entry) or settings_module(manage)
+    stated = settings_module(entry) or settings_module(manage)
+    settings = stated or (settings_beside(entry, project_modules) if entry and manage else None)
     if entry is None or settings is None:
         return None
     settings = settings_for_servers(settings, project_modules)
@@ -42,10 +45,14 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
     web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
     app.put(web, kind, f"{entry.name}:application")
+    if not stated:
+        question = f"no file sets it, so {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
+        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
     chain = settings_chain(folder, settings)
     own = Settings(root, chain)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
+    ask_about_subdomains(app, own, project_modules)
     pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
     return app

@@ -19,6 +19,8 @@ from colonnade.recognition.variables import literal
 REPLACED = ("MEDIA_ROOT", "STATIC_ROOT", "STATIC_URL", "SECRET_KEY", "DEBUG")
 """By the settings for the site, after the project's have run."""
 LOGIN = re.compile(r"(login|permission|staff_member)_required|(Login|Permission)RequiredMixin|IsAuthenticated")
+SUBDOMAINS = re.compile(r"\.(?!localhost|heroku|onrender|fly\.|vercel)[\w.-]*")
+"""Django's `.example.com`. Providers' names, such as `.herokuapp.com`, have the same form."""
 GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
 
 
@@ -81,8 +83,9 @@ def _has_route_below(module: Module, url: str) -> bool:
 
 
 def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
-    """An ImageField is mostly for everybody. A FileField of an app with logins may hold a contract."""
-    has_documents = any(name_of(call.func).endswith("models.FileField") for module in modules for call in module.calls)
+    """In an app with logins, a file may be a contract, and an image a private photo."""
+    fields = ("models.FileField", "models.ImageField")
+    has_documents = any(name_of(call.func).endswith(fields) for module in modules for call in module.calls)
     names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
     return has_documents and any(LOGIN.fullmatch(name) for name in names)
 
@@ -115,6 +118,19 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
         for name in _missing_imports(module):
             entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
             entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)
+
+
+def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
+    """The settings for the site allow one host name."""
+    hosts = texts_in(settings.values["ALLOWED_HOSTS"]) if "ALLOWED_HOSTS" in settings.values else ()
+    if any(map(SUBDOMAINS.fullmatch, hosts)) or ("*" in hosts and any(map(_reads_subdomain, modules))):
+        question = "it has subdomains, and the site one name. Does the app need them? Allow them, and add them to host"
+        app.account.declare("setting", "ALLOWED_HOSTS", settings.source("ALLOWED_HOSTS")).ask(question, Risk.FAILURE)
+
+
+def _reads_subdomain(module: Module) -> bool:
+    names = (name_of(node) for node in ast.walk(module.tree) if isinstance(node, ast.Name | ast.Attribute))
+    return any(re.search(r"(?i)subdomain|^(ROOT_HOSTCONF|TENANT_MODEL)$", name) for name in names)
 
 
 def _source(settings: Settings, module: Module) -> str:

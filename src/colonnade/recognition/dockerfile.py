@@ -21,6 +21,8 @@ MANIFESTS = ("package.json", "go.mod", "Gemfile", "composer.json", "mix.exs", "C
 PAGE = re.compile(r"https?://[^/\s'\"]+(/[A-Za-z0-9/_.-]+)")
 OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
+INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
+"""Entry points that run their arguments."""
 APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
 Stage = list[tuple[str, str]]
 """Instructions with their arguments, after those of the stage that it is built on."""
@@ -62,15 +64,8 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         _add_owned(app, folder, source)
     _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
     add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
-    start = "" if "command" in app.keys else default_command(app, root)
-    if DESTRUCTIVE.search(start.lower()):
-        question = f"`{start}` may change or delete data each time a worker starts. Is it safe? If not, set command"
-        entry = app.account.declare("process", "CMD", source)
-        entry.ask(question, Risk.DESTRUCTIVE)
-    else:
-        ask_about_migration(app, "CMD", start, source)
-    if "entrypoint" not in app.image:
-        _review_entry_point(app, root, _words(" ".join(arguments("ENTRYPOINT")[-1:])), source)
+    review_start(app, root, source)
+    start = default_command(app, root)
     reads_port = "PORT" in values or re.search(r"PORT|rails server|puma", app.keys.get("command", start))
     if not reads_port and not any(entry.kind == "port" and "mail" not in entry.name for entry in app.account.entries):
         app.account.declare("port", "of the app", source).ask(
@@ -87,26 +82,55 @@ def _values(stage: Stage) -> dict[str, str]:
     return values
 
 
-def _review_entry_point(app: FoundApp, root: Path, words: str, source: str) -> None:
-    """Every command of the spec starts through it."""
+def review_start(app: FoundApp, root: Path, source: str) -> None:
+    """What the CMD and the ENTRYPOINT of this Dockerfile run each time a worker starts."""
+    instructions = dict(_stage(app, root, source))
+    command, entry_point = (_words(instructions.get(name, "")) for name in ("CMD", "ENTRYPOINT"))
+    if "command" not in app.keys:
+        _review_steps(app, "CMD", f"{command}\n{_script(app, root, command)}", source)
+    if "entrypoint" in app.image:
+        return
+    script = _script(app, root, entry_point)
+    _review_steps(app, "ENTRYPOINT", script, source)
+    # Every command of the spec starts through it.
+    takes_commands = re.search(r"\$\{?[@*1]", f"{script} {entry_point}") or INIT.fullmatch(entry_point)
+    if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
+        question = f'`{entry_point}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
+        app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
+
+
+def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
+    """For a published image. The commands of its compose file are known to start through its entry point."""
+    used = (entry for entry in app.account.entries if entry.state == "used" and entry.source != compose_file)
+    entry = next((entry for entry in used if re.match(r"command|migrate|processes\.|jobs\.", entry.detail)), None)
+    if entry and "entrypoint" not in app.image:
+        question = 'the image gives it each command as arguments. Does it run just them? If not, set entrypoint = ""'
+        app.account.declare("setting", "ENTRYPOINT", entry.source).ask(question, Risk.FAILURE)
+
+
+def _review_steps(app: FoundApp, name: str, script: str, source: str) -> None:
+    if step := next((line.strip() for line in script.splitlines() if DESTRUCTIVE.search(line.lower())), None):
+        key = "command" if name == "CMD" else "entrypoint"
+        question = f"`{step}` may change or delete data each time a worker starts. Is it safe? If not, set {key}"
+        app.account.declare("process", name, source).ask(question, Risk.DESTRUCTIVE)
+    ask_about_migration(app, name, script, source)
+
+
+def _script(app: FoundApp, root: Path, words: str) -> str:
+    """The project's shell script that a command starts, without comments and messages."""
     names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint", word)]
     paths = (
         path for name in names for depth in range(3) for path in (root / app.path).glob("*/" * depth + escape(name))
     )
-    script = re.sub(r"(?m)^\s*#.*", "", next(map(read_text, paths), ""))
-    ask_about_migration(app, "ENTRYPOINT", script, source)
-    takes_commands = not words or re.search(r"\$\{?[@*1]|\btini|dumb-init|\bexec$", f"{script} {words}")
-    if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
-        question = f'`{words}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
-        app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
+    return re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;\n]*$)", "", next(map(read_text, paths), ""))
 
 
 def _words(argument: str) -> str:
     return " ".join(re.findall(r'[^\s",\[\]]+', argument))
 
 
-def _stage(app: FoundApp, root: Path) -> Stage:
-    stages = read_stages(read_text(root / app.path / str(app.image.get("dockerfile", ""))))
+def _stage(app: FoundApp, root: Path, source: str | None = None) -> Stage:
+    stages = read_stages(read_text(root / (source or Path(app.path, str(app.image.get("dockerfile", ""))))))
     return stages.get(str(app.image.get("target")).lower()) or next(reversed(stages.values()), [])
 
 

@@ -14,6 +14,7 @@ from colonnade.recognition.site_values import (
     DEBUG,
     LOCAL,
     OFF,
+    SECOND_DATABASE,
     by_name,
     by_url,
     is_external,
@@ -30,9 +31,12 @@ ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]")
 OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
 WITHOUT_TLS = re.compile(
     r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
-    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|(FORCE|ASSUME|USE)_(SSL|HTTPS)=(false|0)|(PROTOCOL|SCHEME)=http)"
+    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS)=(false|0)"
+    r"|(PROTOCOL|SCHEME)=http)"
 )
-PLACEHOLDER = re.compile(r"(?i)\bexample\.com|your-?domain|change[_-]?me")
+PLACEHOLDER = re.compile(r"(?i)\bexample\.(com|org|net)|(your|my)-?(domain|provider)|change[_-]?me")
+MAIL_HOST = re.compile(r"\w*(?:SMTP|MAIL)_(?:HOST|SERVER)")
+UNSET = "it has no value, and a question names it"
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
 
@@ -98,7 +102,11 @@ def _role(app: FoundApp, variable: Variable, prefixes: Collection[str]) -> str |
 def _connections(app: FoundApp, variables: Sequence[Variable], prefixes: Collection[str]) -> dict[str, str]:
     """The role of the service that each group of variables, such as `DB_*`, connects to."""
     roles = ((part_of(variable.name), _role(app, variable, prefixes)) for variable in variables)
-    return {prefix: role for (prefix, part), role in roles if role and part == "HOST"}
+    return {
+        prefix.removesuffix("URL"): role
+        for (prefix, part), role in roles
+        if role and (part == "HOST" or (role == EXTERNAL and prefix.endswith("URL")))
+    }
 
 
 def _decide(
@@ -113,6 +121,8 @@ def _decide(
         if part in ("HOST", "") and variable.required:
             question = "it names a service outside of the site. Is its port in [firewall] egress?"
             app.account.declare("port", f"of {name}", variable.source).ask(question, Risk.FAILURE)
+    elif SECOND_DATABASE.match(name.upper()):
+        _ask_about_second(app, entry, variable)
     elif DEBUG.fullmatch(name) and not variable.required and value not in OFF:
         entry.leave_out("it is off by default")
     elif site_value is None and variable.required and _is_left_out(app, variable, role, prefixes):
@@ -121,6 +131,14 @@ def _decide(
         _use_site_value(app, entry, variable, site_value)
     else:
         _copy(app, entry, variable)
+
+
+def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
+    """With the site's values, tests or an import would write to the production database."""
+    if variable.required:
+        _leave_open(app, entry, variable, "it names another database than the app's own. What is its value?")
+    else:
+        entry.leave_out("it names another database than the app's own")
 
 
 def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
@@ -194,7 +212,7 @@ def _keep_default(entry: Entry, variable: Variable) -> None:
     elif "SECRET" in variable.name.upper() and variable.value:
         entry.ask("its default is in the source, so it is no secret. Add it to secrets if the app uses it")
     else:
-        entry.leave_out("the app has a default")
+        entry.leave_out("the app has a default" if variable.has_default else UNSET)
 
 
 def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) -> None:
@@ -204,6 +222,18 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
     else:
         app.env[variable.name] = ""
         entry.ask(f"{question} It is empty in env", Risk.FAILURE)
+
+
+def ask_about_unset(app: FoundApp) -> None:
+    """Variables that the app reads without a default, and the port of a mail server that no file names."""
+    asked = {entry.name for entry in app.account.questions}
+    if names := [entry.name for entry in app.account.entries if entry.detail == UNSET and entry.name not in asked]:
+        question = f"no file has a value for {', '.join(names)}. Which does the site need in env or secrets?"
+        app.account.declare("setting", "optional variables", "the source").ask(question)
+    host = next((entry for entry in app.account.entries if MAIL_HOST.fullmatch(entry.name)), None)
+    if host and host.name in app.env and not app.egress:
+        question = "the firewall blocks it. Which port does the mail server have? Add it to [firewall] egress"
+        app.account.declare("port", "for mail", host.source).ask(question, Risk.FAILURE)
 
 
 def ask_for_missing_parts(app: FoundApp) -> None:

@@ -34,7 +34,7 @@ class Mounts:
     def _calls(self) -> list[tuple[Module, ast.Call, Origin, Origin]]:
         """Each mounting, with what is mounted and where."""
         return [
-            (module, call, origin(module, name_of(call.args[0])), origin(module, name_of(call.func).rpartition(".")[0]))
+            (module, call, origin(module, _mounted(call)), origin(module, name_of(call.func).rpartition(".")[0]))
             for module in self._modules
             for call in module.calls
             if name_of(call.func).rpartition(".")[2] in MOUNTING and call.args
@@ -68,7 +68,18 @@ class Mounts:
                     yield from (origin(module, name_of(handler)) for handler in handlers.elts)
 
 
+def _is_mount(call: ast.Call) -> bool:
+    """Starlette's `mount(path, app)`."""
+    return name_of(call.func).endswith(".mount") and argument(call, 1, "app") is not None
+
+
+def _mounted(call: ast.Call) -> str:
+    return name_of(argument(call, 1, "app") if _is_mount(call) else call.args[0])
+
+
 def _prefix(call: ast.Call) -> bool:
+    if _is_mount(call):
+        return text_of(argument(call, 0, "path")) not in ("", "/")
     return any(argument(call, 99, name) is not None for name in PREFIXES)
 
 

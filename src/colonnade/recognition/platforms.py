@@ -59,6 +59,8 @@ def read_fly(app: FoundApp, root: Path, source: str) -> None:
         for check in (*as_list(service.pop("checks", None)), *as_list(service.pop("http_checks", None))):
             add_health_check(app, as_text(as_table(check).get("path")), source)
         app.account.declare_keys(service, source, NO_EFFECT, "service.")
+    for check in as_table(document.pop("checks", None)).values():
+        add_health_check(app, as_text(as_table(check).get("path")), source)
     for name, command in as_table(document.pop("processes", None)).items():
         (add_web_command if name in serving else add_process)(app, name, as_command(command), source)
     deploy = as_table(document.pop("deploy", None))

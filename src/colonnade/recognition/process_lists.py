@@ -19,7 +19,7 @@ UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon
 
 def read_procfile(app: FoundApp, root: Path, source: str) -> None:
     for name, command in re.findall(r"(?m)^([\w-]+):[ \t]*(.*)$", read_text(root / source)):
-        if name != "web":
+        if name != "web" and not (app.image and re.search(r"\$\{?PORT\b|rails s(erver)?\b", command)):
             add_process(app, name, as_command(command), source)
         elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
             question = f"the image starts `{default}`. Should it start `{command}`? Then set command"

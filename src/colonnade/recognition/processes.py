@@ -53,6 +53,9 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs_once: 
         _ask_destructive(entry, key, command, use)
     else:
         use()
+    if entry.state == "used" and re.search(r"celery .*beat.* (-s|--schedule)[ =](?!/tmp/)", command) and not app.image:
+        question = "beat writes it, and the app's folder is read-only. Can the command name /tmp/celerybeat?"
+        app.account.declare("setting", f"schedule file of {name}", source).ask(question, Risk.FAILURE)
     if entry.state == "used" and re.search(r"celery .* (-B|--beat)\b", command):
         question = "each app server would run the schedule. Can -B go, with beat as a job?"
         app.account.declare("process", f"beat of {name}", source).ask(question, Risk.FAILURE)
@@ -102,7 +105,11 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
                     return
     if key == "migrate" and not app.account.used_for(key) and MIGRATION.search(command):
         app.keys.pop(key, None)
-    if key.startswith("jobs.") and command.startswith("celery ") and not app.image:
+    if (
+        key.startswith("jobs.")
+        and re.match(r"celery |(ba)?sh -c .*\bcelery .*(-s|--schedule)[ =]", command)
+        and not app.image
+    ):
         # It exits cleanly each hour, and writes its state where the app may write.
         state = "" if re.search(r" (-s|--schedule)[ =]", command) else " --schedule /tmp/celerybeat"
         command = f"timeout --preserve-status 3600 {command}{state}"

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import ast
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from itertools import islice
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 from packaging.specifiers import InvalidSpecifier, SpecifierSet
@@ -16,7 +17,8 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import as_table, as_text, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
-from colonnade.recognition.sources import MOST, SKIPPED, Module, name_of, python_files, texts_in
+from colonnade.recognition.sources import MOST, SKIPPED, Module, argument, name_of, python_files, text_of, texts_in
+from colonnade.recognition.uploads import path_of
 from colonnade.recognition.variables import platform_switches
 from colonnade.recognition.volumes import ask_about_sqlite
 from colonnade.release.build.app_servers import SITE_SETTINGS
@@ -32,6 +34,8 @@ EXTENSION = re.compile(
 )
 POOLER_SETTING = re.compile(r"""(?m)^[^#\n]*DISABLE_SERVER_SIDE_CURSORS["']\]?\s*[:=]\s*True\b""")
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
+SETUP = re.compile(r"settings|(?:^|/)(?:config|app|main|wsgi|asgi|__init__)\.py$")
+WRITE = re.compile(r"\b(?:mkdir|makedirs)$|FileHandler$")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
 
 
@@ -39,6 +43,9 @@ def add_needs(app: FoundApp, root: Path) -> None:
     for folder in dict.fromkeys((root / app.path, root)):
         _add_project_file(app, root, folder / "pyproject.toml")
         _add_front_end(app, root, folder / "package.json")
+    for path in sorted({*root.glob("*/package.json"), *(root / app.path).glob("*/package.json")}):
+        if path.parent != root / app.path and path.parent.name not in SKIPPED and not path.parent.name.startswith("."):
+            _add_front_end(app, root, path)
     seen, behind_pooler = set[str](), list[str]()
     for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
         text, source = read_text(path), path.relative_to(root).as_posix()
@@ -72,6 +79,30 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
         if any(name_of(call.func).endswith(("config.from_pyfile", "config.from_envvar")) for call in module.calls):
             question = "the app reads a file of settings. Is it in the release, with the site's database and key?"
             app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
+
+
+def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """Folders and log files that the app makes among its source, in the modules that set it up."""
+    known = {entry.name for entry in app.account.questions} | {(app.uploads or "").partition("/")[0]}
+    for module in modules:
+        source = module.path.relative_to(root).as_posix()
+        for place in _written(module) if SETUP.search(source) else ():
+            path = PurePosixPath(path_of(module.values.get(name_of(place), place)))
+            if path.parts and not path.is_absolute() and path.parts[0] not in known:
+                known.add(path.parts[0])
+                question = "the app writes there, and its folder is read-only. Can it do without, or use /tmp?"
+                app.account.declare("volume", path.parts[0], source).ask(question, Risk.FAILURE)
+
+
+def _written(module: Module) -> Iterator[ast.expr | None]:
+    for node in ast.walk(module.tree):
+        match node:
+            case ast.Call(ast.Attribute(path, "mkdir"), []):
+                yield path
+            case ast.Call(function) if WRITE.search(name_of(function)):
+                yield argument(node, 0, "filename")
+            case ast.Dict(keys, values) if any(WRITE.search(text_of(value) or "") for value in values):
+                yield from (value for key, value in zip(keys, values, strict=True) if text_of(key) == "filename")
 
 
 def _document(path: Path) -> dict[str, Any]:

@@ -12,16 +12,17 @@ from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.compose_file import read_compose
 from colonnade.recognition.deployment_files import FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
-from colonnade.recognition.environment import add_variables, ask_for_missing_parts
+from colonnade.recognition.environment import add_variables, ask_about_unset, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.python_needs import add_needs, add_outside_settings, add_sqlite
+from colonnade.recognition.named_variables import ask_about_named, ask_about_required
+from colonnade.recognition.python_needs import add_needs, add_outside_settings, add_sqlite, ask_about_writes
 from colonnade.recognition.services import add_queue
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.recognition.stacks import add_conventions, ask_about_database
 from colonnade.recognition.variables import dialects, variables
-from colonnade.recognition.workers import add_workers
+from colonnade.recognition.workers import add_workers, ask_about_commands
 
 PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
 """A project with one of these has its compose file for development."""
@@ -37,6 +38,9 @@ def recognise(root: Path) -> FoundApp | None:
     if app:
         add_queue(app, root)
         ask_for_missing_parts(app)
+        ask_about_required(app, root)
+        ask_about_named(app, root)
+        ask_about_unset(app)
         list_unread(app, files)
         if app.secrets:
             app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
@@ -83,6 +87,8 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     read_examples(app, root)
     add_needs(app, root)
     add_outside_settings(app, root, modules)
+    ask_about_writes(app, root, modules)
+    ask_about_commands(app, modules)
     # A variable of compose may be for the image's entry point, which does not run.
     read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
     if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
@@ -125,6 +131,11 @@ def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     read_examples(app, root)
     if "dockerfile" in app.image:
         dockerfile.read_dockerfile(app, root)
+    elif (root / "Dockerfile").is_file():
+        # The published image is most likely built from it.
+        dockerfile.review_start(app, root, "Dockerfile")
+    else:
+        dockerfile.ask_about_unseen_start(app, name or "")
     ask_about_database(app, root)
     if "health" not in app.keys:
         health.choose(app, (), "/")

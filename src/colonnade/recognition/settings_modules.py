@@ -29,6 +29,14 @@ def settings_module(module: Module | None) -> str | None:
     return None
 
 
+def settings_beside(entry: Module, modules: Iterable[Module]) -> str | None:
+    """For a project that leaves the variable to whoever starts it."""
+    package = f"{entry.name.rpartition('.')[0]}.settings"
+    names = {module.name for module in modules if module.tree.body}
+    candidates = (*(f"{package}.{name}" for name in PRODUCTION), package, f"{package}.base")
+    return next((name for name in candidates if name in names), None)
+
+
 def settings_for_servers(settings: str, modules: Iterable[Module]) -> str:
     """Settings for production, where the project has them beside those for a developer."""
     by_name = {module.name: module for module in modules}

@@ -32,6 +32,9 @@ BY_OWN_NAME = (
 """After a prefix of the app alone: STRIPE_SECRET_KEY and MAILGUN_DOMAIN belong to other services."""
 OWN_PREFIXES = ("", "APP_", "SITE_", "WEB_", "PUBLIC_", "DJANGO_", "FLASK_")
 OF_APP = re.compile(r"(\w+?_)(?:ALLOWED_HOSTS|CSRF_TRUSTED_ORIGINS)")
+SECOND_DATABASE = re.compile(
+    rf"(?:\w+_)?(?:TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST\b"
+)
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 DIALECT = re.compile(r"^postgresql\+\w+(?=://)")

@@ -53,6 +53,11 @@ class Module:
         imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")
         return any(alias.name == "context" for node in imports for alias in node.names)
 
+    @property
+    def is_command(self) -> bool:
+        """One of Django's manage.py, which no worker imports."""
+        return self.path.parts[-3:-1] == ("management", "commands") and not self.path.name.startswith("_")
+
     def _is_beside(self, name: str) -> bool:
         return (self.folder / f"{name}.py").is_file() or (self.folder / name).is_dir()
 

@@ -6,7 +6,7 @@ import re
 from pathlib import Path, PurePosixPath
 
 from colonnade.recognition.account import Entry, Kind, Risk
-from colonnade.recognition.dockerfile import MANIFESTS
+from colonnade.recognition.dockerfile import MANIFESTS, default_command
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import add_process
@@ -28,7 +28,7 @@ class _Project:
     """An app with the files of its folder. What a deployment file has declared counts before a convention."""
 
     def __init__(self, app: FoundApp, root: Path) -> None:
-        self.app, self.folder = app, root / app.path
+        self.app, self.root, self.folder = app, root, root / app.path
 
     def text(self, file: str) -> str:
         """Without lines of comments."""
@@ -73,6 +73,8 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_phoenix(project)
     if schema := project.text("prisma/schema.prisma"):
         _add_prisma(project, schema)
+    if re.search(r'"next"\s*:', project.text("package.json")):
+        add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
 
 
 def ask_about_database(app: FoundApp, root: Path) -> None:
@@ -96,6 +98,11 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         # The entry point of `rails new` migrates at each start.
         project.suggest("setting", "entrypoint", "", file)
         project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
+        start = default_command(app, project.root)
+        if "image" in app.image or (start and not re.search(r"rails s|puma", start)):
+            step = f"`{start}`" if start else "the image's own command"
+            question = f"the spec starts Rails itself, and not with {step}. Does the app need its other steps?"
+            project.declare("process", "CMD", file).ask(question, Risk.FAILURE)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
     has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
     if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
@@ -107,13 +114,16 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
     add_writable(app, project.declare("volume", "log and tmp", file), ("log", "tmp"))
     if route := re.search(r"""get\s+["']/?([\w/-]+)["'].*rails/health#show""", project.text("config/routes.rb")):
         project.suggest("setting", "health", f"/{route[1]}", "config/routes.rb")
-    if re.search(r"service:\s*Disk", project.text("config/storage.yml")):
+    parts = project.text("config/application.rb")
+    has_storage = "action_controller/railtie" not in parts or "active_storage" in parts
+    if has_storage and re.search(r"service:\s*Disk", project.text("config/storage.yml")):
         keep_folder(app, project.declare("volume", "storage", "config/storage.yml"))
     for gem in (gem for gem in gems if gem in RAILS_WORKERS):
         if not any(re.search(f"{gem}|jobs", command) for command in app.processes.values()):
             add_process(app, gem, RAILS_WORKERS[gem], project.source(file))
     databases = "".join(project.text(f"config/database.yml{suffix}") for suffix in ("", ".sample", ".example"))
-    pattern = r"adapter:\s*(\w+)"
+    # Also the default of a variable, as in `<%= ENV.fetch("ADAPTER", "postgresql") %>`.
+    pattern = r"""adapter:\s*(?:<%.*?(?:,|\|\|)\s*["'])?(\w+)"""
     adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
     project.add_database(adapters, "config/database.yml")
     for gem in (gem for gem in gems if gem in ("good_job", "que", "with_advisory_lock")):

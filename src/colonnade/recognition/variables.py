@@ -33,6 +33,8 @@ class Variable:
     """The project keeps it with its secrets."""
     is_example: bool = False
     """`value` only shows what it may be."""
+    has_default: bool = True
+    """False: the app reads it and takes None for an answer."""
 
 
 def is_secret(name: str, value: str | None) -> bool:
@@ -49,6 +51,8 @@ def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
         source, switches = module.path.relative_to(root).as_posix(), _switches(module)
         for node, variable in _of_module(module):
             read = replace(variable, source=source, switch=switches.get(node))
+            if module.is_command and read.required:
+                read = replace(read, value=None, required=False, has_default=False)
             by_name[read.name] = max(by_name.get(read.name, read), read, key=_need)
     return tuple(by_name.values())
 
@@ -85,6 +89,7 @@ def _switches(module: Module) -> dict[ast.AST, str]:
 
 def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
     optional = frozenset(_looked_for(module))
+    defaults, needed = _defaults(module), frozenset(_needed(module))
     for node in ast.walk(module.tree):
         if isinstance(node, ast.Subscript):
             # A WSGI request's `environ` is another one.
@@ -92,9 +97,33 @@ def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
                 name = str(text_of(node.slice))
                 yield node, Variable(name, "", required=name not in optional)
         elif isinstance(node, ast.Call):
-            yield from ((node, variable) for variable in _of_call(node))
+            for variable in _of_call(node):
+                default = argument(node, 1, "default") or defaults.get(node)
+                value = literal(module.values.get(name_of(default), default))
+                required = variable.required or (default is None and node in needed)
+                yield node, replace(variable, value=value, required=required, has_default=default is not None)
         elif isinstance(node, ast.ClassDef) and any(name_of(base).endswith("BaseSettings") for base in node.bases):
             yield from ((node, variable) for variable in _of_settings(node))
+
+
+def _defaults(module: Module) -> dict[ast.AST, ast.expr]:
+    """`os.getenv("NAME") or "default"`."""
+    choices = (node for node in ast.walk(module.tree) if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
+    return {value: choice.values[-1] for choice in choices for value in choice.values[:-1]}
+
+
+def _needed(module: Module) -> Iterator[ast.AST]:
+    """Expressions that fail for None, as in `os.getenv("NAME").split()`, unless a condition guards them."""
+    tested = set[str]()
+    for node in ast.walk(module.tree):
+        match node:
+            case ast.If(test) | ast.IfExp(test) | ast.BoolOp(ast.And(), [test, *_]):
+                tested.update(texts_in(test))
+    for node in ast.walk(module.tree):
+        match node:
+            case ast.Attribute(ast.Call() as call) | ast.Call(ast.Name("int" | "float"), [ast.Call() as call]):
+                if not tested.intersection(texts_in(call)):
+                    yield call
 
 
 def literal(node: ast.expr | None) -> str | None:
