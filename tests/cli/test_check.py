@@ -106,6 +106,20 @@ def test_imports_without_any_requirements(spec: Path, capsys: pytest.CaptureFixt
     assert "warning: web: shop.py imports flask, and there are no requirements\n" in capsys.readouterr().err
 
 
+def test_a_package_that_only_a_group_has_is_refused(spec: Path) -> None:
+    (spec.parent / "shop/shop.py").write_text("import flask\napp = flask.Flask()\n")
+    (spec.parent / "shop/pyproject.toml").write_text('dependency-groups = { dev = ["ruff"], run = ["Flask>=3"] }')
+    with pytest.raises(UserError, match=r"flask is only in \[dependency-groups\] run"):
+        check(spec)
+
+
+@pytest.mark.parametrize(("required", "warns"), [(">=3.15", True), (">=3.13.1", False)])
+def test_another_python_is_named(spec: Path, capsys: pytest.CaptureFixture[str], required: str, warns: bool) -> None:
+    (spec.parent / "shop/pyproject.toml").write_text(f'project.requires-python = "{required}"')
+    check(spec)
+    assert (f"requires Python {required}, and the servers have 3.13" in capsys.readouterr().err) == warns
+
+
 def test_files_that_would_stay_on_one_server_are_named(spec: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (spec.parent / "shop/shop.py").write_text("app = None\nUPLOAD_FOLDER = 'photos'\n")
     (spec.parent / "shop/instance").mkdir()

@@ -11,6 +11,7 @@ from colonnade.release.build import uv
 
 SOLUTION = "error: No solution found when resolving dependencies\n  cause: Because "
 CASES = {
+    "you require httpx{os_name == 'posix'}==99, we can conclude that": "cannot be satisfied: httpx==99",
     "there is no version of starlette==99 and you require starlette==99, we can conclude that your requirements "
     "are unsatisfiable.": "cannot be satisfied: starlette==99",
     "starlette==1.0.0 depends on anyio>=3.6.2,<5 and you require starlette==1.0.0, we can conclude that you require "

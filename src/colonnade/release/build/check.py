@@ -6,14 +6,18 @@ import ast
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
+from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.release.build import requirements
 from colonnade.release.build import source_tree as tree
+from colonnade.release.build.app_servers import normalised
 from colonnade.release.build.archive import Member
 from colonnade.release.build.build_or_pull import check_image
 from colonnade.release.build.cache import default_cache
 from colonnade.release.build.packages import Site
+from colonnade.release.build.project import other_python, read_toml
 from colonnade.release.build.wheels import Target
 
 
@@ -24,6 +28,10 @@ def check(app: App, target: Target, log: Callable[[str], None], cache: Path | No
         return
     cache = cache or default_cache()
     required = requirements.find(app.path, cache, target.python)
+    project = read_toml(required.project / "pyproject.toml")
+    if needed := other_python(project, target.python):
+        versions = f"pyproject.toml requires Python {needed}, and the servers have {target.python}"
+        log(f"warning: {app.name}: {versions}: run the app from a Dockerfile")
     site = Site(app, required, target, cache)
     if required.file is not None:
         site.choose(log)
@@ -31,6 +39,7 @@ def check(app: App, target: Target, log: Callable[[str], None], cache: Path | No
     if files or app.command is not None:
         tree.check_entry(app, files, None)
         if required.file is None and (missing := _imported(app.path, files)):
+            _refuse_groups(required.project, project, missing)
             log(f"warning: {app.name}: {files[0].name} imports {', '.join(missing)}, and there are no requirements")
         return
     # Only the packages tell whether one of them has the module.
@@ -41,6 +50,13 @@ def check(app: App, target: Target, log: Callable[[str], None], cache: Path | No
     tree.check_entry(
         app, (*source, *own_package.install(app, required, target.python, source, cache, log).members), path
     )
+
+
+def _refuse_groups(folder: Path, project: dict[str, Any], missing: list[str]) -> None:
+    for group, lines in project.get("dependency-groups", {}).items():
+        if names := sorted({normalised(str(line)) for line in lines}.intersection(missing)):
+            problem = f"{names[0]} is only in [dependency-groups] {group}, and groups are not installed"
+            raise UserError(str(folder / "pyproject.toml"), problem, "move its packages to dependencies of [project]")
 
 
 def _imported(folder: Path, files: tuple[Member, ...]) -> list[str]:

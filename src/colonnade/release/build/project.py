@@ -5,8 +5,11 @@ from __future__ import annotations
 import re
 import tomllib
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 from colonnade.errors import UserError
 from colonnade.spec.user_text import read_text
@@ -38,6 +41,16 @@ def dependencies(folder: Path) -> tuple[str, ...]:
     if declared is None and "dependencies" in content.get("tool", {}).get("poetry", {}):
         return _of_poetry(folder)
     return tuple(declared or ())
+
+
+def other_python(content: dict[str, Any], python: str) -> str | None:
+    """`requires-python` of a pyproject.toml, if no release of this version, such as 3.13, meets it."""
+    project = content.get("project")
+    required = str(project.get("requires-python", "")) if isinstance(project, dict) else ""
+    with suppress(InvalidSpecifier):
+        if not any(f"{python}.{patch}" in SpecifierSet(required) for patch in range(6)):
+            return required
+    return None
 
 
 def _of_poetry(folder: Path) -> tuple[str, ...]:

@@ -135,7 +135,9 @@ def _of_package(error: PackageError, package: str) -> PackageError:
 
 
 def _unsatisfiable(where: str, stderr: str, detail: str) -> UserError:
-    required = dict.fromkeys(re.findall(r"(?<!conclude that )you require\s+([^\s,]+)", stderr))
+    # uv writes a marker in braces between the name and the version.
+    plain = re.sub(r"\{[^{}]*\}", "", stderr)
+    required = dict.fromkeys(re.findall(r"(?<!conclude that )you require\s+([^\s,]+)", plain))
     culprits = " and ".join(required) or "the requirements"
     return UserError(where, f"cannot be satisfied: {culprits}", "relax or correct the version", detail=detail)
 
