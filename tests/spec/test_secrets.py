@@ -186,6 +186,13 @@ def test_a_key_that_others_can_read_is_refused(loaded: Loaded, bits: int) -> Non
     assert caught.value.hint == f"chmod 600 {key_path()}"
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_key_that_was_restored_on_windows(loaded: Loaded, encoding: str) -> None:
+    vault = open_vault(loaded, NOW)
+    key_path().write_text(key_path().read_text().splitlines()[-1], encoding)
+    assert open_vault(loaded, NOW) == vault
+
+
 def test_a_damaged_key_is_named(loaded: Loaded) -> None:
     open_vault(loaded, NOW)
     key_path().write_text("AGE-SECRET-KEY-1\n")

@@ -5,6 +5,7 @@ Values of YAML stay text, whatever their tags: PyYAML follows YAML 1.1, in which
 
 from __future__ import annotations
 
+import itertools
 import json
 import re
 from collections.abc import Callable, Iterator
@@ -43,10 +44,10 @@ def read_yaml(text: str, where: str, unquoted: Callable[[str], str] = str) -> An
     """
     # Events, since PyYAML's loaders recurse without a limit.
     events: Iterator[Any] = yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
-    anchors = dict[str | None, Any]()
+    anchors, values = dict[str | None, Any](), itertools.count()
 
     def node(start: Any, depth: int, is_key: bool = False) -> Any:
-        if depth > DEEPEST:
+        if depth > DEEPEST or (not is_key and next(values) > MOST_VALUES):
             raise _past_limits(where)
         line = start.start_mark.line + 1
         if isinstance(start, yaml.AliasEvent):

@@ -12,6 +12,7 @@ from pyrage import IdentityError, x25519
 
 from colonnade.errors import UserError
 from colonnade.spec.atomic_files import create, private_folder
+from colonnade.spec.user_text import read_text
 
 BEGINNING = "AGE-SECRET-KEY-"
 
@@ -57,5 +58,5 @@ def _line(path: Path) -> str:
     mode = stat.S_IMODE(path.stat().st_mode)
     if mode & (stat.S_IRWXG | stat.S_IRWXO):
         raise UserError(str(path), f"others may use this key (mode {mode:04o})", f"chmod 600 {path}")
-    lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
+    lines = read_text(path, "replace").splitlines()
     return next((line.strip() for line in lines if line.startswith(BEGINNING)), "")
