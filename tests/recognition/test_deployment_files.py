@@ -209,3 +209,15 @@ def test_a_declared_health_page_replaces_a_fallback(tmp_path: Path) -> None:
 def test_what_depends_on_how_the_project_is_started_is_open(tmp_path: Path, files: dict[str, str], name: str) -> None:
     result = initialised(tmp_path, files)
     assert (result.risks[name], "processes" in result.app) == ("failure", False)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("fly.toml", 'app = "a"\nport\u00a0= 1', "TOML: line 2 has a no-break space"),
+        ("config/deploy.yml", "service: a\nimage:\u00a0b\nproxy: c", "YAML: line 2 has a no-break space"),
+        ("app.json", '{\n"env": {},\n}', "JSON in line "),
+    ],
+)
+def test_a_fault_in_a_file_is_named_with_its_line(tmp_path: Path, name: str, text: str, cause: str) -> None:
+    assert f"{name}: cannot be read as {cause}" in initialised(tmp_path, NODE | {name: text}).text

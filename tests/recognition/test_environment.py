@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.errors import UserError
 from colonnade.recognition.interpolation import Unresolved, assignments, interpolate
 from tests.recognition.projects import FLASK, compose, django, initialised
 
@@ -49,6 +50,15 @@ def test_secrets_of_others_are_neither_copied_nor_replaced(tmp_path: Path) -> No
     result = initialised(tmp_path, compose({"environment": values}))
     assert result.app["secrets"] == list(values)
     assert "hush" not in result.text + str(result.account)
+
+
+def test_another_code_page_is_refused_in_a_value_only(tmp_path: Path) -> None:
+    files = compose({"env_file": "a.env"})
+    (tmp_path / "a.env").write_bytes("SIZE=1\nCITY=Zürich".encode("cp1252"))
+    with pytest.raises(UserError, match=r"a.env:2:7: not UTF-8 text .*Windows-1252"):
+        initialised(tmp_path, files)
+    (tmp_path / "a.env").write_bytes("SIZE=1\n# Zürich".encode("cp1252"))
+    assert initialised(tmp_path, files).app["env"] == {"SIZE": "1"}
 
 
 def test_a_host_alone_is_not_enough(tmp_path: Path) -> None:

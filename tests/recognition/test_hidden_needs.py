@@ -59,6 +59,8 @@ def mounting(line: str) -> Files:
         ("NO_HTTPS", "failure", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
         ("RELAY", "review", with_variables(RELAY="a.myprovider.com"), with_variables(RELAY="a.post.test")),
         ("for mail", "failure", with_variables(SMTP_HOST="a.test"), with_variables(SMTP_HOST="a.test", SMTP_PORT="25")),
+        ("CITY", "failure", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
+        ("package.json", "failure", flask("") | {"package.json": "{,}"}, flask("") | {"package.json": "{}"}),
         ("HOSTS", "failure", flask("os.getenv('HOSTS').split()"), flask("os.getenv('HOSTS', '').split()")),
         ("N", "failure", flask("int(os.getenv('N'))"), flask("os.getenv('N') and int(os.getenv('N'))")),
         ("optional variables", "review", flask("os.getenv('THEME')"), flask("os.getenv('THEME') or 'dark'")),
@@ -83,6 +85,12 @@ def mounting(line: str) -> Files:
             "failure",
             django("ALLOWED_HOSTS = ['*']", "blog = request.subdomain"),
             django("ALLOWED_HOSTS = ['*']"),
+        ),
+        (
+            "STATIC_ROOT",
+            "failure",
+            django("STATIC_ROOT = TOP / 'static'") | {"static/app.js": ""},
+            django("STATIC_ROOT = TOP / 'static'") | {"static/.gitkeep": ""},
         ),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
         (
@@ -180,6 +188,12 @@ def test_the_health_page_of_a_mounted_app_is_not_at_the_top(tmp_path: Path) -> N
     api = "from fastapi import FastAPI\napi = FastAPI()\n@api.get('/health')\ndef health(): ...\n"
     main = "from fastapi import FastAPI\nfrom v1 import api\napp = FastAPI()\napp.mount('/v1', api)\n"
     assert initialised(tmp_path, {"main.py": main, "v1.py": api}).app["health"] == "/docs"
+
+
+@pytest.mark.parametrize(("body", "health"), [("Response()", "/ping/"), ("request.GET or Response(status=422)", None)])
+def test_a_view_that_needs_parameters_is_no_health_page(tmp_path: Path, body: str, health: str | None) -> None:
+    files = django(urls="path('ping/', guard(views.ping))") | {"wiki/views.py": f"def ping(request): return {body}"}
+    assert initialised(tmp_path, files).app.get("health") == health
 
 
 def test_the_checks_of_fly(tmp_path: Path) -> None:

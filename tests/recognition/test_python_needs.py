@@ -64,3 +64,7 @@ def test_an_application_of_a_subclass(tmp_path: Path) -> None:
 )
 def test_a_database_in_a_file_that_no_variable_replaces(tmp_path: Path, url: str, risks: list[str]) -> None:
     assert list(initialised(tmp_path, {"app.py": f"{FLASK}connect({url})"}).risks.values()) == risks
+
+
+def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
+    assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "1"}).app["wsgi"] == "app:app"

@@ -87,6 +87,14 @@ class Account:
         return [entry for entry in self.entries if (entry.state, entry.detail) == ("used", key)]
 
     @property
+    def sources(self) -> dict[str, list[str]]:
+        """The files that each key came from."""
+        sources = dict[str, list[str]]()
+        for entry in (entry for entry in self.entries if entry.state == "used"):
+            sources.setdefault(entry.detail, []).append(entry.source)
+        return sources
+
+    @property
     def questions(self) -> list[Entry]:
         """The worst first."""
         return sorted((entry for entry in self.entries if entry.state == "open"), key=lambda entry: entry.risk)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePosixPath
 
 from colonnade.recognition import health
@@ -129,6 +129,7 @@ def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[lis
     """Pages of the URL configuration, and the admin's login, which needs no database."""
     root = next((text_of(m.values["ROOT_URLCONF"]) for m in reversed(chain) if "ROOT_URLCONF" in m.values), None)
     by_name = {module.name: module for module in modules}
+    with_parameters = {name for module in modules for name in _views_with_parameters(module)}
     pages, admin, left = list[str](), list[str](), [(root, "/")]
     while left and len(pages) < MOST:
         name, prefix = left.pop()
@@ -141,9 +142,21 @@ def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[lis
                 left.append((text_of(argument(view, 0, "arg")), page))
             elif name_of(view).endswith("site.urls"):
                 admin.append(f"{page}login/")
-            else:
+            elif not (view and _mentioned(view) & with_parameters):
                 pages.append(page)
     return pages, next(iter(admin), None)
+
+
+def _views_with_parameters(module: Module) -> Iterator[str]:
+    """Those that read the query string and can refuse a request."""
+    for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef)):
+        if "GET" in _mentioned(function) and re.search(r"status=4\d\d|BadRequest", ast.unparse(function)):
+            yield function.name
+
+
+def _mentioned(node: ast.AST) -> set[str]:
+    names = (name_of(inner) for inner in ast.walk(node) if isinstance(inner, ast.Name | ast.Attribute))
+    return {name.rpartition(".")[2] for name in names}
 
 
 def _literal(node: ast.expr | None) -> str | None:

@@ -114,6 +114,7 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
     if "EMAIL_PORT" in settings.values:
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
     _review_static_folders(app, settings)
+    _review_static_root(app, settings)
     for module in settings.chain:
         for name in _missing_imports(module):
             entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
@@ -166,6 +167,18 @@ def _review_static_folders(app: FoundApp, settings: Settings) -> None:
             question = f'it is outside of path = "{app.path}", so it is not shipped. Can it move there?'
             name = f"STATICFILES_DIRS {folder.name}"
             app.account.declare("setting", name, settings.source("STATICFILES_DIRS")).ask(question, Risk.FAILURE)
+
+
+def _review_static_root(app: FoundApp, settings: Settings) -> None:
+    """Some projects commit what collectstatic wrote, and not the files that it was built from."""
+    node = settings.values.get("STATIC_ROOT")
+    folder = node and _path(node, settings, settings.module_of("STATIC_ROOT"))
+    if folder and folder.name != app.keys["static"] and any(folder.glob("[!.]*")):
+        question = (
+            f"{folder.name} has files, and the site collects into a new folder. Are some only there? "
+            "Then name it in static, and delete collect and the STATIC_ROOT of colonnade_settings.py"
+        )
+        app.account.declare("setting", "STATIC_ROOT", settings.source("STATIC_ROOT")).ask(question, Risk.FAILURE)
 
 
 def _path(node: ast.expr, settings: Settings, module: Module, depth: int = 0) -> Path | None:

@@ -33,7 +33,21 @@ def read_document(path: Path, unquoted: Callable[[str], str] = str) -> dict[str,
             return as_table(read_yaml(text, where, unquoted))
         return as_table(read_json(text, where) if form == "JSON" else within_limits([tomllib.loads(text)], where))
     except (yaml.YAMLError, ValueError, RecursionError) as error:
-        raise UserError(where, f"cannot be read as {form}", "correct the file", detail=str(error)) from error
+        raise UserError(
+            where, f"cannot be read as {form}{_cause(text, error)}", "correct the file", detail=str(error)
+        ) from error
+
+
+def _cause(text: str, error: Exception) -> str:
+    """The line that the parser names last, and a character there or just above that only looks right."""
+    numbers = re.findall(r"\bline (\d+)", str(error))
+    if not numbers:
+        return ""
+    last = int(numbers[-1])
+    for number, line in reversed(list(enumerate(text.split("\n")[:last], 1))[-2:]):
+        if character := next(filter(None, map(user_text.lookalike, line)), None):
+            return f": line {number} has {character[0]}"
+    return f" in line {last}"
 
 
 def as_table(value: Any) -> dict[str, Any]:

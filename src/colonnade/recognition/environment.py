@@ -23,6 +23,7 @@ from colonnade.recognition.site_values import (
 )
 from colonnade.recognition.variables import Variable, is_secret
 from colonnade.recognition.volumes import ask_about_sqlite
+from colonnade.spec.user_text import CURLY_QUOTES, lookalike
 
 SITE_SERVICES = {"postgres": "DATABASE", "cache": "VALKEY"}
 EXTERNAL = "external"
@@ -35,6 +36,7 @@ WITHOUT_TLS = re.compile(
     r"|(PROTOCOL|SCHEME)=http)"
 )
 PLACEHOLDER = re.compile(r"(?i)\bexample\.(com|org|net)|(your|my)-?(domain|provider)|change[_-]?me")
+PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
 MAIL_HOST = re.compile(r"\w*(?:SMTP|MAIL)_(?:HOST|SERVER)")
 UNSET = "it has no value, and a question names it"
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
@@ -47,17 +49,18 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
     project_names = (root.name, re.split(r"[.:]", entry_point)[0])
     prefixes = own_prefixes(project_names, (variable.name for variable in variables))
     connections = _connections(app, variables, prefixes)
-    questions = app.account.questions
+    asked, secrets = {entry.name for entry in app.account.questions}, set(app.secrets)
     for variable in variables:
         entry = app.account.declare("variable", variable.name, variable.source)
-        if variable.name in app.secrets:
+        if variable.name in secrets:
             entry.use("secrets")
-        elif any(other.name == entry.name and other is not entry for other in questions):
+        elif variable.name in asked:
             entry.leave_out("another file declares it too, and that entry is open")
         elif app.env.get(variable.name):
             _keep_value(app, entry, variable)
         else:
             _decide(app, entry, variable, prefixes, connections)
+        secrets.update(app.secrets[-1:])
         if not variable.is_example:
             open_mail_port(app, variable.name, variable.value or "", variable.source)
 
@@ -167,6 +170,8 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         entry.use(f"env.{name}")
         if WITHOUT_TLS.fullmatch(f"{name}={value}"):
             entry.ask(f'"{value}" is in env, and the site has only HTTPS. Should it change?', Risk.FAILURE)
+        elif character := next(filter(None, map(lookalike, PASTED.findall(value))), None):
+            entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
         elif PLACEHOLDER.search(value):
             entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
 

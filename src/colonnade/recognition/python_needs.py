@@ -5,16 +5,13 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 from itertools import islice
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from packaging.specifiers import InvalidSpecifier, SpecifierSet
-
 from colonnade.errors import UserError
 from colonnade.recognition.account import Risk
-from colonnade.recognition.documents import as_table, as_text, read_document, read_text
+from colonnade.recognition.documents import as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.recognition.sources import MOST, SKIPPED, Module, argument, name_of, python_files, text_of, texts_in
@@ -22,6 +19,7 @@ from colonnade.recognition.uploads import path_of
 from colonnade.recognition.variables import platform_switches
 from colonnade.recognition.volumes import ask_about_sqlite
 from colonnade.release.build.app_servers import SITE_SETTINGS
+from colonnade.release.build.project import other_python
 from colonnade.release.build.wheels import DEBIAN_13
 
 SESSION_FEATURE = re.compile(
@@ -105,23 +103,24 @@ def _written(module: Module) -> Iterator[ast.expr | None]:
                 yield from (value for key, value in zip(keys, values, strict=True) if text_of(key) == "filename")
 
 
-def _document(path: Path) -> dict[str, Any]:
-    """Empty for a file with an error, which the build reports."""
-    with suppress(UserError):
-        return read_document(path)
-    return {}
+def _document(app: FoundApp, root: Path, path: Path) -> dict[str, Any]:
+    """A file with an error is empty, and open."""
+    try:
+        return read_document(path) if path.is_file() else {}
+    except UserError as error:
+        source = path.relative_to(root).as_posix()
+        app.account.declare("file", source, source).ask(
+            f"{error.problem}. Which build steps does it have?", Risk.FAILURE
+        )
+        return {}
 
 
 def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
-    document, source = _document(path), path.relative_to(root).as_posix()
+    document, source = _document(app, root, path), path.relative_to(root).as_posix()
     project = as_table(document.get("project"))
-    required = as_text(project.get("requires-python"))
-    with suppress(InvalidSpecifier):
-        if not any(f"{DEBIAN_13.python}.{patch}" in SpecifierSet(required) for patch in range(6)):
-            question = (
-                f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
-            )
-            app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
+    if required := other_python(document, DEBIAN_13.python):
+        question = f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
+        app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
     has_packages = project.get("dependencies") or any(path.parent.glob("requirements*"))
     for group in as_table(document.get("dependency-groups")):
         entry = app.account.declare("build step", f"[dependency-groups] {group}", source)
@@ -133,7 +132,7 @@ def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
 
 
 def _add_front_end(app: FoundApp, root: Path, path: Path) -> None:
-    document = _document(path)
+    document = _document(app, root, path)
     scripts = as_table(document.get("scripts"))
     if document.get("dependencies") and not any("build" in name for name in scripts):
         question = "they are not installed. Does the app serve files from node_modules? Then copy them in build"

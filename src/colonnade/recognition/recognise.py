@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
@@ -20,9 +21,11 @@ from colonnade.recognition.python_needs import add_needs, add_outside_settings, 
 from colonnade.recognition.services import add_queue
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
+from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions, ask_about_database
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
+from colonnade.spec import user_text
 
 PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
 """A project with one of these has its compose file for development."""
@@ -42,9 +45,18 @@ def recognise(root: Path) -> FoundApp | None:
         ask_about_named(app, root)
         ask_about_unset(app)
         list_unread(app, files)
+        _refuse_garbled(app, root)
         if app.secrets:
             app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
     return app
+
+
+def _refuse_garbled(app: FoundApp, root: Path) -> None:
+    """Another code page is harmless in a comment. In a value of the spec, the file's reader names the position."""
+    if "\ufffd" in json.dumps(app_table(app), ensure_ascii=False):
+        for path in (root / entry.source for entry in app.account.entries if entry.state == "used"):
+            if path.is_file():
+                user_text.read_text(path)
 
 
 def _is_tool(app: FoundApp, root: Path) -> bool:

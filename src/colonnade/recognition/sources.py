@@ -75,12 +75,12 @@ def read_modules(root: Path) -> tuple[Module, ...]:
 
 
 def read_module(root: Path, path: Path) -> Module | None:
-    """None for a file that is no Python of today."""
+    """None for a file that is no Python of today, or nested too deeply for Python's parser."""
     folder = import_root(root, path)
     try:
         with warnings.catch_warnings(action="ignore"):
             return Module(_name(folder, path), folder, path, ast.parse(path.read_bytes()))
-    except (SyntaxError, ValueError, OSError):
+    except (SyntaxError, ValueError, OSError, RecursionError, MemoryError):
         return None
 
 

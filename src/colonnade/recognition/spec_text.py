@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from typing import Any
 
 from colonnade.recognition.found_app import FoundApp
@@ -65,29 +66,26 @@ def app_table(app: FoundApp) -> dict[str, Any]:
 
 
 def _lines(app: FoundApp) -> Iterator[str]:
+    origin = partial(_origin, app, app.account.sources, {entry.name for entry in app.account.questions})
     for key, value in app_table(app).items():
         if key in TABLES:
             yield from ("", f"[apps.web.{key}]{TABLES[key]}")
-            yield from (f"{name} = {_toml(item)}  {_origin(app, f'{key}.{name}')}" for name, item in value.items())
+            yield from (f"{name} = {_toml(item)}  {origin(f'{key}.{name}')}" for name, item in value.items())
         elif key == "path":
             yield f"path = {_toml(value)}"
         else:
             size = "; the same on all app servers, up to 10 GB" if key == "uploads" else ""
-            yield f"{key} = {_toml(value)}  {_origin(app, key)}{size}"
+            yield f"{key} = {_toml(value)}  {origin(key)}{size}"
     if app.egress:
-        yield from ("", "[firewall]", f"egress = {_toml(app.egress)}  {_origin(app, 'firewall.egress')}")
+        yield from ("", "[firewall]", f"egress = {_toml(app.egress)}  {origin('firewall.egress')}")
 
 
-def _origin(app: FoundApp, key: str) -> str:
-    if sources := dict.fromkeys(entry.source for entry in app.account.used_for(key)):
-        return _comment(f"from {', '.join(sources)}")
+def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
+    if key in sources:
+        return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}")
     if key in DEFAULTS:
         return DEFAULTS[key]
-    return "# see the open questions" if app.image or key.removeprefix("env.") in _open(app) else "# from the source"
-
-
-def _open(app: FoundApp) -> set[str]:
-    return {entry.name for entry in app.account.questions}
+    return "# see the open questions" if app.image or key.removeprefix("env.") in open_names else "# from the source"
 
 
 def _questions(app: FoundApp) -> Iterator[str]:
