@@ -53,8 +53,9 @@ class _Project:
     def add_database(self, adapters: list[str], file: str) -> None:
         if not adapters:
             return
-        entry = self.declare("database", adapters[-1], file)
-        if any(adapter.startswith("post") for adapter in adapters):
+        postgres = next((adapter for adapter in adapters if adapter.startswith("post")), None)
+        entry = self.declare("database", postgres or adapters[-1], file)
+        if postgres:
             entry.leave_out("replaced by the site's PostgreSQL")
         elif "sqlite" in adapters[-1]:
             ask_about_sqlite(entry)
