@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.errors import UserError
 from colonnade.recognition.interpolation import Unresolved, assignments, interpolate
 from tests.recognition.projects import FLASK, compose, django, initialised
 
@@ -23,9 +24,9 @@ SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "i
         ("APP_DEBUG", "yes", "no"),
         ("PUSH_TOKEN", "", ""),
         ("USE_TOKENS", "true", "true"),
-        ("SHIPPING_BASE_URL", "https://ship.example.org", "https://ship.example.org"),
+        ("SHIPPING_BASE_URL", "https://ship.post.test", "https://ship.post.test"),
         ("BASE_URL", "http://localhost:3000", "https://${DOMAIN}"),
-        ("STATS_DB_HOST", "stats.example.org", "stats.example.org"),
+        ("STATS_DB_HOST", "stats.post.test", "stats.post.test"),
         ("THEME", "index", "index"),
         ("PATTERN", "$${user}", "$${user}"),
     ],
@@ -49,6 +50,15 @@ def test_secrets_of_others_are_neither_copied_nor_replaced(tmp_path: Path) -> No
     result = initialised(tmp_path, compose({"environment": values}))
     assert result.app["secrets"] == list(values)
     assert "hush" not in result.text + str(result.account)
+
+
+def test_another_code_page_is_refused_in_a_value_only(tmp_path: Path) -> None:
+    files = compose({"env_file": "a.env"})
+    (tmp_path / "a.env").write_bytes("SIZE=1\nCITY=Zürich".encode("cp1252"))
+    with pytest.raises(UserError, match=r"a.env:2:7: not UTF-8 text .*Windows-1252"):
+        initialised(tmp_path, files)
+    (tmp_path / "a.env").write_bytes("SIZE=1\n# Zürich".encode("cp1252"))
+    assert initialised(tmp_path, files).app["env"] == {"SIZE": "1"}
 
 
 def test_a_host_alone_is_not_enough(tmp_path: Path) -> None:
@@ -80,7 +90,7 @@ if os.getenv("USE_LDAP"):
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
     assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
     assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
-    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review"}
+    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review", "optional variables": "review"}
 
 
 def test_two_files_that_disagree(tmp_path: Path) -> None:

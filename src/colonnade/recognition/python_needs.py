@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
+import ast
 import re
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Iterator
 from itertools import islice
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any
-
-from packaging.specifiers import InvalidSpecifier, SpecifierSet
 
 from colonnade.errors import UserError
 from colonnade.recognition.account import Risk
-from colonnade.recognition.documents import as_table, as_text, read_document, read_text
+from colonnade.recognition.documents import as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
-from colonnade.recognition.sources import MOST, SKIPPED, Module, name_of, python_files, texts_in
+from colonnade.recognition.sources import MOST, SKIPPED, Module, argument, name_of, python_files, text_of, texts_in
+from colonnade.recognition.uploads import path_of
 from colonnade.recognition.variables import platform_switches
 from colonnade.recognition.volumes import ask_about_sqlite
 from colonnade.release.build.app_servers import SITE_SETTINGS
+from colonnade.release.build.project import other_python
 from colonnade.release.build.wheels import DEBIAN_13
 
 SESSION_FEATURE = re.compile(
@@ -32,6 +32,8 @@ EXTENSION = re.compile(
 )
 POOLER_SETTING = re.compile(r"""(?m)^[^#\n]*DISABLE_SERVER_SIDE_CURSORS["']\]?\s*[:=]\s*True\b""")
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
+SETUP = re.compile(r"settings|(?:^|/)(?:config|app|main|wsgi|asgi|__init__)\.py$")
+WRITE = re.compile(r"\b(?:mkdir|makedirs)$|FileHandler$")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
 
 
@@ -39,6 +41,9 @@ def add_needs(app: FoundApp, root: Path) -> None:
     for folder in dict.fromkeys((root / app.path, root)):
         _add_project_file(app, root, folder / "pyproject.toml")
         _add_front_end(app, root, folder / "package.json")
+    for path in sorted({*root.glob("*/package.json"), *(root / app.path).glob("*/package.json")}):
+        if path.parent != root / app.path and path.parent.name not in SKIPPED and not path.parent.name.startswith("."):
+            _add_front_end(app, root, path)
     seen, behind_pooler = set[str](), list[str]()
     for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
         text, source = read_text(path), path.relative_to(root).as_posix()
@@ -74,23 +79,48 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
             app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
 
 
-def _document(path: Path) -> dict[str, Any]:
-    """Empty for a file with an error, which the build reports."""
-    with suppress(UserError):
-        return read_document(path)
-    return {}
+def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
+    """Folders and log files that the app makes among its source, in the modules that set it up."""
+    known = {entry.name for entry in app.account.questions} | {(app.uploads or "").partition("/")[0]}
+    for module in modules:
+        source = module.path.relative_to(root).as_posix()
+        for place in _written(module) if SETUP.search(source) else ():
+            path = PurePosixPath(path_of(module.values.get(name_of(place), place)))
+            if path.parts and not path.is_absolute() and path.parts[0] not in known:
+                known.add(path.parts[0])
+                question = "the app writes there, and its folder is read-only. Can it do without, or use /tmp?"
+                app.account.declare("volume", path.parts[0], source).ask(question, Risk.FAILURE)
+
+
+def _written(module: Module) -> Iterator[ast.expr | None]:
+    for node in ast.walk(module.tree):
+        match node:
+            case ast.Call(ast.Attribute(path, "mkdir"), []):
+                yield path
+            case ast.Call(function) if WRITE.search(name_of(function)):
+                yield argument(node, 0, "filename")
+            case ast.Dict(keys, values) if any(WRITE.search(text_of(value) or "") for value in values):
+                yield from (value for key, value in zip(keys, values, strict=True) if text_of(key) == "filename")
+
+
+def _document(app: FoundApp, root: Path, path: Path) -> dict[str, Any]:
+    """A file with an error is empty, and open."""
+    try:
+        return read_document(path) if path.is_file() else {}
+    except UserError as error:
+        source = path.relative_to(root).as_posix()
+        app.account.declare("file", source, source).ask(
+            f"{error.problem}. Which build steps does it have?", Risk.FAILURE
+        )
+        return {}
 
 
 def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
-    document, source = _document(path), path.relative_to(root).as_posix()
+    document, source = _document(app, root, path), path.relative_to(root).as_posix()
     project = as_table(document.get("project"))
-    required = as_text(project.get("requires-python"))
-    with suppress(InvalidSpecifier):
-        if not any(f"{DEBIAN_13.python}.{patch}" in SpecifierSet(required) for patch in range(6)):
-            question = (
-                f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
-            )
-            app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
+    if required := other_python(document, DEBIAN_13.python):
+        question = f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
+        app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
     has_packages = project.get("dependencies") or any(path.parent.glob("requirements*"))
     for group in as_table(document.get("dependency-groups")):
         entry = app.account.declare("build step", f"[dependency-groups] {group}", source)
@@ -102,7 +132,7 @@ def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
 
 
 def _add_front_end(app: FoundApp, root: Path, path: Path) -> None:
-    document = _document(path)
+    document = _document(app, root, path)
     scripts = as_table(document.get("scripts"))
     if document.get("dependencies") and not any("build" in name for name in scripts):
         question = "they are not installed. Does the app serve files from node_modules? Then copy them in build"

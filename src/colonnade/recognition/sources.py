@@ -53,6 +53,11 @@ class Module:
         imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")
         return any(alias.name == "context" for node in imports for alias in node.names)
 
+    @property
+    def is_command(self) -> bool:
+        """One of Django's manage.py, which no worker imports."""
+        return self.path.parts[-3:-1] == ("management", "commands") and not self.path.name.startswith("_")
+
     def _is_beside(self, name: str) -> bool:
         return (self.folder / f"{name}.py").is_file() or (self.folder / name).is_dir()
 
@@ -70,12 +75,12 @@ def read_modules(root: Path) -> tuple[Module, ...]:
 
 
 def read_module(root: Path, path: Path) -> Module | None:
-    """None for a file that is no Python of today."""
+    """None for a file that is no Python of today, or nested too deeply for Python's parser."""
     folder = import_root(root, path)
     try:
         with warnings.catch_warnings(action="ignore"):
             return Module(_name(folder, path), folder, path, ast.parse(path.read_bytes()))
-    except (SyntaxError, ValueError, OSError):
+    except (SyntaxError, ValueError, OSError, RecursionError, MemoryError):
         return None
 
 
