@@ -5,6 +5,7 @@ The site has every component and several monitors; promtool is the one of the se
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -13,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.components.slo.capacity import CAPACITY, LOADED_UNTIL, peak_and_capacity
 from tests.golden.test_accepted import root as root  # the image
 from tests.sites import ROOT, design_of, file_of, with_every_alert
 
@@ -49,3 +51,26 @@ def test_a_rule_that_never_fires_fails_its_case(root: Path, folder: Path, tmp_pa
     (tmp_path / "rules.yml").write_text(text.replace("up == 0", "up == 2"))
     (tmp_path / "TargetDown.yml").write_text((folder / "TargetDown.yml").read_text())
     assert promtool(root, tmp_path, "TargetDown.yml").returncode != 0
+
+
+@pytest.mark.parametrize(("loaded_until", "peak"), [(600, 2), (0, 50)])
+def test_the_weeks_peak_leaves_out_the_load_of_the_capacity_drill(
+    root: Path, tmp_path: Path, loaded_until: int, peak: int
+) -> None:
+    series = {
+        # Fifty requests a second for ten minutes, then two.
+        'haproxy_frontend_http_responses_total{proxy="app-web"}': "0+500x60 30020+20x59",
+        f'{CAPACITY}{{lost="1"}}': "40x120",
+        LOADED_UNTIL: f"{loaded_until}x120",
+    }
+    samples = [{"labels": '{lost="1"}', "value": 40}, {"labels": "{}", "value": peak}]
+    case = {
+        "interval": "10s",
+        "input_series": [{"series": name, "values": values} for name, values in series.items()],
+        "promql_expr_test": [
+            {"expr": f"round({peak_and_capacity('web')})", "eval_time": "20m", "exp_samples": samples}
+        ],
+    }
+    (tmp_path / "peak.yml").write_text(json.dumps({"tests": [case]}))
+    done = promtool(root, tmp_path, "peak.yml")
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -1,4 +1,7 @@
-"""The drill `capacity` on three servers with a quota, whose app is bound by the processor."""
+"""The drill `capacity` on three servers with a quota, whose app is bound by the processor.
+
+They must get their quota: beside another lab the drill names this computer as the limit, and records no rates.
+"""
 
 from __future__ import annotations
 
@@ -44,8 +47,7 @@ def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
     done = site.run("drill", "run", "capacity", "-e", "lab", "-o", "json", check=False, timeout=1000)
     print(done.stderr)
     capacity = json.loads(done.stdout)["capacity"]
-    print(capacity["answer"])
-    assert done.returncode == 0
+    assert done.returncode == 0, capacity["answer"]
     whole, reduced = capacity["all_servers"], capacity["one_lost"]
     assert 0 < reduced["rate"] < whole["rate"]
     assert (whole["bottleneck"]["tier"], whole["bottleneck"]["scale"]) == ("app", "colonnade scale all=4")

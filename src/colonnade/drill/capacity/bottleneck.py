@@ -93,7 +93,8 @@ def _processors(evidence: Evidence) -> Iterator[Bottleneck]:
 def _computer(evidence: Evidence) -> Iterator[Bottleneck]:
     if evidence.in_lab and any(usage.computer >= SATURATED for usage in evidence.step.usage.values()):
         text = "the limit is this computer, whose processors the machines and the load generator share"
-        yield Bottleneck("computer", text, "give each server a smaller share: colonnade lab up --cores 0.25")
+        advice = "stop other work on it, or give each server a smaller share with `colonnade lab up --cores`"
+        yield Bottleneck("computer", text, advice)
 
 
 def _processes(evidence: Evidence) -> Iterator[Bottleneck]:
