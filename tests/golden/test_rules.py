@@ -64,12 +64,12 @@ def test_the_weeks_peak_leaves_out_the_load_of_the_capacity_drill(
         LOADED_UNTIL: f"{loaded_until}x120",
     }
     samples = [{"labels": '{lost="1"}', "value": 40}, {"labels": "{}", "value": peak}]
+    # promtool loads 10,000 samples at most, and a week has more minutes.
+    query = peak_and_capacity("web").replace("[7d:", "[1h:")
     case = {
         "interval": "10s",
         "input_series": [{"series": name, "values": values} for name, values in series.items()],
-        "promql_expr_test": [
-            {"expr": f"round({peak_and_capacity('web')})", "eval_time": "20m", "exp_samples": samples}
-        ],
+        "promql_expr_test": [{"expr": f"round({query})", "eval_time": "20m", "exp_samples": samples}],
     }
     (tmp_path / "peak.yml").write_text(json.dumps({"tests": [case]}))
     done = promtool(root, tmp_path, "peak.yml")
