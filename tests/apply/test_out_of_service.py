@@ -118,6 +118,12 @@ def test_connections_that_cannot_be_closed_are_an_error(servers):
         take_out(servers, "app1", SITE.apps)
 
 
+def test_the_workers_of_the_last_release_end_before_their_server_is_undrained(servers):
+    plan = Plan((("app",),), (Change("app1", "app", "restart", "colonnade-web@1.service", stops=True),))
+    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress).run()) == {}
+    assert servers.events[-4:] == ["idle?", "closed?", "steps", "undrain"]
+
+
 def test_an_apply_undrains_what_it_has_restarted(servers):
     plan = Plan((("nginx",),), (Change("web1", "nginx", "restart", "nginx.service", stops=True),))
     assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress).run()) == {}

@@ -50,7 +50,7 @@ async def _wait_for_end_of_drain(session: Session, state: SiteState, server: Ser
     """Until then it would also close the connections of new requests."""
     if server.name in state.fleet.remotes and not await wait_until_closed(state.fleet, server, 0):
         within = max((app.drain for app in state.design.layout.site.apps), default=0)
-        session.log(f"{server.name}: waiting up to {within} s until the drain has closed its last connections")
+        session.log(f"{server.name}: waiting up to {within} s until its last connections are closed")
         await wait_until_closed(state.fleet, server, within)
 
 

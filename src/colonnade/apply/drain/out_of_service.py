@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from colonnade.apply.drain.execute import drain_servers, wait_until_idle
 from colonnade.apply.safety import stop_objection
-from colonnade.components.app.api import CLOSING_UNITS, close_connections
+from colonnade.components.app.api import ENDING_UNITS, close_connections
 from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -29,7 +29,7 @@ DRAIN_SECONDS = 10.0
 # Seconds after which a drained server comes back by itself: longer than one server's restarts and the wait after them.
 LEASE_SECONDS = 300.0
 
-IS_CLOSING = f"systemctl --quiet is-active '{CLOSING_UNITS}'"
+IS_CLOSING = f"systemctl --quiet is-active '{ENDING_UNITS}'"
 
 
 @dataclass(frozen=True)
@@ -52,7 +52,11 @@ class OutOfService:
         """Whether all that was in flight has ended in time. UserError when the server must not stop."""
         await self.stop_new_work(fleet, lease)
         is_idle = await wait_until_idle(fleet, self.drains, self.seconds)
-        is_closed = not self.closing or await wait_until_closed(fleet, self.server, self.seconds)
+        if not self.closing and all(drain.component != "app" for drain in self.drains):
+            return is_idle
+        # Also workers that a deploy has just replaced: the undrain would give them requests again.
+        longest = max((app.drain for app in self.layout.site.apps), default=0)
+        is_closed = await wait_until_closed(fleet, self.server, max(self.seconds, min(longest, LEASE_SECONDS / 2)))
         return is_idle and is_closed
 
     async def stop_new_work(self, fleet: Fleet, lease: float | None) -> None:
@@ -88,7 +92,7 @@ class OutOfService:
 
 
 async def wait_until_closed(fleet: Fleet, server: Server, within: float) -> bool:
-    """Whether the closing of the apps' connections has ended in time. Until then it also closes new ones."""
+    """Whether a drain or a deploy has closed its last connections in time. Until then it also closes new ones."""
 
     async def is_closing() -> bool:
         answers, _ = await fleet.run_on(lambda remote: remote.run(IS_CLOSING), (server.name,))

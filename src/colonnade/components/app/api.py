@@ -2,7 +2,7 @@
 
 from colonnade.components.app.app_servers import release_command
 from colonnade.components.app.background import process_units
-from colonnade.components.app.ending import CLOSING_UNITS, close_connections, end_command
+from colonnade.components.app.ending import ENDING_UNITS, close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
@@ -11,8 +11,8 @@ from colonnade.components.app.sandbox import RELEASES, account, restrict_code, r
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 
 __all__ = [
-    "CLOSING_UNITS",
     "CROWDED",
+    "ENDING_UNITS",
     "REFERENCES",
     "RELEASES",
     "ROOT",

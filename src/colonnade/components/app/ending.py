@@ -11,6 +11,8 @@ from colonnade.model.app import App
 PROGRAM = "/etc/colonnade/apps/end-workers"
 CLOSING_UNITS = "colonnade-end-*-drain.service"
 """What closes the last connections of a drained server; the star is the app."""
+ENDING_UNITS = "colonnade-end-*.service"
+"""Those, and what ends the workers of the release before a deploy."""
 # Of the time that they have: each client that reconnects costs three TLS handshakes.
 CLOSING = 1 / 2
 # The part of it in which a server that sends close codes closes its WebSockets.
