@@ -93,8 +93,8 @@ def test_every_daemon_that_serves_can_be_killed_frozen_and_stopped(name: str) ->
     for server, design in designed(name).servers.items():
         own = {(fault.component, fault.name) for fault in faults(name) if fault.server == server}
         for component, resources in design.components:
-            # The units of these run once, and no daemon stays.
-            if component not in ("base", "nftables", "reserved_blocks", "statements") and any(
+            # The units of these run once, or only take notes.
+            if component not in ("base", "events", "nftables", "reserved_blocks", "statements") and any(
                 isinstance(resource, Unit) for resource in resources
             ):
                 assert {(component, "kill"), (component, "freeze"), (component, "stop")} <= own, (server, component)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shlex
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
 from tempfile import NamedTemporaryFile
@@ -168,6 +169,8 @@ def _host_key_refused(server: Server, access: Access) -> UserError:
             "if it was not, somebody answers in its place",
         )
     way = "" if access.is_direct(server) else f"-J {access.user}@{access.via[0].ssh_host} "
+    if access.known_hosts:
+        way = f"-o {shlex.quote(f'UserKnownHostsFile={file}')} {way}"
     return unreachable(
         server, f"{file} has no host key of {host}", f"log in once and accept it: ssh {way}{access.user}@{host}"
     )

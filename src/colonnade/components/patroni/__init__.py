@@ -140,8 +140,9 @@ def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     yield from breaking.faults(layout, server)
-    ca = layout.certificate("postgres", server).ca_path
-    yield breaking.switchover(CONFIG, layout.site.name, server, conf.rest_url(server), ca)
+    if len(layout.with_role(Role.DB)) > 1:
+        ca = layout.certificate("postgres", server).ca_path
+        yield breaking.switchover(CONFIG, layout.site.name, server, conf.rest_url(server), ca)
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:
