@@ -106,6 +106,10 @@ AREAS = {
         _in("lab/guestbook", "watching") + _in("lab", "dashboard"),
         "components/alertmanager components/dashboard dashboard",
     ),
+    "limits": Area(
+        _in("lab", "small_server"),
+        "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
+    ),
     "observing": Area(
         _in("lab/observing", "app_metrics slow events forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "

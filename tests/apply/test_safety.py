@@ -63,6 +63,11 @@ def test_a_primary_without_replicas_has_nobody_to_hand_over_to() -> None:
     assert asked(site, alone, "db1", "patroni") == Objection("db1 is the primary and no replica streams from it")
 
 
+def test_the_only_database_server_may_restart() -> None:
+    site = without(example("trio"), "b", "c")
+    assert [name for name in discover() if asked(site, all_well(site), "a", name)] == []
+
+
 def test_a_primary_does_not_hand_over_to_what_is_never_promoted() -> None:
     site, readings = example("guestbook"), all_well(example("guestbook"))
     drained = {"role": "replica", "replication": "streaming", "promotion": "never"}

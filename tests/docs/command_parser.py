@@ -56,7 +56,7 @@ def _argument_complaint(command: Command, words: list[str]) -> str | None:
     has_placeholder = any(PLACEHOLDER.search(word) for word in words)
     try:
         context = command.make_context("colonnade", list(words))
-        if command.name == "explain" and not has_placeholder:
+        if command.name == "explain" and not has_placeholder and not context.params["limits"]:
             explain(context.params["key"])
     except MissingParameter as error:
         return error.format_message()

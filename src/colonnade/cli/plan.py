@@ -15,6 +15,7 @@ from colonnade.apply.stale_spec import stale_spec_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.plan import as_document, as_text
+from colonnade.design.plan_notes import worker_notes
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
@@ -66,7 +67,7 @@ def show(session: Session, state: SiteState, plan: Plan, warnings: list[str], ou
     if output == "json":
         print_json(as_document(session.site, plan, state.failures))
         return
-    for note in (*session.loaded.notes, *state.design.notes):
+    for note in (*session.loaded.notes, *state.design.notes, *worker_notes(state.design.layout, session.loaded.values)):
         log(f"{note.severity}: {note.text}")
     if state.history:
         log(f"info: the site's spec was applied by {state.history[-1]}")

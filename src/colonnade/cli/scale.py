@@ -11,14 +11,16 @@ import typer
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import open_session, terminal
 from colonnade.errors import Exit, UserError
-from colonnade.operations.scale import scale_spec
+from colonnade.operations.scale import scale_spec, with_fitting_workers
 from colonnade.spec import Loaded, load
 from colonnade.spec.environments import LAB
-from colonnade.spec.scaling import Order, parse_order, parse_target
+from colonnade.spec.scaling import Target, parse_order, parse_target
 
 TargetsArgument = Annotated[
     list[str] | None,
-    typer.Argument(help="ROLE=N, APP.workers=N, or ROLE alone before --add", metavar="[ROLE=N]...", show_default=False),
+    typer.Argument(
+        help="ROLE=N, APP.workers=N or =auto, or ROLE alone before --add", metavar="[ROLE=N]...", show_default=False
+    ),
 ]
 AddOption = Annotated[
     list[str] | None, typer.Option("--add", metavar="NAME=ADDRESS", help="a new server of the role; may be repeated")
@@ -38,19 +40,21 @@ def scale(
 ) -> None:
     """Add or remove servers. Edits the spec and applies it. In the lab it creates and deletes machines."""
     loaded = load(file, environment)
-    order = _parse_order(loaded, targets or [], add or [], remove or [])
+    parsed = _parse_targets(loaded, targets or [], remove or [])
+    if any(target.app and target.count is None for target in parsed):
+        parsed = with_fitting_workers(open_session(file, environment), parsed)
+    order = parse_order(parsed, dict(_pair(word) for word in add or []), remove or [], loaded.listed)
     path, has_changed = scale_spec(file, loaded, order, terminal(), yes=yes)
     if not has_changed:
         print(f"{loaded.site.name}: nothing to change in {path.name}")
     _converge(file, environment, yes)
 
 
-def _parse_order(loaded: Loaded, words: list[str], add: list[str], remove: list[str]) -> Order:
+def _parse_targets(loaded: Loaded, words: list[str], remove: list[str]) -> list[Target]:
     if not (words or remove):
         raise UserError("", "nothing to scale", "colonnade scale app=3", exit_code=Exit.USAGE)
     apps = [app.name for app in loaded.site.apps]
-    targets = [parse_target(word, apps, loaded.listed) for word in words]
-    return parse_order(targets, dict(_pair(word) for word in add), remove, loaded.listed)
+    return [parse_target(word, apps, loaded.listed) for word in words]
 
 
 def _pair(word: str) -> tuple[str, str]:

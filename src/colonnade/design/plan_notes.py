@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import has_own_backups, one_server_warning
 from colonnade.components.shared.postgres.connections import budgets, database_connections
+from colonnade.design.memory_budget import fitting_workers, shortage
 from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.model.app import App
 from colonnade.model.design import Note
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
+from colonnade.model.spec_history import Values
 from colonnade.model.vault import Vault
 
 SHARED_CA = Note(
@@ -33,6 +37,22 @@ def connection_notes(layout: Layout) -> tuple[Note, ...]:
         return Note("info", f"{text}{pooled}; connections in [apps.{app.name}.database] changes that")
 
     return tuple(map(note, layout.site.apps))
+
+
+def memory_warnings(layout: Layout) -> Iterator[str]:
+    """Of the servers that were measured."""
+    for server in layout.site.servers:
+        if server.name in layout.facts and (text := shortage(layout, server)):
+            yield f"{server.name} {text}; see `colonnade explain --limits {server.name}`"
+
+
+def worker_notes(layout: Layout, values: Values) -> Iterator[Note]:
+    """Where the default leaves most of the app servers unused."""
+    for app in layout.site.apps:
+        fitting = fitting_workers(layout, app).value
+        if f"apps.{app.name}.workers" not in values and fitting >= 2 * app.workers:
+            text = f"{app.name} has {app.workers} workers on each app server, and there is room for {fitting}"
+            yield Note("info", f"{text}: colonnade scale {app.name}.workers=auto")
 
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:

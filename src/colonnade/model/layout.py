@@ -145,6 +145,8 @@ class Facts:
     """Of each application's first worker."""
     database_disk: int = 20 << 30
     """Bytes of the file system for PostgreSQL's data, in whole GiB."""
+    open_files: int = 20_000
+    """The most that systemd may give to a process. A container has less than a machine."""
 
 
 @dataclass(frozen=True, eq=False)

@@ -106,7 +106,14 @@ def facts(address: str, public: list[str]) -> dict:
         "runtimes": runtimes(),
         "worker_ports": worker_ports(),
         "database_disk": disk_size("/var/lib/postgresql"),
+        "open_files": open_files(),
     }
+
+
+def open_files() -> int:
+    """The hard limit of systemd itself."""
+    with open("/proc/1/limits") as file:
+        return next(int(line.split()[4]) for line in file if line.startswith("Max open files"))
 
 
 def disk_size(folder: str) -> int:

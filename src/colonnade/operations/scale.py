@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from dataclasses import replace
 from difflib import unified_diff
 from pathlib import Path
 
 from colonnade.apply.facts import known_facts
+from colonnade.design.memory_budget import fitting_workers
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
 from colonnade.operations.operator import Operator
+from colonnade.operations.session import Session
 from colonnade.spec import Loaded, load
 from colonnade.spec import atomic_files as files
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import lab_host_numbers, lab_network
-from colonnade.spec.scaling import Order, edited_text, require_enough
+from colonnade.spec.scaling import Order, Target, edited_text, require_enough
 from colonnade.spec.toml.document import read_text
 
 
@@ -42,6 +45,24 @@ def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, 
     files.rewrite(path, after.encode())
     operator.log(f"{path.name} is changed; colonnade apply finishes the change if it is interrupted")
     return path, True
+
+
+def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Target]:
+    """With a number for each `APP.workers=auto`. It goes into the spec: a deploy from CI has measured no server."""
+    layout = session.layout()
+    if unmeasured := [server.name for server in layout.with_role(Role.APP) if server.name not in layout.facts]:
+        problem = "the size is not known on this computer; nothing was changed"
+        raise UserError(", ".join(unmeasured), problem, "colonnade plan", exit_code=Exit.USAGE)
+    apps = {app.name: app for app in layout.site.apps}
+
+    def counted(target: Target) -> Target:
+        if not target.app or target.count:
+            return target
+        workers = fitting_workers(layout, apps[target.app])
+        session.log(f"{target.app}: {workers.value} workers on each app server: {workers.reason}")
+        return replace(target, count=workers.value)
+
+    return [counted(target) for target in targets]
 
 
 def _addressed(loaded: Loaded, order: Order) -> Order:

@@ -22,6 +22,7 @@ from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
 from colonnade.design import design
+from colonnade.design.plan_notes import memory_warnings
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
@@ -65,8 +66,8 @@ class SiteState:
 
 
 async def read_warnings(session: Session, state: SiteState) -> list[str]:
-    """Certificates that browsers refuse, apps that do not serve meanwhile, databases that stay as they are, and
-    defaults that change."""
+    """Certificates that browsers refuse, apps that do not serve meanwhile, databases that stay as they are,
+    defaults that change, and servers that are too small."""
     layout, certificates = state.design.layout, doubtful_certificates(session.loaded, session.vault)
     change = failover_default_change(session.site, state.actual)
     return [
@@ -74,6 +75,8 @@ async def read_warnings(session: Session, state: SiteState) -> list[str]:
         *moved_workers(layout, state.actual),
         *await database_notes(layout, state.fleet, state.actual),
         *([change] if change else []),
+        # Machines of a lab share this computer's memory.
+        *(memory_warnings(layout) if session.loaded.environment != LAB else ()),
     ]
 
 

@@ -16,6 +16,7 @@ from colonnade.spec.toml import edit as editing
 ALL = "all"
 WORKERS = "workers"
 MOST_WORKERS = 64
+AUTO = "auto"
 # Where each commit must be on two servers, one of three may be lost.
 DURABLE = 3
 Listed = Mapping[str, Sequence[str]]
@@ -43,10 +44,11 @@ class Order:
 
 
 def parse_target(word: str, apps: Collection[str], listed: Listed) -> Target:
-    """UserError with exit code 64 for a word that means nothing here."""
+    """UserError with exit code 64 for a word that means nothing here. `APP.workers=auto` has no count yet."""
     name, equals, number = word.partition("=")
-    count = _count(word, number) if equals else None
     app, dot, _ = name.rpartition(".")
+    is_auto = bool(dot) and number == AUTO
+    count = _count(word, number) if equals and not is_auto else None
     if not dot:
         if name not in listed:
             raise _unlisted(name, listed)
@@ -54,7 +56,7 @@ def parse_target(word: str, apps: Collection[str], listed: Listed) -> Target:
     names = [f"{app_name}.{WORKERS}" for app_name in apps]
     if name not in names:
         raise _usage(word, f"expected ROLE=N or APP.{WORKERS}=N", nearest(name, names))
-    if count is None or count > MOST_WORKERS:
+    if not is_auto and (count is None or count > MOST_WORKERS):
         raise _usage(word, f"expected a number of workers from 1 to {MOST_WORKERS}", f"{name}=4")
     return Target(app=app, count=count)
 

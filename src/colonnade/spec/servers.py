@@ -80,7 +80,7 @@ def _server(name: str, group: list[ServerEntry], listed: frozenset[Role]) -> Ser
     settings = {key: value for entry in group for key, value in entry.settings.items()}
     memory = settings.pop("memory", None)
     roles = frozenset(role for entry in group for role in _roles(entry, listed))
-    return Server(name=name, roles=roles, memory=_bytes(memory), **settings)
+    return Server(name=name, roles=roles, memory=size_in_bytes(memory), **settings)
 
 
 def _roles(entry: ServerEntry, listed: frozenset[Role]) -> Iterable[Role]:
@@ -89,5 +89,5 @@ def _roles(entry: ServerEntry, listed: frozenset[Role]) -> Iterable[Role]:
     return (role for role in Role if role not in PLACEABLE or role not in listed)
 
 
-def _bytes(size: str | None) -> int | None:
+def size_in_bytes(size: str | None) -> int | None:
     return int(size[:-1]) * UNITS[size[-1]] if size else None

@@ -47,7 +47,7 @@ def test_healthy_servers_have_none() -> None:
         ),
         (
             {"actual": replace(ACTUAL, facts=replace(ACTUAL.facts, memory=512_000_000))},
-            "warning: a: has 512 MB of memory, and its roles need about 1100 MB; "
+            "warning: a: has 488 MB of memory, and its roles can take 2,313 MB, 1,024 MB of it for the cache; "
             "use a larger server, or give it fewer roles",
         ),
         (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from ipaddress import ip_address, ip_network
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
@@ -10,17 +11,16 @@ from colonnade.apply.preconditions import used_ports
 from colonnade.apply.preflight.addresses import address_findings
 from colonnade.apply.preflight.facts import ServerFacts
 from colonnade.apply.preflight.packages import package_findings
+from colonnade.design.memory_budget import shortage
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding
-from colonnade.model.site import Role, Server
+from colonnade.model.layout import Layout
+from colonnade.model.site import Server
 
 MACHINES = ("x86_64", "aarch64")
 """What Debian has all the packages for, and PyPI most wheels."""
 SPACE = 2_000_000_000
 """Bytes: 1 GB of packages, as much again while they are installed."""
-SYSTEM = 250
-MEMORY = {Role.LB: 50, Role.WEB: 50, Role.APP: 150, Role.DB: 250, Role.ETCD: 100, Role.CACHE: 50, Role.MONITOR: 200}
-"""MB that Debian and each role take under a small load. In the lab the daemons of all have 480 MB when idle."""
 SECONDS = 2.0
 """etcd complains of clocks that are further apart than 1 s; a slow answer may take the other one."""
 SSH = 22
@@ -29,6 +29,7 @@ FIREWALLS = {"ufw.service": "ufw disable", "firewalld.service": "systemctl disab
 
 def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
     """Of all servers that answered, in the order of the spec."""
+    layout = replace(design.layout, facts={name: answer.actual.facts for name, answer in facts.items()})
     for server in (server for server in design.layout.site.servers if server.name in facts):
         server_facts = facts[server.name]
         yield from _system(server, server_facts)
@@ -38,7 +39,7 @@ def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterato
         yield from _login(design, server, server_facts)
         yield from _taken_ports(design, server, server_facts)
         if server_facts.is_new:
-            yield from _size(server, server_facts)
+            yield from _size(layout, server, server_facts)
             yield from _others(design, server, server_facts)
     yield from _twice(facts)
 
@@ -80,10 +81,9 @@ def _login(design: Design, server: Server, server_facts: ServerFacts) -> Iterato
         yield Finding("error", server.name, text, f"add `Port {SSH}` to /etc/ssh/sshd_config")
 
 
-def _size(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
-    memory, needed = server_facts.actual.facts.memory / 1e6, SYSTEM + sum(MEMORY[role] for role in server.roles)
-    if memory < needed:
-        text = f"has {memory:.0f} MB of memory, and its roles need about {needed} MB"
+def _size(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+    # A `memory` in the spec is not the machine's fault, and `plan` reports it.
+    if server.memory is None and (text := shortage(layout, server)):
         yield Finding("warning", server.name, text, "use a larger server, or give it fewer roles")
     if server_facts.free < SPACE:
         text = f"{server_facts.free / 1e9:.1f} GB of disk are free under /var/lib"

@@ -23,6 +23,7 @@ from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.postgres.clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.rendering import render
+from colonnade.components.shared.sizing import open_files
 from colonnade.components.uploads.api import file_server_name, mount_port
 from colonnade.components.valkey.api import HEALTH, purpose
 from colonnade.model.app import App
@@ -169,8 +170,8 @@ def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> s
 
 
 @cache
-def unit() -> str:
-    return render("endpoints", UNIT, config=CONFIG, user=USER)
+def unit(files: int) -> str:
+    return render("endpoints", UNIT, config=CONFIG, user=USER, files=files)
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -180,7 +181,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), number)
     barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
-    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier)
+    files = open_files(layout, server).value
+    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier, files)
 
 
 @cache
@@ -201,6 +203,7 @@ def common_resources(
     has_probes: bool,
     logins: tuple[SessionLogin, ...],
     barrier: str,
+    files: int,
 ) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
@@ -222,7 +225,7 @@ def common_resources(
         secret=True,
         check="haproxy -c -f {path}",
     )
-    yield File(UNIT, unit())
+    yield File(UNIT, unit(files))
     scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()))
     yield Unit(
         NAME,

@@ -37,6 +37,7 @@ from colonnade.components.shared.haproxy_metrics import VISITOR_METRICS, metrics
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.components.shared.sizing import REDIRECTS, VISITORS, balancer_files, open_files
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.drain import Drain
@@ -66,8 +67,6 @@ CHROOT = "/var/lib/haproxy"
 SOCKETS = "/run"
 # The certificate that the site's own servers see.
 INSIDE = "haproxy-inside"
-# Of the 9,969 connections that HAProxy computes from LimitNOFILE=20000.
-VISITORS, REDIRECTS = 8000, 1500
 ALIVE = f"curl -sf -m 1 http://127.0.0.1:{ALIVE_PORT}/alive"
 
 
@@ -143,8 +142,8 @@ def config(layout: Layout) -> str:
         retry_after=RETRY_AFTER,
         page_path=page_path,
         ring=RING,
-        connections=VISITORS,
-        redirects=REDIRECTS,
+        connections=int(VISITORS * balancer_files(layout)),
+        redirects=int(REDIRECTS * balancer_files(layout)),
         proxy_headers=PROXY_HEADERS,
         lookalikes=LOOKALIKES,
         web=site.option(NginxOptions),
@@ -179,7 +178,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
     files = (FILE, balancer_health.FILE) if balancer_health.has_health_path(layout.site) else (FILE,)
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
-    yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS))
+    most_files = open_files(layout, server).value
+    yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS, files=most_files))
     yield Unit(
         "haproxy.service",
         restart_on=(DROP_IN,),

@@ -13,6 +13,7 @@ from colonnade.components.shared.loss_budgets import server_lost
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.components.shared.sizing import nginx_connections, open_files
 from colonnade.components.shared.timeouts import LONGEST_SILENCE
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.fault import Fault
@@ -37,7 +38,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     site, certificate = layout.site, layout.certificate("nginx", server)
-    options = site.option(NginxOptions)
+    options, files = site.option(NginxOptions), open_files(layout, server).value
     text = render(
         "nginx",
         CONFIG,
@@ -53,6 +54,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         balancers=layout.with_role(Role.LB),
         has_uploads=bool(apps_with_uploads(site)),
         longest=LONGEST_SILENCE + 60,
+        files=files,
+        connections=nginx_connections(layout, server).value,
     )
     yield Package("nginx")
     yield Package("curl")
@@ -61,7 +64,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from release_folders(f"{STATIC}/{app.name}")
     yield from access_log.resources(options.access_log)
     yield File(CONFIG, text, check="nginx -t -q -c {path}")
-    yield File(DROP_IN, render("nginx", DROP_IN, logs=access_log.FOLDER))
+    yield File(DROP_IN, render("nginx", DROP_IN, logs=access_log.FOLDER, files=files))
     yield Unit(
         "nginx.service",
         restart_on=(DROP_IN,),

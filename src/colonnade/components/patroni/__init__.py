@@ -14,6 +14,8 @@ from colonnade.components.patroni.guards import guards
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, promotable, role_of
 from colonnade.components.pgbackrest.api import backup_servers
+from colonnade.components.shared.managed import for_plan
+from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
 from colonnade.components.shared.postgres.replication import as_primary_sees
@@ -34,6 +36,7 @@ APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
 FORGET = f"{ROOT}/forget"
 RESET = f"{ROOT}/reset"
 RESTART_SETTINGS = f"{ROOT}/restart-settings"
+MEMORY = f"{ROOT}/memory"
 PROGRAMS = (
     "before-stop",
     "on-role-change",
@@ -85,6 +88,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(DROP_IN, render("patroni", DROP_IN, config=CONFIG, folder=draining.FOLDER, archives=archives))
     yield from cluster_files(layout, server)
     yield File(RESTART_SETTINGS, conf.restart_settings(layout, server))
+    yield File(MEMORY, for_plan(memory_settings(layout, server)))
     yield Unit(
         "patroni.service",
         restart_on=(DROP_IN, RESTART_SETTINGS),
@@ -160,6 +164,9 @@ def survives(site: Site, alive: frozenset[str]) -> Tier:
 
 def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], server: Server) -> Objection | None:
     """A primary hands over first; a replica may stop while another one streams."""
+    # The only one has nobody to wait for. The plan says that its restart interrupts the site.
+    if [member.name for member in site.with_role(Role.DB)] == [server.name]:
+        return None
     if is_unknown(readings.get(server.name, ())):
         return Objection(f"Patroni on {server.name} does not answer in time, and may be the primary")
     roles = {name: role_of(server_readings) for name, server_readings in as_primary_sees(readings).items()}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from colonnade.components.shared.postgres.connections import database_connections
 from colonnade.components.shared.postgres.disk import checkpoint_distance, reserve
 from colonnade.components.shared.postgres.extensions import with_preloading
+from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.slow_queries import with_slow_queries
 from colonnade.model.layout import Layout
@@ -38,14 +39,10 @@ def cluster_parameters(layout: Layout) -> Parameters:
 
 def server_parameters(layout: Layout, server: Server) -> Parameters:
     """What depends on one server's memory, cores and disk."""
-    facts, options, connections = layout.size(server), layout.site.option(PatroniOptions), database_connections(layout)
-    memory, workers = facts.memory, max(1, facts.cpus // 2)
+    facts, options = layout.size(server), layout.site.option(PatroniOptions)
+    workers = max(1, facts.cpus // 2)
     tuned: Parameters = {
-        "shared_buffers": f"{memory // 4 // MB}MB",
-        "effective_cache_size": f"{memory * 3 // 4 // MB}MB",
-        # A query may use several times work_mem: a quarter of memory shared by all connections, most of them idle.
-        "work_mem": f"{max(2, memory // 4 // connections // MB)}MB",
-        "maintenance_work_mem": f"{min(2048, max(32, memory // 16 // MB))}MB",
+        **memory_settings(layout, server),
         "max_parallel_workers": facts.cpus,
         "max_parallel_workers_per_gather": workers,
         # 1.1: reads of SSDs cost about the same in any order.

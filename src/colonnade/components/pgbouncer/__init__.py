@@ -22,6 +22,7 @@ from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
+from colonnade.components.shared.sizing import pool_clients
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Offer
@@ -61,6 +62,7 @@ def config(layout: Layout, path: str) -> str:
         primary_port=PRIMARY_PORT,
         replica_port=REPLICA_PORT,
         budgets=budgets(layout),
+        clients=pool_clients(layout).value,
         ends_idle_transactions="idle_in_transaction_session_timeout" not in site.option(PatroniOptions).settings,
         tls=layout.certificate("pgbouncer", layout.with_role(Role.APP)[0]),
         hba=HBA,

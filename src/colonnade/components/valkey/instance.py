@@ -1,4 +1,4 @@
-"""What each app's own Valkey has on a server: a user, a folder, three files, a unit."""
+"""What each app's own Valkey has on a server: a user, a folder, its files, a unit."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import hashlib
 from collections.abc import Iterable
 from functools import partial
 
+from colonnade.components.shared.managed import for_plan
 from colonnade.components.shared.rendering import render
 from colonnade.components.valkey import users
 from colonnade.components.valkey.memory import memory, text
@@ -41,6 +42,7 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
     yield User(account, groups=("valkey",))
     yield Directory(folder, group=account, mode=0o750)
     yield Directory(data, account, account, 0o700)
+    limit = text(memory(layout, server)[app.name])
     context = {
         "app": app,
         "server": server,
@@ -50,13 +52,14 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         "users": {name.removeprefix("site-"): name for name in users.OWN_USERS},
         "hashes": lambda user: hashes(layout, users.purpose(app, user)),
         "replication_password": layout.vault.password(users.purpose(app, users.REPLICATION)),
-        "memory": text(memory(layout, server)[app.name]),
+        "memory": limit,
         "policy": "noeviction" if app.cache.queue else app.cache.policy or layout.site.option(ValkeyOptions).policy,
     }
     write = partial(File, group=account, mode=0o640)
     yield write(f"{folder}/{CONFIG}", render("valkey", f"{TEMPLATES}/{CONFIG}", **context))
     for name in (LIVE, ACL):
         yield write(f"{folder}/{name}", render("valkey", f"{TEMPLATES}/{name}", **context), secret=True)
+    yield write(f"{folder}/memory", for_plan({"maxmemory": limit}))
     yield Unit(
         unit(app),
         restart_on=(f"{folder}/{CONFIG}", DROP_IN),

@@ -111,10 +111,11 @@ postgresql:
     archive_mode: 'on'
     archive_command: test -x /etc/colonnade/backups/push-to-pgbackrest && /etc/colonnade/backups/push-to-pgbackrest %p
     archive_timeout: 60s
-    shared_buffers: 1024MB
-    effective_cache_size: 3072MB
-    work_mem: 5MB
-    maintenance_work_mem: 256MB
+    shared_buffers: 768MB
+    effective_cache_size: 2304MB
+    work_mem: 4MB
+    maintenance_work_mem: 192MB
+    autovacuum_work_mem: 64MB
     max_parallel_workers: 2
     max_parallel_workers_per_gather: 1
     random_page_cost: 1.1

@@ -1,0 +1,98 @@
+"""What each server's memory is for, what that leaves to the apps, and how many workers fit there."""
+
+from __future__ import annotations
+
+from colonnade.components.shared.postgres.connections import budgets
+from colonnade.components.shared.postgres.memory import expected_use
+from colonnade.components.shared.sizing import MB, PROXIES, Derived, proxy_memory
+from colonnade.components.valkey.api import memory as cache_limits
+from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.site import Role, Server, apps_with_uploads
+from colonnade.spec.scaling import MOST_WORKERS
+from colonnade.spec.servers import size_in_bytes
+
+SYSTEM = 110
+DAEMONS = {Role.LB: 40, Role.WEB: 20, Role.APP: 30, Role.DB: 90, Role.ETCD: 40, Role.CACHE: 30, Role.MONITOR: 150}
+"""MB of Debian and of each role's daemons, without data. tests/lab/test_small_server.py compares them with a server."""
+MOUNT = 60
+"""MB of an app's uploaded files on an app server."""
+SMALL_WORKER, USUAL_WORKER = 64 * MB, 256 * MB
+"""Of an app without `memory`: the least that a server must have room for, and what more workers are counted with."""
+LEAST_WORKERS = 2
+
+
+def budget(layout: Layout, server: Server) -> dict[str, Derived]:
+    """Bytes, by what takes them. The rest is for larger apps and the kernel's page cache."""
+    parts = _beside_apps(layout, server)
+    for app in layout.site.apps if server.has(Role.APP) else ():
+        count, each = 2 * app.workers + _processes(app), _size(app, SMALL_WORKER)
+        reason = f"{count} of {each // MB:,} MB each: its processes, and twice its workers during a deploy"
+        parts[f"app {app.name}"] = Derived(count * each, reason)
+    return parts
+
+
+def shortage(layout: Layout, server: Server) -> str | None:
+    """Why the server is too small, if it is."""
+    parts, memory = budget(layout, server), layout.size(server).memory
+    if (needed := sum(part.value for part in parts.values())) <= memory:
+        return None
+    largest = max(parts, key=lambda name: parts[name].value)
+    return (
+        f"has {memory // MB:,} MB of memory, and its roles can take {needed // MB:,} MB, "
+        f"{parts[largest].value // MB:,} MB of it for {largest}"
+    )
+
+
+def fitting_workers(layout: Layout, app: App) -> Derived:
+    """On each app server: the tightest of cores, memory and connections on any of them decides."""
+    servers = layout.with_role(Role.APP)
+    bounds = [bound(layout, server, app) for server in servers for bound in (_by_cores, _by_memory)]
+    if app.database.pool == "session":
+        limit = budgets(layout)[app.name].limit
+        bounds.append(Derived(limit // (2 * len(servers)), f"its {limit} connections, of which a deploy takes twice"))
+    fitting = min(*bounds, Derived(MOST_WORKERS, "the most for an app"), key=lambda bound: bound.value)
+    # The app's size is a guess unless the spec has it, and a guess takes no worker away.
+    least = 1 if app.memory else LEAST_WORKERS
+    return fitting if fitting.value >= least else Derived(least, f"the least; {fitting.reason}")
+
+
+def _by_cores(layout: Layout, server: Server, app: App) -> Derived:
+    cores = layout.size(server).cpus
+    if server.has(Role.DB):
+        return Derived(max(LEAST_WORKERS, cores // 2), f"half of the {cores} cores of {server.name}, beside a database")
+    return Derived(max(LEAST_WORKERS, cores), f"the {cores} cores of {server.name}")
+
+
+def _by_memory(layout: Layout, server: Server, app: App) -> Derived:
+    """Apps get equal parts, and none takes what another has already."""
+    parts = budget(layout, server)
+    free = layout.size(server).memory - sum(part.value for part in parts.values())
+    for_apps = layout.size(server).memory - sum(part.value for part in _beside_apps(layout, server).values())
+    room = max(0, min(for_apps // len(layout.site.apps), free + parts[f"app {app.name}"].value))
+    each = _size(app, USUAL_WORKER)
+    reason = f"its {room // MB:,} MB on {server.name}, at {each // MB:,} MB a worker and twice as many in a deploy"
+    return Derived((room // each - _processes(app)) // 2, reason)
+
+
+def _beside_apps(layout: Layout, server: Server) -> dict[str, Derived]:
+    mounts = len(apps_with_uploads(layout.site)) if server.has(Role.APP) else 0
+    daemons = SYSTEM + sum(DAEMONS[role] for role in server.roles) + mounts * MOUNT
+    parts = {"daemons": Derived(daemons * MB, "Debian and the daemons of its roles, without data")}
+    if PROXIES & server.roles:
+        parts["connections"] = proxy_memory(layout, server)
+    if server.has(Role.DB):
+        reason = "buffers, maintenance, all connections, and work_mem for a quarter of them"
+        parts["PostgreSQL"] = Derived(expected_use(layout, server), reason)
+    if server.has(Role.CACHE):
+        largest = max(sum(cache_limits(layout, member).values()) for member in layout.with_role(Role.CACHE))
+        parts["the cache"] = Derived(largest, "the limit on the largest cache server: a replica holds all of it")
+    return parts
+
+
+def _processes(app: App) -> int:
+    return sum(process.count for process in app.processes)
+
+
+def _size(app: App, assumed: int) -> int:
+    return size_in_bytes(app.memory) or assumed
