@@ -93,7 +93,7 @@ def _processors(evidence: Evidence) -> Iterator[Bottleneck]:
 def _computer(evidence: Evidence) -> Iterator[Bottleneck]:
     if evidence.in_lab and any(usage.computer >= SATURATED for usage in evidence.step.usage.values()):
         text = "the limit is this computer, whose processors the machines and the load generator share"
-        advice = "stop other work on it, or give each server a smaller share with `colonnade lab up --cores`"
+        advice = "stop other work on it, or give each server a smaller share, like `colonnade lab up --cores 0.25`"
         yield Bottleneck("computer", text, advice)
 
 
