@@ -164,7 +164,8 @@ def test_rails(tmp_path: Path) -> None:
     app = result.app
     assert (app["writable"], app["uploads"], app["health"]) == (["log", "tmp"], {"path": "storage"}, "/alive")
     assert (app["migrate"], app["processes"]) == ("./bin/rails db:migrate", {"sidekiq": "bundle exec sidekiq"})
-    assert (app["env"], result.risks["sqlite3"]) == ({"SECRET_KEY_BASE": "${SECRET_KEY}"}, "data loss")
+    assert app["env"] == {"RAILS_ENV": "production", "SECRET_KEY_BASE": "${SECRET_KEY}"}
+    assert result.risks["sqlite3"] == "data loss"
 
 
 @pytest.mark.parametrize(

@@ -123,6 +123,9 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
         add_service(app, name, image or "no image", source)
     if web is None:
         return
+    proxies = (service for name, service in services.items() if app.hosts.get(name) == "proxy")
+    served = {mount.partition(":")[0] for service in proxies for mount in _mounts(service)}
+    add_volumes(app, _mounts(services[web]), source, served)
     _add_web(app, root, web, services[web], source)
     if app.image and not _mounts(services[web]):
         for folder in dict.fromkeys(COMMENTED_MOUNT.findall(read_text(root / source))):
@@ -147,7 +150,6 @@ def _add_web(app: FoundApp, root: Path, name: str, service: Service, source: str
         add_web_command(app, name, command or entrypoint, source)
     add_ports(app, [*service.get("ports", ()), *service.get("expose", ())], source)
     add_health_check(app, as_command(as_table(service.get("healthcheck")).get("test")), source)
-    add_volumes(app, _mounts(service), source)
     variables = _variables(app, root, service, source)
     is_for_development = DEVELOPMENT.search(command) or any(map(is_source, _mounts(service)))
     if is_for_development:

@@ -23,6 +23,9 @@ OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
 INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
 """Entry points that run their arguments."""
+LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|REF$|TAG|BRANCH")
+"""Build arguments that the engine sets, or that only describe the image."""
+NODE_PACKAGES = re.compile(r"node_modules|\b(npm|pnpm|yarn|bun) (ci|i|install|add)\b|--from\S+ (--\S+ )*/[\w-]+/? ")
 APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
 Stage = list[tuple[str, str]]
 """Instructions with their arguments, after those of the stage that it is built on."""
@@ -64,6 +67,10 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         _add_owned(app, folder, source)
     _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
     add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
+    _ask_about_arguments(app, read_text(root / source), source)
+    if arguments("FROM") and not _has_source(app, root, stage):
+        question = "the image lacks the app's source. Which Dockerfile builds for production? Set path and dockerfile"
+        app.account.declare("build step", "COPY", source).ask(question, Risk.FAILURE)
     review_start(app, root, source)
     start = default_command(app, root)
     reads_port = "PORT" in values or re.search(r"PORT|rails server|puma", app.keys.get("command", start))
@@ -71,6 +78,43 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         app.account.declare("port", "of the app", source).ask(
             "no file names it. Does the app read $PORT? If not, set port"
         )
+
+
+def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:
+    """Those without a default, which the project's own build may pass."""
+    known = {entry.name for entry in app.account.entries} | {f"ARG {n}" for n in re.findall(r"ARG\s+(\w+)=", text)}
+    names = (name for name in re.findall(r"(?m)^\s*ARG\s+(\w+)\s*$", text) if f"ARG {name}" not in known)
+    if needed := [name for name in dict.fromkeys(names) if not LABEL.search(name)]:
+        question = f"the build gets no value for {', '.join(needed)}. Does it need one in build_args?"
+        app.account.declare("build step", "ARG", source).ask(question)
+
+
+def _has_source(app: FoundApp, root: Path, stage: Stage) -> bool:
+    """Not if the project's manifest is above the folder that is built, and no other stage or image gives files."""
+    is_above = any((root / name).is_file() for name in MANIFESTS) and manifest_folder(app, root) != app.path
+    return not is_above or any("--from" in argument for name, argument in stage if name == "COPY")
+
+
+def manifest_folder(app: FoundApp, root: Path) -> str:
+    """The folder that is built, or the project's where that has only a Dockerfile and its scripts."""
+    return app.path if any((root / app.path / name).is_file() for name in MANIFESTS) else "."
+
+
+def image_values(app: FoundApp, root: Path) -> dict[str, str]:
+    """Of ARG and ENV in the stage that runs."""
+    return _values(_stage(app, root))
+
+
+def entry_point_steps(app: FoundApp, root: Path) -> str:
+    """ENTRYPOINT, unless it hands over to CMD."""
+    words = _words(dict(_stage(app, root)).get("ENTRYPOINT", ""))
+    return "" if default_command(app, root) or INIT.fullmatch(words) else words
+
+
+def lacks_packages(app: FoundApp, root: Path) -> bool:
+    """Whether the stage that runs takes only the output of a Node.js build."""
+    steps = "\n".join(f"{name} {argument}" for name, argument in _stage(app, root))
+    return "--from" in steps and not NODE_PACKAGES.search(steps)
 
 
 def _values(stage: Stage) -> dict[str, str]:
@@ -99,6 +143,18 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
         app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
 
 
+def steps_of(app: FoundApp, root: Path, source: str) -> str:
+    """What RUN does in the last stage of this Dockerfile."""
+    return "\n;".join(argument for name, argument in _stage(app, root, source) if name == "RUN")
+
+
+def start_script(app: FoundApp, root: Path, source: str) -> str:
+    """Its ENTRYPOINT and CMD, with their scripts."""
+    instructions = dict(_stage(app, root, source))
+    commands = [_words(instructions.get(name, "")) for name in ("ENTRYPOINT", "CMD")]
+    return "\n".join((*commands, *(_script(app, root, command) for command in commands)))
+
+
 def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
     """For a published image. The commands of its compose file are known to start through its entry point."""
     used = (entry for entry in app.account.entries if entry.state == "used" and entry.source != compose_file)
@@ -119,9 +175,8 @@ def _review_steps(app: FoundApp, name: str, script: str, source: str) -> None:
 def _script(app: FoundApp, root: Path, words: str) -> str:
     """The project's shell script that a command starts, without comments and messages."""
     names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint", word)]
-    paths = (
-        path for name in names for depth in range(3) for path in (root / app.path).glob("*/" * depth + escape(name))
-    )
+    patterns = ["*/" * depth + escape(name) for name in names for depth in range(3)]
+    paths = (path for folder in (root / app.path, root) for pattern in patterns for path in folder.glob(pattern))
     return re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;\n]*$)", "", next(map(read_text, paths), ""))
 
 

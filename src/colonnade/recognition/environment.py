@@ -14,6 +14,7 @@ from colonnade.recognition.site_values import (
     DEBUG,
     LOCAL,
     OFF,
+    OWN_ADDRESS,
     SECOND_DATABASE,
     by_name,
     by_url,
@@ -35,9 +36,14 @@ WITHOUT_TLS = re.compile(
     r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS)=(false|0)"
     r"|(PROTOCOL|SCHEME)=http)"
 )
-PLACEHOLDER = re.compile(r"(?i)\bexample\.(com|org|net)|(your|my)-?(domain|provider)|change[_-]?me")
+PLACEHOLDER = re.compile(r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me")
+UNGUARDED = re.compile(
+    r"(?i)(?!\w*(DISABLE|NO)_(DUMMY|FAKE|MOCK|DEV|DEMO))(\w+_)?"
+    r"((DUMMY|FAKE|MOCK|DEV|DEMO|AUTO)_(LOGIN|AUTH)|(DISABLE|SKIP|NO|BYPASS)_(AUTH|AUTHENTICATION|CSRF)"
+    r"|AUTH_(DISABLED|BYPASS))(_ENABLED)?=(true|1|yes|on)"
+)
+"""Switches for a trial, which let everybody in."""
 PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
-MAIL_HOST = re.compile(r"\w*(?:SMTP|MAIL)_(?:HOST|SERVER)")
 UNSET = "it has no value, and a question names it"
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
@@ -165,6 +171,9 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         _leave_open(app, entry, variable, f'"{value}" names the machine itself. What is its value on the site?')
     elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value.lower() in ("development", "dev", "local", "test"):
         entry.ask(f'"{value}" is left out. Does the app need another value, such as "production"?', Risk.FAILURE)
+    elif UNGUARDED.fullmatch(f"{name}={value}"):
+        question = f'"{value}" may let everybody in, so it is left out. Should the site have it?'
+        entry.ask(question, Risk.EXPOSURE, lambda: app.put(entry, f"env.{name}", value))
     else:
         app.env[name] = value.replace("${", "$${")
         entry.use(f"env.{name}")
@@ -174,6 +183,8 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
             entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
         elif PLACEHOLDER.search(value):
             entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
+        elif re.fullmatch(OWN_ADDRESS, name) and "://" in value:
+            entry.ask(f'"{value}" is in env. Is it the address of this site? Then write "https://${{DOMAIN}}"')
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:
@@ -230,15 +241,11 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
 
 
 def ask_about_unset(app: FoundApp) -> None:
-    """Variables that the app reads without a default, and the port of a mail server that no file names."""
+    """Variables that the app reads without a default."""
     asked = {entry.name for entry in app.account.questions}
     if names := [entry.name for entry in app.account.entries if entry.detail == UNSET and entry.name not in asked]:
         question = f"no file has a value for {', '.join(names)}. Which does the site need in env or secrets?"
         app.account.declare("setting", "optional variables", "the source").ask(question)
-    host = next((entry for entry in app.account.entries if MAIL_HOST.fullmatch(entry.name)), None)
-    if host and host.name in app.env and not app.egress:
-        question = "the firewall blocks it. Which port does the mail server have? Add it to [firewall] egress"
-        app.account.declare("port", "for mail", host.source).ask(question, Risk.FAILURE)
 
 
 def ask_for_missing_parts(app: FoundApp) -> None:

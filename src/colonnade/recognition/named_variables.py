@@ -5,30 +5,38 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from itertools import islice
 from pathlib import Path, PurePosixPath
 
 from colonnade.components.app.api import SET
 from colonnade.recognition.account import Risk
+from colonnade.recognition.deployment_files import FOR_DEVELOPERS
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.site_values import own_prefixes
-from colonnade.recognition.sources import MOST_FOLDERS
+from colonnade.recognition.site_values import OWN_ADDRESS, own_prefixes
+from colonnade.recognition.sources import MOST_FOLDERS, SKIPPED
 
 GUIDE = re.compile(
     r"(?i)README(\.\w+)?|\.env|[^/]*env[^/]*(example|sample|template|dist)|config/(runtime|releases|prod)\.exs"
     r"|(docs?/(.*/)?)?[^/]*(install|deploy|config|docker|host|environment|setup)[^/]*(/[^/]*)?\.(mdx?|rst|adoc)"
 )
+SETTINGS = re.compile(r"(?i)(.*/)?((config|env|settings)\w*|config/[\w/]+)\.(go|[cm]?[jt]s|rb|exs|rs)")
+"""Code that reads variables. Python is parsed instead, and Laravel's files name every service that it knows."""
 MOST_GUIDES = 100
+DEEPEST = 3
 NAME = re.compile(r"\b[A-Z][A-Z0-9]*(?:_+[A-Z0-9]+)+\b")
 KINDS = {
     "key": (
         r"(?:HTTP_)?SECRET(?:_KEY(?:_BASE)?)?|(?:JWT|SESSION|COOKIE|(?:NEXT)?AUTH)_SECRET(?:_KEY)?",
         "Its default may be public, or differ between workers. Does the app need it in secrets?",
     ),
+    "second key": (
+        r"(?:COOKIE|SESSION|SIGNING|ENCRYPTION)_(?:KEY|SALT)|(?:SIGNING|ENCRYPTION)_SECRET",
+        "Its default may be public, or differ between workers. Does the app need it in secrets?",
+    ),
     "address": (
-        r"(?:BASE|ROOT|PUBLIC|APP|SITE|EXTERNAL|NEXTAUTH)_URL",
+        OWN_ADDRESS,
         'Links may point to localhost. Does the app need it in env, as "https://${DOMAIN}"?',
     ),
     "scheme": (r"URL_(?:SCHEM[AE]|PROTOCOL)", 'Links may begin with http. Does the app need it in env, as "https"?'),
@@ -42,6 +50,7 @@ KINDS = {
     ),
 }
 """The name after a prefix of the app, and the question."""
+MAIL = re.compile(r"\w*(?:SMTP|MAIL|MAILER)_(?:HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN)")
 CONFIGURATION = (
     "config/runtime.exs",
     "config/releases.exs",
@@ -66,8 +75,9 @@ def ask_about_required(app: FoundApp, root: Path) -> None:
 def ask_about_named(app: FoundApp, root: Path) -> None:
     """One question for each kind, unless the spec has a variable of that kind."""
     sources = {e.name: e.source for e in app.account.entries if e.kind == "variable" and e.state == "left out"}
-    for source in islice(_guides(root), MOST_GUIDES):
+    for source in (*islice(_guides(root), MOST_GUIDES), *(_settings(root) if app.image else ())):
         sources = dict.fromkeys(NAME.findall(read_text(root / source)), source) | sources
+    _ask_about_mail(app, sources)
     prefixes = (*own_prefixes([root.name], sources), *_usual_prefix(list(sources)))
     settled = {*app.env, *app.secrets, *(entry.name for entry in app.account.questions)}
     for kind, (pattern, question) in KINDS.items():
@@ -85,6 +95,14 @@ def ask_about_named(app: FoundApp, root: Path) -> None:
             app.account.declare("variable", names[0], sources[names[0]]).ask(f"the spec lacks it. {question}", risk)
 
 
+def _ask_about_mail(app: FoundApp, named: Mapping[str, str]) -> None:
+    sources = {entry.name: entry.source for entry in app.account.entries if entry.kind == "variable"} | dict(named)
+    name = next((name for name in sources if MAIL.fullmatch(name) and not name.endswith("MAIL_ADDRESS")), None)
+    if name and not app.egress:
+        question = f"the firewall blocks it. Does the app send mail? Then set {name}, and its port in [firewall] egress"
+        app.account.declare("port", "for mail", sources[name]).ask(question, Risk.FAILURE)
+
+
 def _usual_prefix(names: list[str]) -> list[str]:
     """That of most of the names, such as OG_."""
     counts = Counter(f"{name.partition('_')[0]}_" for name in names)
@@ -98,3 +116,13 @@ def _guides(root: Path) -> Iterator[str]:
             Path(folder, name) for folder, _, names in islice(os.walk(root / top), MOST_FOLDERS) for name in names
         ]
     return (name for name in sorted(path.relative_to(root).as_posix() for path in paths) if GUIDE.fullmatch(name))
+
+
+def _settings(root: Path) -> list[str]:
+    paths = list[str]()
+    for folder, folders, names in islice(os.walk(root), MOST_FOLDERS):
+        relative = Path(folder).relative_to(root)
+        is_deepest = len(relative.parts) == DEEPEST
+        folders[:] = [n for n in folders if not is_deepest and n not in (*SKIPPED, "vendor", "deps") and n[0] != "."]
+        paths += (path for name in names if SETTINGS.fullmatch(path := (relative / name).as_posix()))
+    return sorted(path for path in paths if not FOR_DEVELOPERS.search(path))[:MOST_GUIDES]

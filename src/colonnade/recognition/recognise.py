@@ -23,6 +23,7 @@ from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions, ask_about_database
+from colonnade.recognition.unused_image import review_unused_image
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
 from colonnade.spec import user_text
@@ -106,6 +107,9 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
         add_sqlite(app, root, modules)
     _declare_suggested(app)
+    images = [file for file in files if file.name in dockerfile.NAMES and str(file.parent) in (app.path, ".")]
+    if images:
+        review_unused_image(app, root, str(images[-1]))
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
         kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
         source = str(PurePosixPath(app.path, file))

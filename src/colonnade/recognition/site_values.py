@@ -35,6 +35,8 @@ OF_APP = re.compile(r"(\w+?_)(?:ALLOWED_HOSTS|CSRF_TRUSTED_ORIGINS)")
 SECOND_DATABASE = re.compile(
     rf"(?:\w+_)?(?:TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST\b"
 )
+DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_)?(?:SSL|TLS)(?:_?MODE|_ENABLED|_REQUIRED?)?")
+OWN_ADDRESS = r"(?:BASE|ROOT|PUBLIC|APP|APPLICATION|SITE|EXTERNAL|CANONICAL|NEXTAUTH)_URL"
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 DIALECT = re.compile(r"^postgresql\+\w+(?=://)")
@@ -52,6 +54,8 @@ def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | No
     name = name.upper()
     if DEBUG.fullmatch(name):
         return "0" if value is None else OFF.get(value, value)
+    if value and (match := DATABASE_TLS.fullmatch(name)) and (match[1] or "") in prefixes:
+        return OFF.get(value, value if value.lower() in ("false", "0", "no", "off") else "disable")
     for pattern, reference in BY_NAME:
         if re.fullmatch(rf"(?:\w+_)?(?:{pattern})", name):
             return reference

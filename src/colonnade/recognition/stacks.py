@@ -6,7 +6,14 @@ import re
 from pathlib import Path, PurePosixPath
 
 from colonnade.recognition.account import Entry, Kind, Risk
-from colonnade.recognition.dockerfile import MANIFESTS, default_command
+from colonnade.recognition.dockerfile import (
+    MANIFESTS,
+    default_command,
+    entry_point_steps,
+    image_values,
+    lacks_packages,
+    manifest_folder,
+)
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import add_process
@@ -28,14 +35,15 @@ class _Project:
     """An app with the files of its folder. What a deployment file has declared counts before a convention."""
 
     def __init__(self, app: FoundApp, root: Path) -> None:
-        self.app, self.root, self.folder = app, root, root / app.path
+        self.app, self.root, self.path = app, root, manifest_folder(app, root)
+        self.folder = root / self.path
 
     def text(self, file: str) -> str:
         """Without lines of comments."""
         return re.sub(r"(?m)^[ \t]*(#|//).*", "", read_text(self.folder / file))
 
     def source(self, file: str) -> str:
-        return str(PurePosixPath(self.app.path, file))
+        return str(PurePosixPath(self.path, file))
 
     def declare(self, kind: Kind, name: str, file: str) -> Entry:
         return self.app.account.declare(kind, name, self.source(file))
@@ -99,11 +107,13 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         # The entry point of `rails new` migrates at each start.
         project.suggest("setting", "entrypoint", "", file)
         project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
-        start = default_command(app, project.root)
+        start = default_command(app, project.root) or entry_point_steps(app, project.root)
         if "image" in app.image or (start and not re.search(r"rails s|puma", start)):
             step = f"`{start}`" if start else "the image's own command"
             question = f"the spec starts Rails itself, and not with {step}. Does the app need its other steps?"
             project.declare("process", "CMD", file).ask(question, Risk.FAILURE)
+    if "dockerfile" in app.image and image_values(app, project.root).get("RAILS_ENV") != "production":
+        project.suggest("variable", "env.RAILS_ENV", "production", file)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
     has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
     if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
@@ -178,7 +188,11 @@ def _add_prisma(project: _Project, schema: str) -> None:
     for path in sorted(project.folder.glob("prisma/migrations/*/migration.sql")):
         for name in CREATE_EXTENSION.findall(read_text(path)):
             add_extension(project.app, name.lower(), project.source(path.relative_to(project.folder).as_posix()))
-    if (project.folder / "prisma/migrations").is_dir():
+    has_migrations = (project.folder / "prisma/migrations").is_dir()
+    if has_migrations and "migrate" not in project.app.keys and lacks_packages(project.app, project.root):
+        question = "the image has no node_modules. Does the app migrate itself? If not, add Prisma, and set migrate"
+        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
+    elif has_migrations:
         project.suggest("build step", "migrate", "npx prisma migrate deploy", file)
     elif "migrate" not in project.app.keys:
         question = "there is no prisma/migrations. Which command creates the tables? Name it in migrate"

@@ -3,28 +3,28 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from pathlib import PurePosixPath
 
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 
-OF_RELEASE = re.compile(
-    r"node_modules|vendor|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|static(files)?|assets|packs"
-)
+OF_RELEASE = re.compile(r"node_modules|vendor|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
+ASSETS = re.compile(r"static(files)?|assets")
+"""Of the release too, unless the app saves files there."""
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
 UPLOADS = re.compile(r"upload|media|storage|attachment|photo|picture|image|document|files")
 DATABASE = re.compile(r"sqlite|\.db$|(^|/)(db|database)$")
 
 
-def add_volumes(app: FoundApp, mounts: Iterable[str], source: str) -> None:
-    """`mounts` are `origin:folder:options` as docker takes them, or folders alone."""
+def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Collection[str] = ()) -> None:
+    """`mounts` are `origin:folder:options` as docker takes them, or folders alone. A proxy mounts those in `served`."""
     for mount in sorted(mounts, key=lambda mount: not UPLOADS.search(mount)):
         origin, folder, *options = mount.split(":") if ":" in mount else ("", mount)
         entry = app.account.declare("volume", folder, source)
         name = PurePosixPath(folder).name
         is_of_host = origin.startswith((".", "/", "~", "$"))
-        if OF_RELEASE.fullmatch(name):
+        if OF_RELEASE.fullmatch(name) or (ASSETS.fullmatch(name) and (origin in served or "collect" in app.keys)):
             entry.leave_out("each release has its own packages and assets")
         elif SCRATCH.fullmatch(name):
             _add_scratch(app, entry)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -141,5 +142,8 @@ def _migrate(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module])
     migrates = any(name_of(call.func).endswith("Migrate") for module in modules for call in module.calls)
     if migrates and "wsgi" in app.keys:
         app.keys["migrate"] = f"flask --app {app.keys['wsgi'].removesuffix('()')} db upgrade"
+        scripts = sorted(base.glob("*/migrations/env.py"))
+        if scripts and not (base / "migrations").is_dir():
+            app.keys["migrate"] += f" --directory {shlex.quote(scripts[0].parent.relative_to(base).as_posix())}"
     elif (base / "alembic.ini").is_file():
         app.keys["migrate"] = "alembic upgrade head"
