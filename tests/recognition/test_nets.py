@@ -12,6 +12,7 @@ RAILS = {"Gemfile": "gem 'rails'\n"}
 PRISMA = {"prisma/schema.prisma": "model A {}", "prisma/migrations/1/migration.sql": ""}
 STAGES = "FROM node AS build\nFROM node\nCOPY --from=build /app/out ./\n"
 ASSETS = {"volumes": ["kept:/app/static"]}
+PACKAGE = {"shop/__init__.py": "", "shop/core/log.py": ""}
 Files = dict[str, str]
 
 
@@ -28,10 +29,10 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
     "ROOT_URL": ("review", variable("ROOT_URL", "https://old.shop.io"), variable("ROOT_URL", "/shop")),
     "/app/static": ("data loss", compose(ASSETS), compose(ASSETS, front={"image": "nginx", **ASSETS})),
     "for mail": ("failure", NODE | {".env.example": "SMTP_HOST="}, NODE | {".env.example": "EMAIL_ADDRESS="}),
-    "COOKIE_KEY": (
+    "keys": (
         "failure",
-        NODE | {"internal/config/config.go": 'os.Getenv("COOKIE_KEY")'},
-        NODE | {"internal/config/config_test.go": 'os.Getenv("COOKIE_KEY")'},
+        NODE | {"internal/config/config.go": 'os.Getenv("OKAPI_COOKIE_KEY")'},
+        NODE | {"internal/config/config_test.go": 'os.Getenv("COOKIE_KEY")', "config.js": "env.MAPS_API_KEY"},
     ),
     "ARG": ("review", {"Dockerfile": "FROM a\nARG MODE"}, {"Dockerfile": "ARG A=1\nFROM a\nARG A\nARG TARGETARCH"}),
     "COPY": ("failure", built_from("box", "composer.json"), built_from("box", "box/composer.json")),
@@ -49,6 +50,46 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
         "failure",
         django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc ffmpeg"},
         django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc libpq-dev\nRUN pip install ffmpeg"},
+    ),
+    "entrypoint": (
+        "destructive",
+        compose({"entrypoint": "go.sh", "command": "serve"}) | {"docker/go.sh": "rails db:seed"},
+        compose({"entrypoint": "go.sh", "command": "serve"}) | {"docker/go.sh": "# rails db:seed"},
+    ),
+    "migration of CMD": (
+        "failure",
+        {"Dockerfile": "FROM a\nCMD /opt/bin/serve", "rel/overlays/bin/serve": "#!/bin/sh\n./migrate"},
+        {"Dockerfile": "FROM a\nCMD /opt/bin/serve", "serve": "a program that can migrate"},
+    ),
+    "health page": ("failure", django(urls="path('setup/', setup)"), django(urls="path('admin/', admin.site.urls)")),
+    "/code": (
+        "data loss",
+        compose({"build": "box", "volumes": ["./notes:/code"]}),
+        compose({"build": "box", "volumes": ["./box:/code"]}),
+    ),
+    "imports": (
+        "failure",
+        PACKAGE | {"shop/app.py": f"import core.log\n{FLASK}"},
+        PACKAGE | {"shop/app.py": f"import shop.core.log\n{FLASK}"},
+    ),
+    "FERNET_KEY": (
+        "failure",
+        {"app.py": f"{FLASK}secret('FERNET_KEY')", ".env.example": "FERNET_KEY=x"},
+        {"app.py": FLASK, ".env.example": "FERNET_KEY=x"},
+    ),
+    "broker of Celery": (
+        "failure",
+        {"app.py": f"{FLASK}c.conf.update(A)", "tasks.py": "c = Celery()"},
+        {"app.py": FLASK, "tasks.py": "c = Celery()\nc.conf.update(A)"},
+    ),
+    "empty variables": ("failure", variable("SIGN_KEY", ""), variable("SIGN_KEY", "x")),
+    "EMAIL_HOST": ("failure", django("EMAIL_HOST = '<your host>'"), django("EMAIL_HOST = 'smtp.shop.io'")),
+    "URL_HOST": ("failure", NODE | {"README.md": "URL_HOST"}, variable("URL_HOST", "a") | {"README.md": "URL_HOST"}),
+    "ADMIN_PORT": ("failure", NODE | {"config.js": "env.ADMIN_PORT"}, NODE | {"config.js": "env.LDAP_ADMIN_PORT"}),
+    "/backups": (
+        "failure",
+        NODE | {"README.md": "docker run -v ./kept:/backups shop"},
+        NODE | {"README.md": "docker run -v ./kept:/var/lib/postgresql/backups postgres"},
     ),
     "commands of the image": (
         "failure",
@@ -88,3 +129,42 @@ def test_the_framework_is_found_above_the_folder_that_is_built(tmp_path: Path) -
 def test_migrations_inside_the_package_are_named(tmp_path: Path) -> None:
     files = {"app.py": f"{FLASK}Migrate(app)", "shop/migrations/env.py": ""}
     assert initialised(tmp_path, files).app["migrate"] == "flask --app app:app db upgrade --directory shop/migrations"
+
+
+def test_migrations_of_an_unknown_tool_are_open(tmp_path: Path) -> None:
+    assert initialised(tmp_path, {"app.py": FLASK, "shop/migrations/first.py": ""}).risks["migrations"] == "failure"
+
+
+def test_phoenix_migrates_from_the_folder_of_its_release(tmp_path: Path) -> None:
+    files = {"Dockerfile": 'FROM a\nWORKDIR "/opt/shop"', "mix.exs": "{:phoenix,", "rel/overlays/bin/migrate": "a"}
+    assert initialised(tmp_path, files).app["migrate"] == "/opt/shop/bin/migrate"
+
+
+@pytest.mark.parametrize("command", ["python back/manage.py qcluster", "cd back && python manage.py qcluster"])
+def test_a_command_starts_in_the_folder_of_the_app(tmp_path: Path, command: str) -> None:
+    app = initialised(tmp_path, django(folder="back/") | {"Procfile": f"tasks: {command}"}).app
+    assert app["processes"] == {"tasks": "python manage.py qcluster"}
+
+
+def test_a_variable_that_a_helper_reads_gets_the_value_of_the_site(tmp_path: Path) -> None:
+    files = {"app.py": f"{FLASK}secret('DB_PASSWORD')", ".env.example": "DB_PASSWORD=x\nDB_USER=y"}
+    assert initialised(tmp_path, files).app["env"] == {"DB_PASSWORD": "${DATABASE_PASSWORD}"}
+
+
+def test_tests_never_get_the_database_of_the_site(tmp_path: Path) -> None:
+    assert "env" not in initialised(tmp_path, NODE | {".env.example": "DB_TEST_HOST=db\nDB_TEST_PASSWORD="}).app
+
+
+def test_an_example_of_a_compose_file_is_read(tmp_path: Path) -> None:
+    text = "services:\n  db: {image: postgres}\n  web: {image: a, volumes: ['kept:/uploads']}"
+    assert initialised(tmp_path, NODE | {"compose.yml.example": text}).app["uploads"] == {"path": "/uploads"}
+
+
+def test_a_guide_has_the_whole_name_of_a_variable(tmp_path: Path) -> None:
+    files = {"README.md": "SHOP_SIGNING_KEY", "config.go": '`env:"SIGNING_KEY"`\n// OLD_SALT'}
+    assert "the spec lacks SHOP_SIGNING_KEY. " in initialised(tmp_path, NODE | files).text
+
+
+def test_a_factory_with_parameters_counts_where_the_project_calls_it(tmp_path: Path) -> None:
+    source = "def create(env):\n    app = Flask('shop')\n    return app\nsite = create(os.environ)"
+    assert initialised(tmp_path, {"main.py": source}).app["wsgi"] == "main:site"

@@ -224,4 +224,6 @@ def _has_image_of(service: Service, web: Service) -> bool:
 
 
 def _mounts(service: Service) -> list[str]:
-    return list(service.get("volumes", {}).values())
+    """The folder that the image is built from is the source, whatever its name."""
+    context = re.escape(service.get("build", {}).get("context", "."))
+    return [re.sub(rf"^\./{context}/?:", ".:", mount) for mount in service.get("volumes", {}).values()]

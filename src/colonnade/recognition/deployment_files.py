@@ -26,8 +26,9 @@ READERS: dict[str, Reader] = {
     r"(.*/)?supervisord?[^/]*(/[^/]*)?\.(conf|ini)": process_lists.read_supervisord,
 }
 """By the path from the project's folder. Where two files disagree, the earlier one counts."""
+COMPOSE = r"(docker-)?compose[^/]*\.ya?ml(\.(example|sample|template|dist))?"
 OTHERS = re.compile(
-    r"(.*/)?((docker-)?compose[^/]*\.ya?ml|([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
+    rf"(.*/)?({COMPOSE}|([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
     r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
     r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab|[^/]*\.(cron|service|timer)"
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"

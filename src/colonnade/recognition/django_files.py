@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from colonnade.recognition.account import Risk
-from colonnade.recognition.environment import open_mail_port
+from colonnade.recognition.environment import PLACEHOLDER, open_mail_port
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.mounts import absolute
 from colonnade.recognition.site_values import LOCAL
@@ -108,6 +108,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = f"it is computed from your {old[0]}, which the site replaces later. Is it right on the site?"
         elif LOCAL.search(text_of(value) or "") or (name == "CACHES" and _names_localhost(value)):
             question = "it names localhost. What is its value on the site?"
+        elif name.endswith("HOST") and PLACEHOLDER.search(text_of(value) or ""):
+            question = "it looks like an example. What is its value on the site?"
         if question:
             entry = app.account.declare("setting", name, settings.source(name))
             entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)

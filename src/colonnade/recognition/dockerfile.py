@@ -105,6 +105,13 @@ def image_values(app: FoundApp, root: Path) -> dict[str, str]:
     return _values(_stage(app, root))
 
 
+def working_folder(app: FoundApp, root: Path) -> str | None:
+    """The last WORKDIR, if that is a whole path."""
+    stage = _stage(app, root)
+    folder = interpolate(dict(stage).get("WORKDIR", ""), _values(stage)).strip("\"' ")
+    return folder.rstrip("/") if folder.startswith("/") else None
+
+
 def entry_point_steps(app: FoundApp, root: Path) -> str:
     """ENTRYPOINT, unless it hands over to CMD."""
     words = _words(dict(_stage(app, root)).get("ENTRYPOINT", ""))
@@ -132,7 +139,10 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     command, entry_point = (_words(instructions.get(name, "")) for name in ("CMD", "ENTRYPOINT"))
     if "command" not in app.keys:
         _review_steps(app, "CMD", f"{command}\n{_script(app, root, command)}", source)
+    else:
+        _review_steps(app, "command", _script(app, root, app.keys["command"]), source)
     if "entrypoint" in app.image:
+        _review_steps(app, "entrypoint", _script(app, root, str(app.image["entrypoint"])), source)
         return
     script = _script(app, root, entry_point)
     _review_steps(app, "ENTRYPOINT", script, source)
@@ -166,7 +176,7 @@ def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
 
 def _review_steps(app: FoundApp, name: str, script: str, source: str) -> None:
     if step := next((line.strip() for line in script.splitlines() if DESTRUCTIVE.search(line.lower())), None):
-        key = "command" if name == "CMD" else "entrypoint"
+        key = "command" if name in ("CMD", "command") else "entrypoint"
         question = f"`{step}` may change or delete data each time a worker starts. Is it safe? If not, set {key}"
         app.account.declare("process", name, source).ask(question, Risk.DESTRUCTIVE)
     ask_about_migration(app, name, script, source)
@@ -174,10 +184,24 @@ def _review_steps(app: FoundApp, name: str, script: str, source: str) -> None:
 
 def _script(app: FoundApp, root: Path, words: str) -> str:
     """The project's shell script that a command starts, without comments and messages."""
-    names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint", word)]
-    patterns = ["*/" * depth + escape(name) for name in names for depth in range(3)]
-    paths = (path for folder in (root / app.path, root) for pattern in patterns for path in folder.glob(pattern))
-    return re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;\n]*$)", "", next(map(read_text, paths), ""))
+    names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint|/", word)]
+    patterns = ["*/" * depth + escape(name) for name in names if name.strip(".") for depth in range(4)]
+    paths = (path for folder in dict.fromkeys((root / app.path, root)) for one in patterns for path in folder.glob(one))
+    script = next((read_text(path) for path in paths if _is_script(path)), "")
+    return re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;\n]*$)", "", script)
+
+
+def _is_script(path: Path) -> bool:
+    """A command may also name a program that was built in the project's folder."""
+    if "node_modules" in path.parts or not path.is_file():
+        return False
+    if re.search(r"\.sh$|entrypoint", path.name):
+        return True
+    try:
+        with path.open("rb") as file:
+            return bool(re.match(rb"#!.*sh\b", file.read(80)))
+    except OSError:
+        return False
 
 
 def _words(argument: str) -> str:

@@ -36,7 +36,9 @@ WITHOUT_TLS = re.compile(
     r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS)=(false|0)"
     r"|(PROTOCOL|SCHEME)=http)"
 )
-PLACEHOLDER = re.compile(r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me")
+PLACEHOLDER = re.compile(
+    r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me|^<[\w -]+>$"
+)
 UNGUARDED = re.compile(
     r"(?i)(?!\w*(DISABLE|NO)_(DUMMY|FAKE|MOCK|DEV|DEMO))(\w+_)?"
     r"((DUMMY|FAKE|MOCK|DEV|DEMO|AUTO)_(LOGIN|AUTH)|(DISABLE|SKIP|NO|BYPASS)_(AUTH|AUTHENTICATION|CSRF)"
@@ -241,11 +243,16 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
 
 
 def ask_about_unset(app: FoundApp) -> None:
-    """Variables that the app reads without a default."""
+    """Variables that the app reads without a default, and those that the project leaves to be filled in."""
     asked = {entry.name for entry in app.account.questions}
     if names := [entry.name for entry in app.account.entries if entry.detail == UNSET and entry.name not in asked]:
         question = f"no file has a value for {', '.join(names)}. Which does the site need in env or secrets?"
         app.account.declare("setting", "optional variables", "the source").ask(question)
+    if empty := [name for name, value in app.env.items() if not value and name not in asked]:
+        question = (
+            f"{', '.join(empty)} {'are' if empty[1:] else 'is'} empty in env. Which does the site need a value for?"
+        )
+        app.account.declare("setting", "empty variables", "the project").ask(question, Risk.FAILURE)
 
 
 def ask_for_missing_parts(app: FoundApp) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from pathlib import Path
 
 from colonnade.recognition.documents import read_text
@@ -15,14 +16,17 @@ EXAMPLE = r"(?:example|sample|template|dist)"
 FILE = re.compile(rf"(?i)(?:[\w-]*\.)?env(?:\.prod\w*)?[.-]{EXAMPLE}|\.?{EXAMPLE}\.env")
 
 
-def read_examples(app: FoundApp, root: Path) -> None:
-    """Only the site's own values go into the spec."""
+def read_examples(app: FoundApp, root: Path, texts: Collection[str] = ()) -> None:
+    """Only the site's own values go into the spec. A Python app's source has `texts`, and may read them by a helper."""
     for path in sorted(path for path in root.iterdir() if FILE.fullmatch(path.name)):
         entry = app.account.declare("file", path.name, path.name)
-        if not app.image:
-            entry.leave_out("the source tells which variables the app reads")
-            continue
         known = {other.name for other in app.account.entries if other.kind == "variable"}
         values = {name: value for name, value in assignments(read_text(path)).items() if name not in known}
+        values = {name: value for name, value in values.items() if app.image or name in texts}
         add_variables(app, root, [Variable(n, path.name, value, False, is_example=True) for n, value in values.items()])
-        entry.ask("its values are examples, so the spec has only those that the site knows. Which others are needed?")
+        if app.image:
+            entry.ask(
+                "its values are examples, so the spec has only those that the site knows. Which others are needed?"
+            )
+        else:
+            entry.leave_out("the source tells which variables the app reads")

@@ -6,6 +6,7 @@ import ast
 import re
 from collections.abc import Iterable, Iterator
 
+from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.mounts import Mounts
 from colonnade.recognition.sources import Module, argument, assigned_values, name_of, text_of
@@ -15,6 +16,7 @@ HEALTH = re.compile(
 )
 METHODS = ("get", "route", "api_route")
 ADDING = ("Route", "add_url_rule", "add_route", "add_get")
+GUESS = "health page"
 NO_PAGE = (
     "no health page: {page} is asked instead. If it uses the database, all workers count as unhealthy during a "
     "failover. Add a page that answers 200 by itself, and name it in health"
@@ -61,6 +63,7 @@ def forget_fallback(app: FoundApp) -> None:
         app.remarks.remove(remarks[0])
         app.keys.pop("health", None)
         app.keys.pop("warm", None)
+        app.account.entries[:] = (entry for entry in app.account.entries if entry.name != GUESS)
 
 
 def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, login: str | None = None) -> None:
@@ -75,4 +78,7 @@ def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, log
         return
     if page != "/":
         app.keys |= {"health": page, "warm": page}
+    if page not in ("/", login, fallback):
+        question = f"{page} is a guess, and the site is down while it fails. Does it always answer, without a login?"
+        app.account.declare("setting", GUESS, "the source").ask(question, Risk.FAILURE)
     app.remarks.append(NO_PAGE.format(page=page))

@@ -21,8 +21,8 @@ GUIDE = re.compile(
     r"(?i)README(\.\w+)?|\.env|[^/]*env[^/]*(example|sample|template|dist)|config/(runtime|releases|prod)\.exs"
     r"|(docs?/(.*/)?)?[^/]*(install|deploy|config|docker|host|environment|setup)[^/]*(/[^/]*)?\.(mdx?|rst|adoc)"
 )
-SETTINGS = re.compile(r"(?i)(.*/)?((config|env|settings)\w*|config/[\w/]+)\.(go|[cm]?[jt]s|rb|exs|rs)")
-"""Code that reads variables. Python is parsed instead, and Laravel's files name every service that it knows."""
+SETTINGS = re.compile(r"(?i)(.*/)?((config|env|settings)\w*|config/[\w/]+)\.(go|[cm]?[jt]s|rb|exs|rs)|config/\w+\.php")
+"""Code that reads variables. Python is parsed instead."""
 MOST_GUIDES = 100
 DEEPEST = 3
 NAME = re.compile(r"\b[A-Z][A-Z0-9]*(?:_+[A-Z0-9]+)+\b")
@@ -31,13 +31,17 @@ KINDS = {
         r"(?:HTTP_)?SECRET(?:_KEY(?:_BASE)?)?|(?:JWT|SESSION|COOKIE|(?:NEXT)?AUTH)_SECRET(?:_KEY)?",
         "Its default may be public, or differ between workers. Does the app need it in secrets?",
     ),
-    "second key": (
-        r"(?:COOKIE|SESSION|SIGNING|ENCRYPTION)_(?:KEY|SALT)|(?:SIGNING|ENCRYPTION)_SECRET",
-        "Its default may be public, or differ between workers. Does the app need it in secrets?",
-    ),
     "address": (
         OWN_ADDRESS,
         'Links may point to localhost. Does the app need it in env, as "https://${DOMAIN}"?',
+    ),
+    "host": (
+        r"(?:URL|PUBLIC|CANONICAL|EXTERNAL)_HOST(?:NAME)?",
+        'Links may point to localhost. Does the app need it in env, as "${DOMAIN}"?',
+    ),
+    "second port": (
+        r"(?:ADMIN|METRICS|GRPC|SSH|WS|WEBSOCKET)_PORT",
+        "Workers on one server cannot share a second port. Does the app open it? Then turn that off",
     ),
     "scheme": (r"URL_(?:SCHEM[AE]|PROTOCOL)", 'Links may begin with http. Does the app need it in env, as "https"?'),
     "folder": (
@@ -50,6 +54,14 @@ KINDS = {
     ),
 }
 """The name after a prefix of the app, and the question."""
+OWN_KEY = re.compile(
+    r"(?!(?:\w+_)?(?:CLIENT|API|ACCESS|PUBLIC|SITE|WEBHOOK|OAUTH|STRIPE|PUSHER|AWS|S3|\w*CAPTCHA|CACHE|TEST)_)"
+    r"\w+_(?:KEY|SECRET|SALT|PEPPER)"
+)
+"""Keys that an operator makes, as far as a name tells them from those of other services."""
+MOST_NAMED = 12
+MOUNT = re.compile(r"""(?m)(?:^[ \t]*-|[ \t]-v|--volume)[ \t=]+["']?[\w./~${}()-]+:(/[\w/-]+)(?=["'\s]|$)""")
+OF_SERVICE = re.compile(r"/(var/lib/(postgres|mysql|redis)|var/run|etc/|bitnami)")
 MAIL = re.compile(r"\w*(?:SMTP|MAIL|MAILER)_(?:HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN)")
 CONFIGURATION = (
     "config/runtime.exs",
@@ -75,8 +87,13 @@ def ask_about_required(app: FoundApp, root: Path) -> None:
 def ask_about_named(app: FoundApp, root: Path) -> None:
     """One question for each kind, unless the spec has a variable of that kind."""
     sources = {e.name: e.source for e in app.account.entries if e.kind == "variable" and e.state == "left out"}
-    for source in (*islice(_guides(root), MOST_GUIDES), *(_settings(root) if app.image else ())):
+    for source in islice(_guides(root), MOST_GUIDES):
         sources = dict.fromkeys(NAME.findall(read_text(root / source)), source) | sources
+    # Code may name a variable without the prefix that its library adds.
+    endings = {name.partition("_")[2] for name in sources}
+    for source in _settings(root) if app.image else ():
+        in_code = NAME.findall(re.sub(r"(?m)^[ \t]*(#|//).*", "", read_text(root / source)))
+        sources = {name: source for name in in_code if name not in endings} | sources
     _ask_about_mail(app, sources)
     prefixes = (*own_prefixes([root.name], sources), *_usual_prefix(list(sources)))
     settled = {*app.env, *app.secrets, *(entry.name for entry in app.account.questions)}
@@ -93,6 +110,31 @@ def ask_about_named(app: FoundApp, root: Path) -> None:
         ):
             risk = Risk.DATA_LOSS if kind == "database" else Risk.FAILURE
             app.account.declare("variable", names[0], sources[names[0]]).ask(f"the spec lacks it. {question}", risk)
+    _ask_about_keys(app, sources)
+    _ask_about_mounts(app, root)
+
+
+def _ask_about_keys(app: FoundApp, sources: Mapping[str, str]) -> None:
+    """The source of a Python app tells which it reads."""
+    settled = {*SET, *app.env, *app.secrets, *(entry.name for entry in app.account.questions)}
+    names = sorted(name for name in sources if OWN_KEY.fullmatch(name) and name not in settled)
+    if names and app.image:
+        listed = ", ".join(names[:MOST_NAMED]) + (f" and {len(names) - MOST_NAMED} more" if names[MOST_NAMED:] else "")
+        question = f"the spec lacks {listed}. A default may be public, or differ between workers. Which go in secrets?"
+        app.account.declare("setting", "keys", sources[names[0]]).ask(question, Risk.FAILURE)
+
+
+def _ask_about_mounts(app: FoundApp, root: Path) -> None:
+    """Some projects have their compose file or `docker run` only in a guide."""
+    if not app.image or app.uploads:
+        return
+    known = {entry.name.rstrip("/") for entry in app.account.entries if entry.kind == "volume"}
+    for source in islice(_guides(root), MOST_GUIDES):
+        for folder in (folder.rstrip("/") for folder in MOUNT.findall(read_text(root / source))):
+            if folder not in known and not OF_SERVICE.match(folder):
+                known.add(folder)
+                question = "a guide mounts it. Does the app keep files there? Then name it in uploads"
+                app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
 
 
 def _ask_about_mail(app: FoundApp, named: Mapping[str, str]) -> None:

@@ -27,6 +27,10 @@ IMAGE_PATH = re.compile(r"(?:^|[\s='\"])/(?!tmp/|dev/|bin/(?:ba)?sh\b)\w")
 def add_process(app: FoundApp, name: str, command: str, source: str, runs_once: bool = False) -> Entry:
     """`runs_once`: the project does not keep it running."""
     entry = app.account.declare("process", name, source)
+    if not app.image and app.path != "." and source in ("Procfile", "app.json"):
+        # Commands start in the app's folder, and those of a Procfile in the project's.
+        folder = rf"(?:\./)?{re.escape(app.path)}"
+        command = re.sub(rf"^cd {folder}/? *(&&|;) *|(?<![^ ]){folder}/(?=\w)", "", command)
     # Names of queues and the like say nothing about the command.
     words = re.sub(r"(?:-Q|-q|--queues?|--schedule)[ =]\S+", "", f"{name} {command}").lower()
     if name == "release" or MIGRATION.search(words):

@@ -79,6 +79,15 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
             app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
 
 
+def ask_about_migrations(app: FoundApp, root: Path) -> None:
+    """For scripts of a tool that init does not know, or in a place where it does not look."""
+    folders = (path.parent for path in python_files(root / app.path, SKIPPED - {"migrations"}))
+    scripts = (folder for folder in folders if folder.name in ("migrations", "alembic"))
+    if "migrate" not in app.keys and (folder := next(scripts, None)):
+        question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
+        app.account.declare("build step", "migrations", folder.relative_to(root).as_posix()).ask(question, Risk.FAILURE)
+
+
 def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
     """Folders and log files that the app makes among its source, in the modules that set it up."""
     known = {entry.name for entry in app.account.questions} | {(app.uploads or "").partition("/")[0]}

@@ -11,16 +11,22 @@ from colonnade.errors import UserError
 from colonnade.recognition import compose, django, dockerfile, health, web_app
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.compose_file import read_compose
-from colonnade.recognition.deployment_files import FOR_DEVELOPERS, deployment_files, list_unread, read_files
+from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.environment import add_variables, ask_about_unset, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.named_variables import ask_about_named, ask_about_required
-from colonnade.recognition.python_needs import add_needs, add_outside_settings, add_sqlite, ask_about_writes
+from colonnade.recognition.python_needs import (
+    add_needs,
+    add_outside_settings,
+    add_sqlite,
+    ask_about_migrations,
+    ask_about_writes,
+)
 from colonnade.recognition.services import add_queue
 from colonnade.recognition.site_values import database_url
-from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
+from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions, ask_about_database
 from colonnade.recognition.unused_image import review_unused_image
@@ -68,7 +74,7 @@ def _is_tool(app: FoundApp, root: Path) -> bool:
 
 def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
     """One for production or PostgreSQL that stands alone; else compose's default; else the nearest of the others."""
-    names = [str(file) for file in files if re.fullmatch(r"(docker-)?compose.*\.ya?ml", file.name)]
+    names = [str(file) for file in files if re.fullmatch(COMPOSE, file.name)]
     default = next((name for name in compose.FILES if name in names), None)
     # A file without the database only overrides parts of another.
     others = [name for name in names if not FOR_DEVELOPERS.search(name) and POSTGRES.search(read_text(root / name))]
@@ -97,19 +103,21 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
             question = f"{error.problem}. Which commands, variables and volumes does it have?"
             app.account.declare("file", name, name).ask(question, Risk.FAILURE)
     add_variables(app, root, app_variables)
-    read_examples(app, root)
+    read_examples(app, root, {text for module in modules for text in texts_in(module.tree)})
     add_needs(app, root)
     add_outside_settings(app, root, modules)
     ask_about_writes(app, root, modules)
     ask_about_commands(app, modules)
+    ask_about_migrations(app, root)
     # A variable of compose may be for the image's entry point, which does not run.
     read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
     if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
         add_sqlite(app, root, modules)
     _declare_suggested(app)
-    images = [file for file in files if file.name in dockerfile.NAMES and str(file.parent) in (app.path, ".")]
-    if images:
-        review_unused_image(app, root, str(images[-1]))
+    images = (file for file in files if file.name in dockerfile.NAMES and not FOR_DEVELOPERS.search(str(file)))
+    of_python = (file for file in images if re.search(r"(?i)\b(python|pip|uv)", read_text(root / file)))
+    if image := min(of_python, key=lambda file: str(file.parent) != app.path, default=None):
+        review_unused_image(app, root, str(image))
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
         kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
         source = str(PurePosixPath(app.path, file))

@@ -13,6 +13,7 @@ from colonnade.recognition.dockerfile import (
     image_values,
     lacks_packages,
     manifest_folder,
+    working_folder,
 )
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
@@ -176,7 +177,8 @@ def _add_phoenix(project: _Project) -> None:
     project.require_secret("SECRET_KEY_BASE", file)
     project.suggest("variable", "env.PHX_HOST", "${DOMAIN}", file)
     if project.text("rel/overlays/bin/migrate"):
-        project.suggest("build step", "migrate", "/app/bin/migrate", "rel/overlays/bin/migrate")
+        folder = working_folder(project.app, project.root) or "/app"
+        project.suggest("build step", "migrate", f"{folder}/bin/migrate", "rel/overlays/bin/migrate")
     elif ":ecto_sql" in project.text(file) and "migrate" not in project.app.keys:
         question = "the release has no command for them. Does `mix phx.gen.release` add one? Name it in migrate"
         project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
@@ -188,11 +190,12 @@ def _add_prisma(project: _Project, schema: str) -> None:
     for path in sorted(project.folder.glob("prisma/migrations/*/migration.sql")):
         for name in CREATE_EXTENSION.findall(read_text(path)):
             add_extension(project.app, name.lower(), project.source(path.relative_to(project.folder).as_posix()))
-    has_migrations = (project.folder / "prisma/migrations").is_dir()
-    if has_migrations and "migrate" not in project.app.keys and lacks_packages(project.app, project.root):
-        question = "the image has no node_modules. Does the app migrate itself? If not, add Prisma, and set migrate"
-        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
-    elif has_migrations:
+    if (project.folder / "prisma/migrations").is_dir():
+        if "migrate" not in project.app.keys and lacks_packages(project.app, project.root):
+            question = (
+                "the image may lack Prisma's command. Does it have it? If the app migrates itself, delete migrate"
+            )
+            project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
         project.suggest("build step", "migrate", "npx prisma migrate deploy", file)
     elif "migrate" not in project.app.keys:
         question = "there is no prisma/migrations. Which command creates the tables? Name it in migrate"

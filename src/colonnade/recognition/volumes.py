@@ -57,8 +57,9 @@ def keep_folder(app: FoundApp, entry: Entry, is_confirmed: bool = False) -> None
         question = f'uploads = "{folder}" keeps its files, but corrupts a database such as SQLite. Keep it as uploads?'
         entry.ask(question, Risk.DATA_LOSS, lambda: keep_folder(app, entry, is_confirmed=True))
     else:
-        kept = f"only {app.uploads} is kept" if app.uploads else "uploads names no folder"
-        entry.ask(f"{kept}, so files in this folder are lost. Can the app do without them?", Risk.DATA_LOSS)
+        kept = f"only {app.uploads} is kept" if app.uploads else "the spec has no uploads"
+        question = f"{kept}, so files here are lost. Can the app do without them? If not, keep them in uploads"
+        entry.ask(question, Risk.DATA_LOSS)
 
 
 def add_writable(app: FoundApp, entry: Entry, folders: Iterable[str]) -> None:

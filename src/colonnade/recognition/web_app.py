@@ -10,6 +10,7 @@ from pathlib import Path
 from posixpath import normpath
 
 from colonnade.recognition import health
+from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
 from colonnade.recognition.sources import Module, argument, name_of, text_of
@@ -33,6 +34,8 @@ class Entry:
     """Where the framework's class is called."""
     home: Module
     """The module of that call."""
+    is_callable: bool = True
+    """False for a function with required parameters: only the project can call it."""
 
     @property
     def rank(self) -> tuple[int, int, int, int]:
@@ -51,8 +54,9 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     """The most likely application of the project."""
     modules = tuple(module for module in modules if not module.configures_alembic)
     subclasses = subclasses_in(modules)
-    factories = {entry.name: entry for entry in _factories(modules, subclasses)}
-    entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
+    factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: entry.is_callable)}
+    callable_ones = (entry for entry in factories.values() if entry.is_callable)
+    entries = sorted((*_variables(modules, factories, subclasses), *callable_ones), key=lambda entry: entry.rank)
     if not entries:
         return None
     entry = entries[0]
@@ -63,6 +67,10 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     _static(app, root, entry, modules)
     _migrate(app, root, entry, modules)
     _uploads(app, modules)
+    if neighbour := entry.module.imported_neighbour:
+        folder = entry.module.path.parent.relative_to(root).as_posix()
+        question = f"Python finds {neighbour} only from {folder}. Can that be path, with the requirements in it?"
+        app.account.declare("setting", "imports", web.source).ask(question, Risk.FAILURE)
     health.choose(app, health.routes(modules), API_PAGES.get(entry.kind))
     if entry.kind == "aiohttp" and runs_when_imported(entry.home):
         name = entry.home.path.name
@@ -85,7 +93,7 @@ def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasse
 
 
 def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterator[Entry]:
-    """Functions without required parameters that make an application; aiohttp's may be coroutines."""
+    """Functions that make an application; aiohttp's may be coroutines."""
     for module in modules:
         for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
             required = len(function.args.args) - len(function.args.defaults)
@@ -94,11 +102,10 @@ def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterato
             constructor, kind = next(constructors, (None, ""))
             if (
                 constructor
-                and not required
                 and (isinstance(function, ast.FunctionDef) or kind == "aiohttp")
                 and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function))
             ):
-                yield Entry(module, f"{function.name}()", kind, constructor, module)
+                yield Entry(module, f"{function.name}()", kind, constructor, module, is_callable=not required)
 
 
 def _path(root: Path, module: Module) -> str:

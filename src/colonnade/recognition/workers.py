@@ -54,6 +54,9 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
     module, name = apps[0]
     place = module.name if name in ("app", "celery") else f"{module.name}:{name}"
     app.processes["queue"] = f"celery -A {place} worker --loglevel info"
+    if not _configures_celery(module) and (other := next(filter(_configures_celery, modules), None)):
+        question = f"{other.name} sets Celery up, and the worker loads {module.name}. Which module belongs after -A?"
+        app.account.declare("setting", "broker of Celery", app.framework).ask(question, Risk.FAILURE)
     if scheduled or any(_has_schedule(module) for module in modules):
         # It exits cleanly each hour, and the next minute starts it with the release that is live by then.
         app.jobs["beat"] = (
@@ -65,6 +68,12 @@ def _is_celery(function: ast.expr) -> bool:
     """`Celery(…)`, also with a type: `Celery[Task](…)`."""
     named = function.value if isinstance(function, ast.Subscript) else function
     return name_of(named).rpartition(".")[2] == "Celery"
+
+
+def _configures_celery(module: Module) -> bool:
+    names = (name_of(call.func) for call in module.calls)
+    has_broker = any(keyword.arg == "broker" for call in module.calls for keyword in call.keywords)
+    return has_broker or any(name.endswith((".config_from_object", ".conf.update")) for name in names)
 
 
 def _has_schedule(module: Module) -> bool:
