@@ -108,7 +108,8 @@ def test_a_primary_that_is_lost_midway_costs_no_backup_and_no_restore(site: LabS
     with subprocess.Popen([COMMAND, "backup", "now", "-e", "lab"], cwd=site.spec.parent) as backup:
         primary = site.primary("patroni")
         site.lab("stop", primary)
-        backup.wait()
+        # WAL that waits for the lost repository would hold it for a quarter of an hour.
+        backup.wait(720)
     site.lab("start", primary)
     site.await_verdict()
     site.run("backup", "now", "-e", "lab")

@@ -3,7 +3,8 @@
 # push-to-pgbackrest SEGMENT: PostgreSQL's archive_command, in which pgBackRest wants to find its own name.
 #
 # A segment waits until all repositories have it. If too many wait, pgBackRest drops them all, also the newest that none has.
-# So before that, a repository that does not answer is left out, and only it gets a hole.
+# So before that, a repository that does not answer is left out, and only it gets a hole. On a quiet site too, after two
+# minutes: the other repository's backups wait for these segments.
 . "${0%/*}/settings"
 segment=$1
 push() { pgbackrest --stanza="$STANZA" "$@" archive-push "$segment"; }
@@ -17,9 +18,12 @@ if [ -z "$SINGLE_REPOSITORIES" ]; then
     exit
 fi
 
+waiting() { find pg_wal/archive_status -name '*.ready' "$@" | wc -l; }
+is_held_up() { grep -qsvx all "$CHOICE" || [ "$(waiting)" -gt "$BACKLOG" ] || [ "$(waiting -mmin +2)" -gt 0 ]; }
+
 # A choice holds for a minute: to find out that a server is lost takes seconds.
 config=$(find "$CHOICE" -mmin -1 -exec cat {} + 2>/dev/null)
-if [ -z "$config" ] && [ "$(find pg_wal/archive_status -name '*.ready' | wc -l)" -gt "$BACKLOG" ]; then
+if [ -z "$config" ] && is_held_up; then
     set --
     for single in $SINGLE_REPOSITORIES; do
         timeout 5 pgbackrest --stanza="$STANZA" --config="$single" --no-archive-async --reset-archive-push-queue-max \
