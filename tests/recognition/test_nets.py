@@ -168,3 +168,9 @@ def test_a_guide_has_the_whole_name_of_a_variable(tmp_path: Path) -> None:
 def test_a_factory_with_parameters_counts_where_the_project_calls_it(tmp_path: Path) -> None:
     source = "def create(env):\n    app = Flask('shop')\n    return app\nsite = create(os.environ)"
     assert initialised(tmp_path, {"main.py": source}).app["wsgi"] == "main:site"
+
+
+@pytest.mark.parametrize(("folder", "is_asked"), [("frontend/app", True), ("node_modules/a", False)])
+def test_a_front_end_two_folders_deep(tmp_path: Path, folder: str, is_asked: bool) -> None:
+    files = {"app.py": FLASK, f"{folder}/package.json": '{"scripts": {"build": "vite build"}}'}
+    assert ("build" in initialised(tmp_path, files).risks) == is_asked

@@ -41,8 +41,12 @@ def add_needs(app: FoundApp, root: Path) -> None:
     for folder in dict.fromkeys((root / app.path, root)):
         _add_project_file(app, root, folder / "pyproject.toml")
         _add_front_end(app, root, folder / "package.json")
-    for path in sorted({*root.glob("*/package.json"), *(root / app.path).glob("*/package.json")}):
-        if path.parent != root / app.path and path.parent.name not in SKIPPED and not path.parent.name.startswith("."):
+    below = (folder.glob(f"{depth}package.json") for folder in (root, root / app.path) for depth in ("*/", "*/*/"))
+    for path in sorted({path for paths in below for path in paths}):
+        is_foreign = any(
+            part in (*SKIPPED, "static", "vendor") or part[0] == "." for part in path.relative_to(root).parts
+        )
+        if path.parent != root / app.path and not is_foreign:
             _add_front_end(app, root, path)
     seen, behind_pooler = set[str](), list[str]()
     for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
