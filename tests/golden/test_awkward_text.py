@@ -50,6 +50,7 @@ IMAGE = 'apps.web = { dockerfile = "Dockerfile" }'
 BUCKET = 'access_key = "S3_ID", secret_key = "S3_KEY", ca = "ca.pem"'
 SMTP = 'smtp = { host = "mail.example.com:587", sender = "a@example.com", user = "a", password = "SMTP" }'
 ACME = 'from = "https://ca.example.com/acme", email = "a@example.com", ca = "ca.pem"'
+DEPLOY_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDWy75WSHE8Fty2eEOyCnFRqBLThWzsKZOQZTbv7ns2T ci"
 CONTEXTS = {
     "access": f'access.web = {{ allow = {NETWORKS}, users.web = "PASSWORD" }}',
     "alerts": f'alerts = {{ email = "ops@example.com", {SMTP} }}',
@@ -57,6 +58,7 @@ CONTEXTS = {
     "apps.web.wsgi": "apps.web.command = false",
     **{f"apps.web.{key}": IMAGE for key in ("target", "build_args", "build_secrets", "entrypoint", "writable")},
     "apps.web.database": 'apps.web.database = { extensions = ["vector"], locale = "en-US" }',
+    "apps.web.deploy_keys": f'apps.web.deploy_keys = ["{DEPLOY_KEY}"]',
     "apps.web.drill": 'apps.web.drill = { write = "/new", body = "{\\"key\\": \\"{key}\\"}" }',
     "apps.web.jobs": 'apps.web.jobs.web = { command = "tidy", at = "Mon..Fri *-*-1/2 03:00 Europe/Berlin" }',
     "apps.web.uploads": f'apps.web.uploads = {{ path = "media", bucket = "https://s3.example.com/b", {BUCKET} }}',
