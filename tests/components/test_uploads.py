@@ -126,6 +126,23 @@ def test_the_keys_of_a_bucket_are_in_a_file_that_only_root_reads(tmp_path: Path)
     assert OutboundPort("uploads", "a", 9000) in design.layout.outbound_ports
 
 
+@pytest.mark.parametrize(
+    ("endpoint", "style", "in_host"),
+    [
+        ("fsn1.your-objectstorage.com", None, False),
+        ("fsn1.your-objectstorage.com", "host", True),
+        ("oss-eu-central-1.aliyuncs.com", None, True),
+        ("cos.eu-frankfurt.myqcloud.com", None, True),
+        ("cos.eu-frankfurt.myqcloud.com", "path", False),
+    ],
+)
+def test_juicefs_names_the_bucket_as_the_storage_wants_it(endpoint: str, style: str | None, in_host: bool) -> None:
+    site = example("trio")
+    uploads = Uploads("media", bucket=Bucket(f"https://media.{endpoint}", "S3_ID", "S3_KEY", uri_style=style))
+    design = design_of(replace(site, apps=(replace(site.apps[0], uploads=uploads),)))
+    assert ("JFS_S3_VHOST_STYLE=1\n" in file_of(design, "a", "/etc/colonnade/uploads/web.keys")) == in_host
+
+
 @pytest.mark.parametrize(("backups", "own", "kept"), [(14, None, 30), (60, None, 60), (60, 7, 7)])
 def test_a_bucket_keeps_deleted_files_as_long_as_a_restore_may_want_them(
     backups: int, own: int | None, kept: int

@@ -80,6 +80,10 @@ class Database:
     """ICU's name. Only a new database gets it."""
 
 
+ONLY_HOST_STYLE = ("aliyuncs.com", "myqcloud.com")
+"""Alibaba and Tencent refuse a request that has the bucket in its path."""
+
+
 @dataclass(frozen=True, slots=True)
 class Bucket:
     """An S3 storage outside the site, with the names of the secrets that open it."""
@@ -90,6 +94,14 @@ class Bucket:
     region: str = "us-east-1"
     ca: str | None = None
     """Certificate of the storage's own CA."""
+    uri_style: str | None = None
+
+    @property
+    def is_host_style(self) -> bool:
+        """Whether JuiceFS must be told to name the bucket in the host. At AWS it does that by itself."""
+        if self.uri_style:
+            return self.uri_style == "host"
+        return any(domain in self.url for domain in ONLY_HOST_STYLE)
 
 
 @dataclass(frozen=True, slots=True)

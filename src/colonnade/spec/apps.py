@@ -193,7 +193,7 @@ def _uploads(table: UploadsTable, folder: Path) -> Uploads:
     bucket = None
     if table.bucket and table.access_key and table.secret_key:
         ca = read_text(resolve(table.ca, folder)) if table.ca else None
-        bucket = Bucket(table.bucket, table.access_key, table.secret_key, table.region, ca)
+        bucket = Bucket(table.bucket, table.access_key, table.secret_key, table.region, ca, table.uri_style)
     juicefs = _executable(resolve(table.juicefs, folder)) if table.juicefs else None
     return Uploads(table.path, table.url, size, bucket, table.days, table.scripts, juicefs)
 

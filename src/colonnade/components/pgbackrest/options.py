@@ -9,6 +9,7 @@ from typing import Annotated, Any, Literal, Self
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
+from colonnade.model.app import ONLY_HOST_STYLE
 from colonnade.model.option_values import PORT, Region, SecretName, shaped, wrong_value
 from colonnade.model.site import Role, Server, Site
 
@@ -20,8 +21,7 @@ PASSPHRASE = "BACKUP_PASSPHRASE"  # noqa: S105 - the secret's name
 """Made with the first backup. No rotation changes it: older backups could not be read any more."""
 AWS = re.compile(r"s3[.-](?:dualstack\.)?([a-z]{2}(?:-[a-z]+)+-\d+)\.amazonaws\.com")
 """An endpoint with its region."""
-HOST_STYLE = ("amazonaws.com", "aliyuncs.com", "myqcloud.com")
-"""AWS, Alibaba and Tencent want the bucket in the host name."""
+HOST_STYLE = ("amazonaws.com", *ONLY_HOST_STYLE)
 
 
 def _without_dot(name: str) -> str:

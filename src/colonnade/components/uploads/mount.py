@@ -78,6 +78,8 @@ def files_for_bucket(layout: Layout, app: App, bucket: Bucket) -> Iterable[File]
         "AWS_ACCESS_KEY_ID": layout.vault.value(bucket.access_key) or "",
         "AWS_SECRET_ACCESS_KEY": layout.vault.value(bucket.secret_key) or "",
         "AWS_REGION": bucket.region,
+        # Without it JuiceFS moves the bucket into the path, whatever form its address has.
+        **({"JFS_S3_VHOST_STYLE": "1"} if bucket.is_host_style else {}),
         # Besides the CAs in /etc/ssl/certs.
         **({"SSL_CERT_FILE": ca} if bucket.ca else {}),
     }

@@ -106,6 +106,11 @@ class UploadsTable(Table):
         default=None, examples=["S3_KEY"], description="name of the secret with the bucket's key"
     )
     region: Region = Field(default="us-east-1", description="the bucket's region, where its address does not name it")
+    uri_style: Literal["host", "path"] | None = Field(
+        default=None,
+        examples=["host"],
+        description="where requests name the bucket; when not set, `host` at AWS, Alibaba and Tencent, else `path`",
+    )
     ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the bucket's own CA, a file")
     days: int | None = Field(
         default=None,
