@@ -38,6 +38,15 @@ RELEASE_TEXT = """\
 # For the next deploy to read.
 echo "$COLONNADE_RELEASE" >"$HOME/.release"
 """
+# For busybox. The shell stays, and turns systemd's SIGTERM into the signal. A pipe brings it the program's PID and exit
+# status: after `&` the program would ignore SIGINT and SIGQUIT.
+STOP_TEXT = """\
+exec 3<&0 4>&1
+exec < <( (read -r program rest </proc/self/stat; echo $program; exec "$@" <&3 >&4 3<&- 4>&-); echo $? )
+read -r program
+trap 'kill -{signal} $program; read -r status; exit 0' TERM
+read -r status
+exit ${{status:-1}}"""
 OUTPUT = re.compile(rb"/dev/std(?:out|err)\b|/proc/self/fd/[12]\b")
 SETTINGS = ("etc/", "usr/local/etc/", "usr/local/bin/")
 """Where images have settings and entry points, besides the root folder."""
@@ -53,6 +62,8 @@ class ImageConfig:
     env: tuple[tuple[str, str], ...]
     folder: str
     volumes: tuple[str, ...]
+    stop_signal: str = ""
+    """Of the image's own program, without SIG. Empty for SIGTERM."""
 
     @classmethod
     def read(cls, document: dict[str, Any], entrypoint: str | None) -> ImageConfig:
@@ -60,12 +71,14 @@ class ImageConfig:
         config = document.get("Config") or {}
         pairs = (pair.partition("=") for pair in config.get("Env") or ())
         given = config.get("Entrypoint") or () if entrypoint is None else shlex.split(entrypoint)
+        signal = re.sub(r"^SIG|[^A-Z0-9+-]", "", str(config.get("StopSignal") or "").upper())
         return cls(
             entrypoint=tuple(given),
             command=tuple(config.get("Cmd") or ()),
             env=tuple((name, value) for name, _, value in pairs),
             folder=config.get("WorkingDir") or "/",
             volumes=tuple(config.get("Volumes") or ()),
+            stop_signal="" if signal in ("TERM", "15") or entrypoint is not None else signal,
         )
 
     def absolute(self, path: str) -> str:
@@ -77,7 +90,12 @@ class ImageConfig:
         output = PIPE_TEXT if self.opens_output(tree) else ""
         default = f"[ $# -gt 0 ] || set -- {shlex.join(self.command)}\n" if self.command else ""
         start = shlex.join((ENTER, *self.entrypoint))
-        return f'#!{SHELL}\n{default}{RELEASE_TEXT}{output}exec {start} "$@"\n'
+        if not self.stop_signal:
+            return f'#!{SHELL}\n{default}{RELEASE_TEXT}{output}exec {start} "$@"\n'
+        # Other programs get SIGTERM: a queue's worker would ignore Apache's SIGWINCH.
+        stopper = (BUSYBOX, "sh", "-c", STOP_TEXT.format(signal=self.stop_signal), "stop-signal")
+        own = f"[ $# -gt 0 ] || exec {shlex.join((*stopper, ENTER, *self.entrypoint, *self.command))}\n"
+        return f'#!{SHELL}\n{RELEASE_TEXT}{output}{own}exec {start} "$@"\n'
 
     def opens_output(self, tree: ImageTree) -> bool:
         """Whether something in the image opens its output by name, as nginx, Apache and PHP-FPM do."""
