@@ -7,7 +7,9 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
 
 import pytest
 import requests
@@ -37,10 +39,14 @@ class Authority:
     works: bool = True
     key: ec.EllipticCurvePrivateKey = field(default_factory=lambda: ec.generate_private_key(ec.SECP256R1()))
 
-    def sign(self, public: ec.EllipticCurvePublicKey, age: timedelta = timedelta(0)) -> x509.Certificate:
+    def sign(
+        self, public: ec.EllipticCurvePublicKey, age: timedelta = timedelta(0), key_id: bytes = b"", serial: int = 0
+    ) -> x509.Certificate:
         start = datetime.now(UTC) - age - timedelta(hours=1)
         issuer = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "Fake CA")])
-        builder = x509.CertificateBuilder(issuer, x509.Name([]), public, x509.random_serial_number())
+        builder = x509.CertificateBuilder(issuer, x509.Name([]), public, serial or x509.random_serial_number())
+        if key_id:
+            builder = builder.add_extension(x509.AuthorityKeyIdentifier(key_id, None, None), critical=False)
         builder = builder.not_valid_before(start).not_valid_after(start + timedelta(days=90))
         return builder.sign(self.key, SHA256())
 
@@ -120,6 +126,72 @@ def test_it_is_renewed_when_a_third_of_its_life_is_left(
     balancer.install(NAME, renew.Certificate([authority.sign(key.public_key(), age)], key))
     review(balancer)
     assert authority.orders == orders
+
+
+# The example of RFC 9773, 4.1.
+KEY_ID, SERIAL = bytes.fromhex("69885B6B87464041E1B37B847BA0AE2CDE01C8D4"), 0x87654321
+INFO = "/info/aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE"
+
+
+@pytest.fixture
+def pages(balancer: Lab) -> Iterator[dict[str, object]]:
+    """The CA's answers by path. Each is given once."""
+    answers: dict[str, object] = {}
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response(200 if self.path in answers else 404)
+            self.send_header("Retry-After", "21600")
+            self.end_headers()
+            self.wfile.write(json.dumps(answers.pop(self.path, {})).encode())
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        balancer.directory = f"http://127.0.0.1:{server.server_port}/directory"
+        answers["/directory"] = {"renewalInfo": f"http://127.0.0.1:{server.server_port}/info"}
+        yield answers
+        server.shutdown()
+
+
+def install_aged(balancer: Lab, days: int) -> renew.Certificate:
+    age = timedelta(days=days)
+    key = balancer.private_key(NAME, time.time() - age.total_seconds())
+    certificate = renew.Certificate([balancer.authority.sign(key.public_key(), age, KEY_ID, SERIAL)], key)
+    balancer.install(NAME, certificate)
+    return certificate
+
+
+def window(start: int, end: int) -> object:
+    """In days from now."""
+    times = (f"{datetime.now(UTC) + timedelta(days=days):%Y-%m-%dT%H:%M:%SZ}" for days in (start, end))
+    return {"suggestedWindow": dict(zip(("start", "end"), times, strict=True))}
+
+
+@pytest.mark.parametrize(
+    ("days", "answer", "orders"),
+    [(10, window(-2, -1), 1), (10, window(1, 2), 0), (0, window(-2, -1), 0), (10, window(-1, -2), 0), (10, [], 0)],
+    ids=["revoked", "later", "first day", "backwards", "nonsense"],
+)
+def test_the_ca_can_ask_for_an_early_renewal(
+    balancer: Lab, authority: Authority, pages: dict[str, object], days: int, answer: object, orders: int
+) -> None:
+    install_aged(balancer, days)
+    pages[INFO] = answer
+    assert review(balancer) and review(balancer)
+    assert (authority.orders, pages) == (orders, {})
+
+
+@pytest.mark.parametrize(("start", "shown"), [(3, 3), (70, 49)])
+def test_status_shows_the_earlier_day_and_the_ca_is_asked_when_it_says(
+    balancer: Lab, pages: dict[str, object], start: int, shown: int
+) -> None:
+    certificate, directory = install_aged(balancer, 10), dict(pages)
+    pages[INFO] = window(start, start + 1)
+    review(balancer)
+    assert (balancer.describe(NAME, certificate)["renewal"] - time.time()) // 86400 == shown
+    pages |= directory
+    review(balancer)
+    assert pages == directory
 
 
 def test_while_the_ca_is_down_the_old_one_stays(balancer: Lab, authority: Authority) -> None:

@@ -15,10 +15,16 @@ import hmac
 import json
 import os
 import socket
+import ssl
 import subprocess
 import sys
 import time
+import urllib.request
+from base64 import urlsafe_b64encode
+from contextlib import suppress
 from dataclasses import dataclass, field
+from datetime import datetime
+from http.client import HTTPException
 from typing import Any
 
 from cryptography import x509
@@ -36,7 +42,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 TURN = 20
 # For a wildcard: a new DNS record has to reach all name servers first.
 DNS_TURN = 300
-DAY = 86400
+HOUR, DAY = 3600, 86400
 # A new private key each month.
 MONTH = 30 * DAY
 # Order of the P-256 group, SEC 2.
@@ -74,6 +80,19 @@ class Certificate:
         life = self.end - self.start
         return self.end - life / (2 if DAY < life < 10 * DAY else 3)
 
+    @property
+    def identifier(self) -> str:
+        """By which the CA is asked about it (RFC 9773, 4.1). Empty if it does not name the CA's key."""
+        extensions = (extension.value for extension in self.chain[0].extensions)
+        key = next(
+            (value.key_identifier for value in extensions if isinstance(value, x509.AuthorityKeyIdentifier)), None
+        )
+        if not key:
+            return ""
+        serial = self.chain[0].serial_number
+        parts = (key, serial.to_bytes(serial.bit_length() // 8 + 1, "big", signed=True))
+        return ".".join(urlsafe_b64encode(part).decode().rstrip("=") for part in parts)
+
     def pem(self) -> bytes:
         key = self.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
         return b"".join(link.public_bytes(Encoding.PEM) for link in self.chain) + key
@@ -91,6 +110,7 @@ class Balancer:
         self.rank: int = settings["rank"]
         self.haproxy: str = settings["haproxy"]
         self.directory: str = settings["directory"]
+        self.ca: str | None = settings["ca"]
         with open(f"{os.environ['CREDENTIALS_DIRECTORY']}/seed", "rb") as file:
             self.seed = file.read()
         with open(settings["placeholder"], "rb") as file:
@@ -139,6 +159,39 @@ class Balancer:
         value = int.from_bytes(hmac.digest(self.seed, purpose.encode(), "sha384"), "big")
         return ec.derive_private_key(value % (P256_ORDER - 1) + 1, ec.SECP256R1())
 
+    def advice(self, name: str, certificate: Certificate) -> dict[str, Any]:
+        """What the CA last said about this certificate: when to renew it, and when to ask again."""
+        with suppress(OSError, ValueError), open(self.path(name, "advice")) as file:
+            advice: dict[str, Any] = json.load(file)
+            if advice["certificate"] == certificate.identifier:
+                return advice
+        return {"renewal": certificate.renewal, "ask_at": 0}
+
+    def ask_advice(self, name: str, certificate: Certificate) -> None:
+        """ARI (RFC 9773). A CA asks for an early renewal when it revokes a certificate."""
+        if not certificate.identifier or time.time() < self.advice(name, certificate)["ask_at"]:
+            return
+        try:
+            if not (url := fetch(self.directory, self.ca)[0].get("renewalInfo")):
+                return
+            answer, wait = fetch(f"{url.rstrip('/')}/{certificate.identifier}", self.ca)
+            start, end = (
+                datetime.fromisoformat(answer["suggestedWindow"][key]).timestamp() for key in ("start", "end")
+            )
+        except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
+            print(f"{name}: no renewal information from the CA: {error}")
+            return
+        if start < end:
+            # Anywhere in the window, but the same on all load balancers.
+            renewal = start + (end - start) * (certificate.chain[0].serial_number % 1000) / 1000
+            advice = {"certificate": certificate.identifier, "renewal": renewal, "ask_at": time.time() + min(wait, DAY)}
+            write(self.path(name, "advice"), json.dumps(advice))
+
+    def renewal(self, name: str, certificate: Certificate) -> float:
+        """The CA can make it earlier. Not on the first day: a wrong answer would use up its limit of orders."""
+        advised: float = self.advice(name, certificate)["renewal"]
+        return min(certificate.renewal, max(advised, certificate.start + DAY))
+
     def order(self, name: str) -> Certificate | None:
         key = self.private_key(name, time.time())
         request = x509.CertificateSigningRequestBuilder(x509.Name([]))
@@ -169,7 +222,7 @@ class Balancer:
         state: dict[str, Any] = {"start": 0, "end": 0}
         if certificate:
             state = {"issuer": certificate.issuer, "start": certificate.start, "end": certificate.end}
-            state["renewal"] = certificate.renewal
+            state["renewal"] = self.renewal(name, certificate)
         if os.path.exists(self.path(name, "error")):
             with open(self.path(name, "error")) as file:
                 state["error"] = json.load(file)["error"]
@@ -197,13 +250,28 @@ def main() -> None:
 def renew(balancer: Balancer, name: str, certificate: Certificate | None) -> Certificate | None:
     """The certificate of the name; None while there is only the site's own. One of another CA is replaced at once."""
     turn = DNS_TURN if name.startswith("*") else TURN
+    if certificate and not is_due(balancer, name, certificate):
+        balancer.ask_advice(name, certificate)
     deadline = time.monotonic() + balancer.rank * turn
-    while certificate is None or time.time() > certificate.renewal or not balancer.certificate(name, certificate.chain):
+    while certificate is None or is_due(balancer, name, certificate):
         if time.monotonic() >= deadline:
             return balancer.order(name) or certificate
         time.sleep(2)
         certificate = balancer.newest(name, certificate)
     return certificate
+
+
+def is_due(balancer: Balancer, name: str, certificate: Certificate) -> bool:
+    return time.time() > balancer.renewal(name, certificate) or not balancer.certificate(name, certificate.chain)
+
+
+def fetch(url: str, ca: str | None) -> tuple[Any, int]:
+    """The CA's answer, and the seconds for which it holds."""
+    request = urllib.request.Request(url, headers={"User-Agent": "colonnade"})  # noqa: S310 - the CA's
+    trust = ssl.create_default_context(cafile=ca)
+    with urllib.request.urlopen(request, timeout=10, context=trust) as answer:  # noqa: S310
+        wait = answer.headers.get("Retry-After", "")
+        return json.load(answer), int(wait) if wait.isdecimal() else 6 * HOUR
 
 
 def parse(text: bytes) -> Certificate:
