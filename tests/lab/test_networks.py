@@ -177,6 +177,23 @@ def test_private_servers_install_packages_and_ask_for_names_and_time(rented: Lab
             on(rented, "s1", f"sh -c 'dpkg --purge colonnade-test; rm {sources}'")
 
 
+def test_a_server_without_a_name_server_gets_that_of_the_balancers(rented: LabSite) -> None:
+    line = f"nameserver {rented.network.public_gateway}\n"
+    before = {server: on(rented, server, "cat /etc/resolv.conf || true") for server in ("lb1", "lb2", "s1")}
+    try:
+        for server in before:
+            on(rented, server, f"printf %s {quote('' if server == 's1' else line)} >/etc/resolv.conf")
+        rented.run("apply", "-e", "lab", "--yes")
+        until(lambda: line in on(rented, "s1", "cat /etc/resolv.conf"), "s1 has no name server")
+        # As a DHCP client does.
+        on(rented, "s1", "rm /etc/resolv.conf; touch /etc/resolv.conf")
+        until(lambda: line in on(rented, "s1", "cat /etc/resolv.conf"), "s1 has lost its name server")
+    finally:
+        for server, text in before.items():
+            on(rented, server, f"printf %s {quote(text)} >/etc/resolv.conf")
+        rented.run("apply", "-e", "lab", "--yes")
+
+
 def make_repository(folder: Path) -> None:
     """With one package."""
     control = folder / "tree/DEBIAN/control"

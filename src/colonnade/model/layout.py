@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -147,6 +147,7 @@ class Facts:
     """Bytes of the file system for PostgreSQL's data, in whole GiB."""
     open_files: int = 20_000
     """The most that systemd may give to a process. A container has less than a machine."""
+    name_servers: Sequence[str] = field(default_factory=list)
 
 
 @dataclass(frozen=True, eq=False)

@@ -11,8 +11,6 @@ from colonnade.onhost.read import listening, release
 from colonnade.onhost.shared import reply, run
 
 DATA = "/var/lib"
-# The first has what systemd-resolved asks; the second then names only its stub.
-RESOLVERS = ("/run/systemd/resolve/resolv.conf", "/etc/resolv.conf")
 
 
 def main(request: dict) -> None:
@@ -25,7 +23,6 @@ def main(request: dict) -> None:
             "networks": networks(),
             "ports": listening(),
             "services": active_services(),
-            "name_servers": name_servers(),
             "packages": package_error(request["packages"]),
         }
     )
@@ -50,16 +47,6 @@ def networks() -> dict[str, list[str]]:
         if interface != "lo":
             addresses.setdefault(interface, []).append(address)
     return addresses
-
-
-def name_servers() -> list[str]:
-    for path in filter(os.path.exists, RESOLVERS):
-        with open(path, errors="replace") as file:
-            lines = [line.split() for line in file]
-        addresses = [words[1] for words in lines if len(words) > 1 and words[0] == "nameserver"]
-        if addresses := [address for address in addresses if address != "127.0.0.53"]:
-            return addresses
-    return []
 
 
 def active_services() -> list[str]:

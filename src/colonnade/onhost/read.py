@@ -16,6 +16,8 @@ RELEASES = "/srv/colonnade"
 UNITS = ("/etc/systemd/system", "/usr/lib/systemd/system")
 # Its environment file.
 WORKER = "/etc/colonnade/apps/{}-1.env"
+# The first has what systemd-resolved asks; the second then names only its stub.
+RESOLVERS = ("/run/systemd/resolve/resolv.conf", "/etc/resolv.conf")
 MANAGER = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager")
 
 
@@ -114,6 +116,18 @@ def open_files() -> int:
     """The hard limit of systemd itself."""
     with open("/proc/1/limits") as file:
         return next(int(line.split()[4]) for line in file if line.startswith("Max open files"))
+        "name_servers": name_servers(),
+    }
+
+
+def name_servers() -> list[str]:
+    for path in filter(os.path.exists, RESOLVERS):
+        with open(path, errors="replace") as file:
+            lines = [line.split() for line in file]
+        addresses = [words[1] for words in lines if len(words) > 1 and words[0] == "nameserver"]
+        if addresses := [address for address in addresses if address != "127.0.0.53"]:
+            return addresses
+    return []
 
 
 def disk_size(folder: str) -> int:

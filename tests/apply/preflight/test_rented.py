@@ -12,9 +12,12 @@ from colonnade.apply.preflight.facts import Connection, ServerFacts
 from colonnade.apply.preflight.packages import missing_packages
 from colonnade.apply.preflight.server_findings import server_findings
 from colonnade.components.nftables.nat import UNIT
+from colonnade.design import design as make_design
 from colonnade.model.design import Design
+from colonnade.model.resources import File
 from tests.apply.preflight.rented import rented
 from tests.apply.preflight.servers import ACTUAL, all_healthy, healthy
+from tests.sites import VAULT
 
 TWO_CARDS = {"eth0": ("203.0.113.2/24", "fe80::1/64"), "eth1": ("10.0.0.2/16",)}
 
@@ -41,14 +44,27 @@ def test_servers_that_get_out_through_the_balancers_cannot_do_so_before_the_firs
 
 
 @pytest.mark.parametrize(
-    ("name_servers", "start"),
-    [((), "error: s1: has no name server"), (("2001:db8::53",), "error: s1: has no"), (("192.0.2.53",), "info: s1")],
+    ("own", "of_balancers", "start"),
+    [
+        ([], [], "error: s1: has no name server"),
+        (["2001:db8::53"], ["2001:db8::53", "127.0.0.1"], "error: s1: has no name server"),
+        (["192.0.2.53"], [], "info: s1"),
+        ([], ["192.0.2.53"], "info: s1"),
+    ],
 )
-def test_nat_gives_no_name_server(design: Design, name_servers: tuple[str, ...], start: str) -> None:
+def test_a_server_needs_a_name_server_or_the_balancers_do(
+    design: Design, own: list[str], of_balancers: list[str], start: str
+) -> None:
     """Hetzner sets none on a server without a public address."""
+    site = design.layout.site
+    design = make_design(site, VAULT, {"lb1": replace(ACTUAL.facts, name_servers=of_balancers)})
     error = "W: Failed to fetch http://mirror.example.com/debian  Temporary failure resolving 'mirror.example.com'"
-    (finding,) = findings(design, s1=healthy(design.layout.site, "s1", packages=error, name_servers=name_servers))
+    actual = replace(ACTUAL, facts=replace(ACTUAL.facts, name_servers=own))
+    (finding,) = findings(design, s1=healthy(site, "s1", packages=error, actual=actual))
     assert finding.startswith(start)
+    files = {file.path: file for _, file in design.servers["s1"].all(File)}
+    lent = files.get("/etc/colonnade/nat/name-servers.json")
+    assert bool(lent and lent.early and "192.0.2.53" in lent.content) == ("192.0.2.53" in of_balancers)
 
 
 def test_balancers_look_for_the_packages_of_those_behind_them(design: Design) -> None:

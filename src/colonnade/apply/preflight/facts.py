@@ -32,7 +32,6 @@ class ServerFacts:
     """The address that this computer has for the server."""
     is_direct: bool
     """This computer reaches the server's address itself, not through another one."""
-    name_servers: tuple[str, ...] = ()
 
     @property
     def ports(self) -> Mapping[int, str]:

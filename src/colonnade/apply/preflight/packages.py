@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from colonnade.apply.preflight.facts import ServerFacts
-from colonnade.components.nftables.api import UNIT, nat_of, tunnel_peers
+from colonnade.components.nftables.api import NAMES_UNIT, UNIT, lent_name_servers, nat_of, tunnel_peers
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding
+from colonnade.model.layout import Layout
 from colonnade.model.resources import Package
-from colonnade.model.site import Server, Site, is_ipv6
+from colonnade.model.site import Server, is_ipv6
 
 
 def missing_packages(design: Design, actual: Mapping[str, Actual], name: str) -> list[str]:
@@ -26,22 +27,18 @@ def _missing(design: Design, actual: Actual, name: str) -> set[str]:
     return {package.name for _, package in design.servers[name].all(Package)} - actual.packages
 
 
-def package_findings(site: Site, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+def package_findings(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     if not server_facts.packages:
         return
-    nat = nat_of(site, server)
+    nat, actual = nat_of(layout.site, server), server_facts.actual
+    is_behind_nat = nat and not nat.is_gateway
     # The tunnel has IPv4 alone.
-    if (
-        nat
-        and not nat.is_gateway
-        and "resolv" in server_facts.packages
-        and all(map(is_ipv6, server_facts.name_servers))
-    ):
-        text = "has no name server with an IPv4 address, so it cannot get packages through the load balancers"
-        hint = "copy a nameserver line from a load balancer's /etc/resolv.conf"
-        yield Finding("error", server.name, text, hint)
+    lacks_names = "resolv" in server_facts.packages and all(map(is_ipv6, actual.facts.name_servers))
+    if is_behind_nat and lacks_names and not lent_name_servers(layout):
+        text = "has no name server with an IPv4 address, and the load balancers have none that it could use"
+        yield Finding("error", server.name, text, "add a nameserver line to its /etc/resolv.conf")
         return
-    if nat and not nat.is_gateway and UNIT not in server_facts.actual.manifest["units"]:
+    if is_behind_nat and (NAMES_UNIT if lacks_names else UNIT) not in actual.manifest["units"]:
         text = "cannot get packages yet: `apply` sets up NAT through the load balancers first"
         yield Finding("info", server.name, text, "")
         return

@@ -50,7 +50,6 @@ def _facts(remote: Remote, actual: Actual, answer: dict[str, Any], clock: float,
         packages=answer["packages"],
         client=client,
         is_direct=bool(peer) and peer[0] == remote.server.address,
-        name_servers=tuple(answer["name_servers"]),
     )
 
 

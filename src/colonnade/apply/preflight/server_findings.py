@@ -33,7 +33,7 @@ def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterato
     for server in (server for server in design.layout.site.servers if server.name in facts):
         server_facts = facts[server.name]
         yield from _system(server, server_facts)
-        yield from package_findings(design.layout.site, server, server_facts)
+        yield from package_findings(design.layout, server, server_facts)
         yield from _clock(server, server_facts, facts)
         yield from address_findings(design.layout.site, server, server_facts)
         yield from _login(design, server, server_facts)

@@ -130,7 +130,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(RULES, rules, mode=0o755, check="nft -c -f {path}")
     # Reload is atomic and keeps established connections; a stop would flush the rules.
     yield Unit("nftables.service", reload_on=(RULES,))
-    yield from nat_resources(layout.site, server)
+    yield from nat_resources(layout, server)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

@@ -1,6 +1,6 @@
 """What other code may import of this component."""
 
-from colonnade.components.nftables.nat import UNIT, nat_of, tunnel_peers
+from colonnade.components.nftables.nat import NAMES_UNIT, UNIT, lent_name_servers, nat_of, tunnel_peers
 from colonnade.components.nftables.options import NftablesOptions
 
-__all__ = ["UNIT", "NftablesOptions", "nat_of", "tunnel_peers"]
+__all__ = ["NAMES_UNIT", "UNIT", "NftablesOptions", "lent_name_servers", "nat_of", "tunnel_peers"]

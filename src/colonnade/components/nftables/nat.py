@@ -9,12 +9,13 @@ from ipaddress import ip_network
 from colonnade.components.nftables.options import NftablesOptions
 from colonnade.components.shared.programs import json_settings, program, shell_programs
 from colonnade.components.shared.rendering import render
-from colonnade.model.layout import Listener
+from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File, Package, Resource, Unit
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, is_ipv6
 
 FOLDER = "/etc/colonnade/nat"
 UNIT = "colonnade-nat.service"
+NAMES_UNIT = "colonnade-name-servers.service"
 LINK = "colonnade0"
 PORT = 4789
 # Reserved for tests of networks (RFC 2544): no provider and no site uses it.
@@ -62,8 +63,9 @@ def inside(server: Server) -> str:
     return f"198.18.{'.'.join(server.address.split('.')[2:])}"
 
 
-def resources(site: Site, server: Server) -> Iterable[Resource]:
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     """Early, since packages come this way. The program is the last of its files, and runs before it is installed."""
+    site = layout.site
     nat = nat_of(site, server)
     if nat is None:
         return
@@ -71,6 +73,7 @@ def resources(site: Site, server: Server) -> Iterable[Resource]:
     if nat.is_gateway:
         yield from _gateway(server)
     else:
+        yield from _name_servers(lent_name_servers(layout))
         yield from _route(site, server)
     path = f"/etc/systemd/system/{UNIT}"
     yield File(path, render("nftables", path, nat=nat, folder=FOLDER))
@@ -82,6 +85,28 @@ def _gateway(server: Server) -> Iterable[Resource]:
     (addresses,) = shell_programs("nftables", FOLDER, LINK=LINK, PORT=PORT, NETWORK=INSIDE, **server_values)
     yield File(f"{FOLDER}/addresses", addresses.content, early=True)
     yield File(f"{FOLDER}/gateway", program("nftables", "nat-gateway.sh"), mode=0o755, early=True, prepare="sh {path}")
+
+
+def lent_name_servers(layout: Layout) -> list[str]:
+    """Those of the balancers that can be asked through the tunnel, which has IPv4 alone."""
+    known = (address for balancer in layout.with_role(Role.LB) for address in layout.size(balancer).name_servers)
+    return sorted({address for address in known if not is_ipv6(address) and not address.startswith("127.")})[:3]
+
+
+def _name_servers(addresses: list[str]) -> Iterable[Resource]:
+    """Hetzner sets none on a server without a public address."""
+    if not addresses:
+        return
+    settings, script, unit = (
+        f"{FOLDER}/name-servers.json",
+        f"{FOLDER}/name-servers",
+        f"/etc/systemd/system/{NAMES_UNIT}",
+    )
+    yield File(settings, json_settings(addresses=addresses), early=True)
+    text = program("nftables", "name_servers.py")
+    yield File(script, text, mode=0o755, early=True, prepare="python3 {path} once")
+    yield File(unit, render("nftables", unit, program=script))
+    yield Unit(NAMES_UNIT, restart_on=(unit, settings, script), interrupts=False)
 
 
 def _route(site: Site, server: Server) -> Iterable[Resource]:

@@ -1,0 +1,46 @@
+#!/usr/bin/python3 -I
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""name-servers [once]: while this server has no name server with an IPv4 address, it uses the load balancers' ones.
+
+It looks again and again, because DHCP clients write /etc/resolv.conf anew.
+"""
+
+import json
+import re
+import sys
+import time
+from pathlib import Path
+
+RESOLV = Path("/etc/resolv.conf")
+# What systemd-resolved asks, whose stub is in the other file.
+RESOLVED = Path("/run/systemd/resolve/resolv.conf")
+STUB = "127.0.0.53"
+MARK = "# colonnade: a name server of the load balancers\n"
+
+
+def main() -> None:
+    addresses = json.loads(Path(__file__).with_name("name-servers.json").read_text())["addresses"]
+    lend(addresses, RESOLV, RESOLVED)
+    while "once" not in sys.argv:
+        time.sleep(5)
+        lend(addresses, RESOLV, RESOLVED)
+
+
+def lend(addresses: list[str], resolv: Path, resolved: Path) -> None:
+    """They come first: the C library asks only three."""
+    present = read(resolv)
+    own = re.sub(f"{MARK}.*\n", "", present)
+    ipv4 = set(re.findall(r"^nameserver\s+([0-9.]+)(?!\S)", f"{own}\n{read(resolved)}", re.MULTILINE)) - {STUB}
+    wanted = own if ipv4 else "".join(f"{MARK}nameserver {address}\n" for address in addresses) + own
+    if wanted != present:
+        # In place: it may be a link, and apps with an image have the file itself mounted.
+        resolv.resolve().parent.mkdir(parents=True, exist_ok=True)
+        resolv.write_text(wanted)
+
+
+def read(path: Path) -> str:
+    return path.read_text(errors="replace") if path.exists() else ""
+
+
+if __name__ == "__main__":
+    main()
