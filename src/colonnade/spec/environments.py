@@ -29,7 +29,11 @@ def read_spec(path: Path, environment: str | None, drafts: Mapping[str, str]) ->
     overlay = path.with_name(f"{path.stem}.{environment}.toml")
     if environment == LAB and not overlay.exists():
         return base
-    return base.under(_overlay(path, overlay, drafts))
+    own = _overlay(path, overlay, drafts)
+    servers = own.data.get("servers")
+    if isinstance(servers, dict) and servers.get("inherit") is False:
+        return base.without("servers").under(own.without("servers", "inherit"))
+    return base.under(own)
 
 
 def _overlay(path: Path, overlay: Path, drafts: Mapping[str, str]) -> Document:

@@ -39,6 +39,10 @@ class Document:
         """Of what the files say: comments and order do not count, and no version of colonnade reads it differently."""
         return sha256(json.dumps(self.written, sort_keys=True).encode()).hexdigest()[:16]
 
+    def without(self, *keys: str) -> Document:
+        data, written = _without(self.data, keys), _without(self.written, keys)
+        return Document(data, self.positions.without(keys), self.warnings, written)
+
     def under(self, overlay: Document) -> Document:
         """This document with the overlay's tables merged into its own, and everything else replaced."""
         warnings = (*self.warnings, *overlay.warnings)
@@ -113,6 +117,12 @@ def _unusable(value: Any, keys: Keys) -> Iterator[Problem]:
         yield Problem(keys, "a date or time is not allowed here", "put it in quotes if text is meant")
     elif not isinstance(value, str) and not -LARGEST <= value < LARGEST:
         yield Problem(keys, "this number is not allowed here", "give one that fits into 64 bits")
+
+
+def _without(data: dict[str, Any], keys: tuple[str, ...]) -> dict[str, Any]:
+    if len(keys) > 1:
+        return {**data, keys[0]: _without(data[keys[0]], keys[1:])}
+    return {key: value for key, value in data.items() if key != keys[0]}
 
 
 def _merged(base: dict[str, Any], overlay: dict[str, Any]) -> dict[str, Any]:

@@ -52,6 +52,13 @@ class Positions:
             keys = keys[:-1]
         return keys
 
+    def without(self, table: Keys) -> Positions:
+        keys, values = (
+            {way: place for way, place in places.items() if way[: len(table)] != table}
+            for places in (self.keys, self.values)
+        )
+        return Positions(self.file, keys, values, self.repeated, self.old_names)
+
     def under(self, overlay: Positions) -> Positions:
         """These positions, but for what the overlay says anew."""
         old_names = {new: old for new, old in self.old_names.items() if new not in overlay.keys} | {**overlay.old_names}
