@@ -6,6 +6,7 @@ import json
 import re
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -107,6 +108,13 @@ def test_an_operator_still_deploys_and_rolls_back(job: Job) -> None:
         job.site.run("rollback", "-e", "lab", "--app", "web")
         assert health(job) == "ok\n"
     assert visitors.seen.failures == []
+
+
+@pytest.mark.parametrize("forge", ["github", "gitlab"])
+def test_the_manuals_job_installs_colonnade_and_deploys(job: Job, forge: str, tmp_path: Path) -> None:
+    job.check_out(forge)
+    job.run_as_documented(forge, tmp_path)
+    assert health(job) == f"{forge}\n"
 
 
 def test_it_opens_no_shell(job: Job) -> None:

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-import uv
 
+from tests.lab.installed import install
 from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
@@ -19,11 +17,7 @@ LEFT_OUT = shutil.ignore_patterns(".colonnade", "*.age")
 
 @pytest.fixture(scope="module")
 def command(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    folder = tmp_path_factory.mktemp("uv")
-    places = {"UV_TOOL_DIR": str(folder / "tools"), "UV_TOOL_BIN_DIR": str(folder / "bin")}
-    line = [uv.find_uv_bin(), "tool", "install", "--python", sys.executable, str(ROOT)]
-    subprocess.run(line, env={**os.environ, **places}, check=True)
-    return folder / "bin/colonnade"
+    return install(ROOT, tmp_path_factory.mktemp("uv"))
 
 
 @pytest.mark.parametrize("words", [("--version",), ("check",), ("lab", "ps"), ("drill", "list", "-e", "lab")])

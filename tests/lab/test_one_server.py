@@ -1,29 +1,52 @@
-"""A site starts on one server, grows to three under load, and then survives the loss of the first."""
+"""From a bare server to a site that survives the loss of one, with colonnade installed from its wheel.
+
+The tests are the steps of one story, in order.
+"""
 
 from __future__ import annotations
 
-import asyncio
+import json
 import re
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from colonnade.errors import UserError
-from colonnade.operations.copy_data import copy_data
 from tests.lab.backups.queries import COUNT, ask
+from tests.lab.backups.test_rehearsal import MIGRATION, live_releases
 from tests.lab.ci import Job
-from tests.lab.conftest import example
+from tests.lab.conftest import standing
+from tests.lab.connections import complete
 from tests.lab.curl import asked
 from tests.lab.database import roles, sql
-from tests.lab.machines import on
+from tests.lab.installed import build_wheel, install
+from tests.lab.machines import lost, on
 from tests.lab.releases import rewritten
-from tests.lab.sites import LabSite
+from tests.lab.sites import EXAMPLES, LabSite, renamed
 from tests.lab.traffic import traffic
 from tests.lab.upgrade.sessions import counted_visits
 from tests.lab.uploaded_files import run
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+
+# What `init` cannot know.
+ANSWERS = """[apps.web]
+migrate = "python -m guestbook.migrate"
+static = "static"
+uploads = "media"
+"""
+JOB = '\n[apps.web.jobs]\ntick = { command = "touch media/ticked", at = "yearly" }\n'
+STAGING = """name = "{site.name}"
+
+[servers]
+inherit = false
+all = {{ a = {{ address = "{address}", memory = "768M" }} }}
+
+[ssh]
+key = "{site.state}/id_ed25519"
+known_hosts = "{site.state}/known_hosts"
+"""
 
 
 def only_a(site: LabSite) -> None:
@@ -33,22 +56,81 @@ def only_a(site: LabSite) -> None:
     site.spec.write_text(re.sub(r", b = .* }", " }", text).replace("[apps.web]\n", '[apps.web]\nuploads = "media"\n'))
 
 
+def initialized(folder: Path, command: str) -> LabSite:
+    """The guestbook's code without a spec, and then what `init` writes for one server."""
+    left_out = shutil.ignore_patterns("colonnade.*", ".colonnade", "Dockerfile", "__pycache__")
+    shutil.copytree(EXAMPLES / "guestbook", folder, ignore=left_out)
+    # `init` finds only factories that need no argument.
+    main = folder / "guestbook/main.py"
+    main.write_text(main.read_text().replace("(settings: Settings)", "(settings: Settings = from_environment())"))
+    site = LabSite(folder / "colonnade.toml", command)
+    assert "found Starlette: guestbook.main:app" in site.run("init", "--servers", "-", stdin="a 10.0.0.11\n").stderr
+    text = re.sub(r"^vip = .*", "", site.spec.read_text(), flags=re.M)
+    site.spec.write_text(text.replace('"/readyz"', '"/healthz"').replace("[apps.web]\n", ANSWERS))
+    renamed(site.spec)
+    return site
+
+
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with example("trio", tmp_path_factory, only_a) as site:
+    folder = tmp_path_factory.mktemp("story")
+    site = initialized(folder / "trio", str(install(build_wheel(folder), folder)))
+    site.lab("down")
+    try:
+        site.lab("up", "--bare")
         yield site
+    finally:
+        complete(site.connections.close())
+        site.lab("down")
 
 
-def test_one_server_says_what_it_is_and_deploys_without_a_failed_request(site: LabSite) -> None:
+@pytest.fixture(scope="module")
+def job(site: LabSite, tmp_path_factory: pytest.TempPathFactory) -> Job:
+    job = Job(site, tmp_path_factory.mktemp("ci"))
+    job.grant("web")
+    return job
+
+
+def health(site: LabSite) -> str:
+    return asked(site, "trio.example.com", "/healthz")[2]
+
+
+def to_do(site: LabSite) -> set[str]:
+    """Of `check --live`, without what depends on the computer that runs the lab."""
+    done = site.run("check", "--live", "-e", "lab", "-o", "json", check=False)
+    assert done.returncode == 1 and done.stdout, done.stderr
+    return {item["name"] for item in json.loads(done.stdout)["live"] if not item["ok"]} - {"dns", "doctor"}
+
+
+def test_a_bare_server_becomes_a_site_that_says_what_it_is(site: LabSite) -> None:
+    on(site, "a", "! command -v haproxy")
+    site.run("apply", "-e", "lab", "--yes", timeout=1000)
+    site.run("deploy", "-e", "lab")
+    site.await_verdict()
     for command in ("check", "status"):
         assert "survives no failure of it, and without a bucket" in site.run(command, "-e", "lab").stdout
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
-    api = site.spec.parents[1] / "guestbook/guestbook/api.py"
+
+
+def test_it_deploys_without_a_failed_request(site: LabSite) -> None:
+    api = site.spec.parent / "guestbook/api.py"
     with traffic(site) as visitors, rewritten(api, api.read_text().replace('"ok\\n"', '"deployed\\n"')):
         site.run("deploy", "-e", "lab")
-        assert asked(site, "trio.example.com", "/healthz")[2] == "deployed\n"
+        assert health(site) == "deployed\n"
     assert visitors.seen.failures == []
+
+
+def test_the_list_before_going_live_names_what_it_lacks(site: LabSite) -> None:
     site.run("backup", "now", "-e", "lab")
+    site.run("backup", "verify", "-e", "lab")
+    assert to_do(site) == {"certificate", "bucket", "alerts", "sheet", "key", "redundancy"}
+
+
+def test_ci_deploys_with_a_deploy_key(site: LabSite, job: Job) -> None:
+    with traffic(site) as visitors:
+        job.deploy("from CI")
+        assert health(site) == "from CI\n"
+    assert visitors.seen.failures == []
 
 
 def test_it_serves_again_after_a_power_cut(site: LabSite) -> None:
@@ -70,51 +152,63 @@ def test_it_grows_to_three_and_nobody_notices(site: LabSite) -> None:
     assert sql(site, roles(site)[0], "SHOW synchronous_standby_names").startswith("ANY 1")
     assert on(site, "a", "/etc/colonnade/valkey/ask web CONFIG GET min-replicas-to-write").split()[1] == "1"
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+    assert "redundancy" not in to_do(site)
 
 
-def test_ci_deploys_to_all_three_with_a_deploy_key(site: LabSite, tmp_path: Path) -> None:
-    job = Job(site, tmp_path)
-    job.grant("web")
+def test_ci_deploys_to_all_three_and_rolls_back(site: LabSite, job: Job) -> None:
     with traffic(site) as visitors:
-        job.deploy("from CI")
-        assert asked(site, "trio.example.com", "/healthz")[2] == "from CI\n"
+        job.deploy("on three")
+        assert health(site) == "on three\n"
         job.run("colonnade rollback")
-    assert asked(site, "trio.example.com", "/healthz")[2] == "deployed\n"
+    assert health(site) == "from CI\n"
     assert visitors.seen.failures == []
 
 
-def as_staging(site: LabSite) -> None:
-    only_a(site)
-    job = '[apps.web.jobs]\ntick = { command = "touch media/ticked", at = "yearly" }\n'
-    site.spec.write_text(site.spec.read_text().replace('name = "trio-', 'name = "stage-') + job)
+def test_it_survives_the_loss_of_its_first_server(site: LabSite) -> None:
+    written = sql(site, "a", r"\c web", COUNT)
+    with lost(site, "a"):
+        site.await_verdict("degraded")
+        assert sql(site, site.primary("patroni"), r"\c web", COUNT) == written
+        assert run(site, "b", "cat", "media/photo") == "kept\n"
 
 
-def test_its_data_is_copied_to_a_staging_site(site: LabSite, tmp_path_factory: pytest.TempPathFactory) -> None:
+def name_as_staging(site: LabSite, staging: LabSite) -> None:
+    """The other lab's machine and secrets become the site's environment `staging`."""
+    overlay = STAGING.format(site=staging, address=staging.address_of("a")) + JOB
+    site.spec.with_name("colonnade.staging.toml").write_text(overlay)
+    shutil.copy(staging.state / "colonnade.secrets.age", site.spec.with_name("colonnade.staging.secrets.age"))
+
+
+def test_its_data_is_copied_to_a_staging_site(site: LabSite, tmp_path: Path) -> None:
     entries = "SELECT count(*), string_agg(DISTINCT name, ',') FROM entries"
-    count, mask = ask(site, COUNT), tmp_path_factory.mktemp("mask") / "mask.sql"
-    with example("trio", tmp_path_factory, as_staging) as staging:
+    count, mask = ask(site, COUNT), tmp_path / "mask.sql"
+    copy = ("db", "copy", "--from", "lab", "--to", "staging", "--mask", str(mask), "--yes")
+    staging = initialized(tmp_path / "stage", site.command)
+    staging.spec.write_text(staging.spec.read_text() + JOB)
 
-        def copy(sql: str) -> None:
-            mask.write_text(sql)
-            asyncio.run(copy_data(site.session, staging.session, staging.session.site.apps[0], mask, yes=True))
+    def files_after_the_job() -> list[str]:
+        on(staging, "a", "systemctl start colonnade-web-tick.service")
+        return run(staging, "a", "ls", "media").split()
 
-        def files_after_the_job() -> list[str]:
-            on(staging, "a", "systemctl start colonnade-web-tick.service")
-            return run(staging, "a", "ls", "media").split()
-
-        with pytest.raises(UserError, match="sql: failed; nothing was changed"):
-            copy("UPDATE entries SET misspelt = 'x';")
+    with standing(staging):
+        name_as_staging(site, staging)
+        mask.write_text("UPDATE entries SET misspelt = 'x';")
+        assert "sql: failed; nothing was changed" in site.run(*copy, check=False).stderr
         assert ask(staging, COUNT) == "0"
-        copy("UPDATE entries SET name = 'größe';")
+        mask.write_text("UPDATE entries SET name = 'größe';")
+        site.run(*copy)
         assert (ask(staging, entries), ask(site, entries)) == (f"{count}|größe", f"{count}|test")
         assert files_after_the_job() == ["photo"]
-        staging.run("db", "start-jobs", "-e", "lab")
+        site.run("db", "start-jobs", "-e", "staging")
         assert files_after_the_job() == ["photo", "ticked"]
 
 
-def test_it_survives_the_loss_of_its_first_server(site: LabSite) -> None:
-    written = sql(site, "a", r"\c web", "SELECT count(*) FROM entries")
-    site.lab("stop", "a")
-    site.await_verdict("degraded")
-    assert sql(site, site.primary("patroni"), r"\c web", "SELECT count(*) FROM entries") == written
-    assert run(site, "b", "cat", "media/photo") == "kept\n"
+def test_a_rehearsal_catches_a_migration_that_fails_only_on_real_rows(site: LabSite) -> None:
+    """All entries have the same name."""
+    before = live_releases(site)
+    statements = ("CREATE TABLE rehearsed (n int)", "CREATE UNIQUE INDEX ON entries (name)")
+    with rewritten(site.spec.parent / "guestbook/migrate.py", MIGRATION.format(statements=statements)):
+        failed = site.run("deploy", "--rehearse", "-e", "lab", check=False)
+    assert failed.returncode == 1 and "is duplicated" in failed.stdout, failed
+    assert ask(site, "SELECT to_regclass('rehearsed')") == ""
+    assert live_releases(site) == before
