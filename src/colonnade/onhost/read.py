@@ -109,6 +109,7 @@ def facts(address: str, public: list[str]) -> dict:
         "worker_ports": worker_ports(),
         "database_disk": disk_size("/var/lib/postgresql"),
         "open_files": open_files(),
+        "name_servers": name_servers(),
     }
 
 
@@ -116,8 +117,6 @@ def open_files() -> int:
     """The hard limit of systemd itself."""
     with open("/proc/1/limits") as file:
         return next(int(line.split()[4]) for line in file if line.startswith("Max open files"))
-        "name_servers": name_servers(),
-    }
 
 
 def name_servers() -> list[str]:
