@@ -27,9 +27,10 @@ def test_tables_are_merged_and_everything_else_replaced(write: Write) -> None:
 
 
 def test_an_environment_can_have_only_its_own_servers(write: Write) -> None:
-    write('vip = []\n[servers]\ninherit = false\nall = { s = "10.0.9.9" }\n', "colonnade.staging.toml")
+    write('[servers]\ninherit = false\nall = { s = "10.0.9.9" }\n', "colonnade.staging.toml")
     loaded = load(write(HEAD + ALL + 'app = { d = "10.0.0.14" }\n' + APP), "staging")
     assert [(server.name, server.address) for server in loaded.site.servers] == [("s", "10.0.9.9")]
+    assert loaded.site.vips == ()
     # `scale` edits the file that this names.
     assert loaded.positions.value(("servers", "app")).file == "colonnade.staging.toml"
 

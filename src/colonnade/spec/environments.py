@@ -32,7 +32,9 @@ def read_spec(path: Path, environment: str | None, drafts: Mapping[str, str]) ->
     own = _overlay(path, overlay, drafts)
     servers = own.data.get("servers")
     if isinstance(servers, dict) and servers.get("inherit") is False:
-        return base.without("servers").under(own.without("servers", "inherit"))
+        # Other servers would take the virtual addresses away from those of the spec.
+        base = base.without("servers").without("vip").without("mover")
+        own = own.without("servers", "inherit")
     return base.under(own)
 
 
