@@ -8,9 +8,11 @@ from dataclasses import replace
 import dns.name
 import dns.resolver
 import pytest
+from lexicon.exceptions import ProviderNotAvailableError
 
 from colonnade.components.public_certificates.names import thumbprint
 from colonnade.components.public_certificates.options import DnsTable
+from colonnade.components.public_certificates.programs import dns_record
 from colonnade.model.site import Site, VirtualAddress
 from colonnade.observe.acme_challenge import challenge_problems
 from tests.sites import LETSENCRYPT, VAULT, example, with_options
@@ -67,6 +69,17 @@ def test_a_dns_provider_that_lets_nobody_in(monkeypatch: pytest.MonkeyPatch) -> 
         "the DNS zone of *.127.0.0.1 cannot be changed at ddns: "
         "AuthenticationError: No DDNS server provided, use --ddns-server"
     )
+
+
+def test_a_dns_provider_whose_library_is_only_on_the_servers(monkeypatch: pytest.MonkeyPatch) -> None:
+    def client(settings: object, name: str) -> None:
+        raise ProviderNotAvailableError("pip install dns-lexicon[route53]")
+
+    monkeypatch.setattr(dns_record, "client", client)
+    trio, options = site("127.0.0.1"), LETSENCRYPT.model_copy(update={"dns": DnsTable(provider="route53")})
+    wild = replace(trio, apps=(replace(trio.apps[0], hosts=("*.127.0.0.1",)),))
+    problems = asyncio.run(challenge_problems(with_options(wild, options), VAULT, serving=False))
+    assert problems[-1].startswith("the login at route53 was not checked")
 
 
 @pytest.mark.parametrize(

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 
+from colonnade.components.alertmanager import CONFIG
 from colonnade.components.public_certificates.api import provider_settings
 from colonnade.components.public_certificates.options import DnsTable
 from colonnade.components.public_certificates.programs import dns_record
-from tests.sites import VAULT
+from tests.sites import VAULT, design_of, file_of
 from tests.spec.conftest import ALL, APP, HEAD, Loads
 
 DNS = 'dns = { provider = "hetzner", secrets = { auth_token = "DNS_TOKEN" } }'
@@ -38,3 +40,11 @@ def test_a_record_has_a_ttl_that_its_provider_takes(
     monkeypatch.setattr("lexicon.client.Client", lambda config: config)
     config = dns_record.client(provider_settings(DnsTable(provider=provider, ttl=ttl), VAULT), "shop.example.com")
     assert config.resolve("lexicon:ttl") == sent
+
+
+def test_the_watchdog_is_called_at_each_turn(loads: Loads) -> None:
+    """Alertmanager repeats only at a turn of the group, and with equal intervals it skips every second one."""
+    site = loads(f'{ALL}[alerts]\nwatchdog = "https://watch.example.net/shop"\n').site
+    routes = yaml.safe_load(file_of(design_of(site), "a", CONFIG))["route"]["routes"]
+    (route,) = (route for route in routes if route["receiver"] == "watchdog")
+    assert route["group_interval"] == "1m" and int(route["repeat_interval"].removesuffix("s")) < 60
