@@ -17,7 +17,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.drain import LEASES
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer
-from colonnade.model.resources import Directory, File, Package, Resource, Unit
+from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
 from colonnade.model.site import Role, Server, Site
@@ -92,6 +92,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 def common_resources(layout: Layout) -> Iterable[Resource]:
     for name in ("chrony", "iproute2", "unattended-upgrades", "python3"):
         yield Package(name)
+    # `systemd-run --wait` and node-exporter ask systemd over it.
+    yield Package("dbus")
+    # Its package would leave that to the next boot. Not a unit of the site: removing a server stops those.
+    yield Task("start D-Bus", "systemctl start dbus.service")
     yield Directory("/etc/colonnade")
     yield File(REVISION, revision_text(layout.vault))
     for path in (SYSCTL, UPGRADES, NEEDRESTART, SSHD_DROP_IN):

@@ -82,10 +82,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 @cached_resources
 def _common_resources(layout: Layout) -> Iterable[Resource]:
-    # node-exporter asks systemd over it.
-    yield Package("dbus")
-    # Its package would leave that to the next boot. Not a unit of the site: removing a server stops those.
-    yield Task("start D-Bus", "systemctl start dbus.service")
     yield Directory(ROOT)
     yield Directory(FOLDER)
     yield Task("time of the last patch", MARK_FIRST)
