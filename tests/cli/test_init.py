@@ -61,6 +61,13 @@ def test_servers_come_from_a_list(tmp_path: Path, capsys: pytest.CaptureFixture[
     assert "fill in `vip`" in capsys.readouterr().err
 
 
+def test_the_spec_of_one_server_loads(tmp_path: Path) -> None:
+    (tmp_path / "servers").write_text("a 10.0.0.11\n")
+    (tmp_path / "web.py").write_text(FLASK)
+    init(tmp_path / "colonnade.toml", tmp_path / "servers")
+    assert load(tmp_path / "colonnade.toml").site.addresses == ("10.0.0.11",)
+
+
 def test_beside_a_spec_the_table_is_printed(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

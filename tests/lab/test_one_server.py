@@ -65,8 +65,7 @@ def initialized(folder: Path, command: str) -> LabSite:
     main.write_text(main.read_text().replace("(settings: Settings)", "(settings: Settings = from_environment())"))
     site = LabSite(folder / "colonnade.toml", command)
     assert "found Starlette: guestbook.main:app" in site.run("init", "--servers", "-", stdin="a 10.0.0.11\n").stderr
-    text = re.sub(r"^vip = .*", "", site.spec.read_text(), flags=re.M)
-    site.spec.write_text(text.replace('"/readyz"', '"/healthz"').replace("[apps.web]\n", ANSWERS))
+    site.spec.write_text(site.spec.read_text().replace('"/readyz"', '"/healthz"').replace("[apps.web]\n", ANSWERS))
     renamed(site.spec)
     return site
 

@@ -22,7 +22,7 @@ from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.sqlite_files import local_database_note
 from colonnade.spec.suggested_roles import suggest
-from colonnade.spec.template import with_servers
+from colonnade.spec.template import with_servers, without_vip
 
 SPEC = Path("colonnade.toml")
 NO_APP = (
@@ -48,7 +48,7 @@ def init(
     output: OutputOption = "text",
 ) -> None:
     """Create a colonnade.toml for the app in its folder. Reads the app's source and runs none of it."""
-    table = _server_table(servers) if servers else ""
+    table, is_one = _server_table(servers) if servers else ("", False)
     if table and path.exists():
         log(f"{path} already exists and is not overwritten: put this in place of its [servers]")
         if output == "json":
@@ -64,13 +64,14 @@ def init(
             _ask_dangerous(app)
             drop_invalid(app, folder)
     text = spec_text(starter(), folder.name, app) if app else starter()
-    _write(path, with_servers(text, table) if table else text)
+    text = with_servers(text, table) if table else text
+    _write(path, without_vip(text) if is_one else text)
     notes = _notes(path.parent, app) if app else [_no_app(folder)]
     if app:
         _report(path.parent, app, notes)
     else:
         log(notes[0])
-    missing = "`vip`" if table else "your servers"
+    missing = "`domain`" if is_one else "`vip`" if table else "your servers"
     log(f"wrote {path}: fill in {missing}, or try it with `-e lab`")
     for line in question_lines(app) if app else ():
         log(line)
@@ -89,12 +90,13 @@ def _ask_dangerous(app: FoundApp) -> None:
             entry.answer(typer.confirm(str(entry), default=False, err=True))
 
 
-def _server_table(source: Path) -> str:
-    """`[servers]` for what the file lists; reports what was guessed."""
-    suggestion = suggest(read_server_list(source))
+def _server_table(source: Path) -> tuple[str, bool]:
+    """`[servers]` for what the file lists, and whether that is one server. Reports what was guessed."""
+    listing = read_server_list(source)
+    suggestion = suggest(listing)
     for note in suggestion.notes:
         log(f"note: {note}")
-    return suggestion.text
+    return suggestion.text, len(listing.servers) == 1
 
 
 def _write(path: Path, text: str) -> None:

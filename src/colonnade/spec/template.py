@@ -14,3 +14,8 @@ def starter() -> str:
 def with_servers(text: str, servers: str) -> str:
     """The starter, or what was made of it, with another table `[servers]`."""
     return re.sub(r"^\[servers\].*?(?=^# \[ssh\])", lambda _: f"{servers}\n", text, flags=re.MULTILINE | re.DOTALL)
+
+
+def without_vip(text: str) -> str:
+    """For one server, from which no address could move."""
+    return re.sub(r"^vip = .*\n", "", text, flags=re.MULTILINE).replace("at the virtual addresses", "at the server")
