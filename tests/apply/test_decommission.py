@@ -94,7 +94,7 @@ def test_a_leave_in_order() -> None:
     exporters = ["prometheus-nginx-exporter.service", "prometheus-node-exporter.service"]
     access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
     web = [*access_log, "nginx.service", "colonnade-endpoints.service"]
-    assert stopped == [*exporters, *web, "nftables.service"]
+    assert stopped == ["colonnade-events.service", *exporters, *web, "nftables.service"]
     assert [change.step["op"] for change in removal.deletions] == ["retire"]
     # What a plain server needs goes on: the operator's way in, its clock.
     assert not {"ssh.service", "chrony.service"} & set(stopped)

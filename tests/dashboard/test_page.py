@@ -58,6 +58,12 @@ def test_every_example_has_a_page(name: str) -> None:
     assert "Serving" in made["verdict"]
 
 
+def test_a_warning_about_the_site_stands_beside_a_good_verdict() -> None:
+    calm = stories.seen(stories.calm())
+    made = parts(replace(calm, outline=replace(calm.outline, warning="one server: the site survives no failure of it")))
+    assert "Serving" in made["verdict"] and "survives no failure" in made["verdict"]
+
+
 def test_nobody_seen_is_grey_everywhere() -> None:
     made = parts(stories.seen(stories.blind()))
     text = "".join(made[name] for name in ("verdict", "servers"))

@@ -6,7 +6,7 @@ tests:
 - interval: 10s
   input_series:
   - series: 'pg_stat_activity_count{server="a",datname="web",state="idle"}'
-    values: '10x5 90x39 10x11'
+    values: '10x5 800x39 10x11'
   promql_expr_test:
   - expr: 'count by (alertname, server) (ALERTS{alertname="DatabaseConnectionsFull",alertstate="firing"})'
     eval_time: 50s
