@@ -46,7 +46,10 @@ class Member:
         self.cluster.answers = lambda *names: bool(self.sees & set(names))
         self.etcd = etcd
         replacements = {"FENCE": f"{self.folder}/fence", "SILENCE": 0.0, "VOTE": 0.05}
-        vars(self.program).update(replacements, etcd=self.ask_etcd, run=self.run)
+        # Its time passes only while it sleeps, however busy this computer is.
+        slept: list[float] = []
+        clock = SimpleNamespace(monotonic=lambda: sum(slept), sleep=slept.append, time=time.time)
+        vars(self.program).update(replacements, etcd=self.ask_etcd, run=self.run, time=clock)
         (self.folder / "postmaster.pid").touch()
         self.follow(follows)
 

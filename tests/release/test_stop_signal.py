@@ -48,7 +48,9 @@ def stopped_by(script: Path, *arguments: str) -> str:
     """What the program says when the main process gets SIGTERM, as from systemd."""
     with (output := script.with_name("output")).open("w") as file:
         variables = {"HOME": str(script.parent)}
-        with subprocess.Popen([script, *arguments], env=variables, stdin=subprocess.PIPE, stdout=file) as process:
+        # Tests that run in the background of a shell inherit ignored signals.
+        words = [shutil.which("env"), "--default-signal", script, *arguments]
+        with subprocess.Popen(words, env=variables, stdin=subprocess.PIPE, stdout=file) as process:
             assert process.stdin
             process.stdin.write(b"input\n")
             process.stdin.close()

@@ -143,8 +143,12 @@ def test_a_connection_that_dies(stream: Stream, lost: int) -> None:
 
 
 def test_a_connection_without_a_word_is_left_after_a_timeout() -> None:
+    asked: list[Peer] = []
+
     def deaf(peer: Peer, stream: int) -> None:
-        if peer.number:
+        """The first that gets a request: on a busy computer a connection may time out before that."""
+        asked.append(peer)
+        if peer is not asked[0]:
             peer.answer(stream)
 
     def answered(operations: list[Operation]) -> bool:
