@@ -63,7 +63,7 @@ def test_a_server_needs_a_name_server_or_the_balancers_do(
     (finding,) = findings(design, s1=healthy(site, "s1", packages=error, actual=actual))
     assert finding.startswith(start)
     files = {file.path: file for _, file in design.servers["s1"].all(File)}
-    lent = files.get("/etc/colonnade/nat/name-servers.json")
+    lent = files.get("/etc/colonnade/nat/addresses.json")
     assert bool(lent and lent.early and "192.0.2.53" in lent.content) == ("192.0.2.53" in of_balancers)
 
 

@@ -19,7 +19,7 @@ MARK = "# colonnade: a name server of the load balancers\n"
 
 
 def main() -> None:
-    addresses = json.loads(Path(__file__).with_name("name-servers.json").read_text())["addresses"]
+    addresses = json.loads(Path(__file__).with_name("addresses.json").read_text())["addresses"]
     lend(addresses, RESOLV, RESOLVED)
     while "once" not in sys.argv:
         time.sleep(5)
