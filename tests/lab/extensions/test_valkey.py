@@ -75,7 +75,7 @@ def test_a_full_queue_refuses_writes_and_drops_no_key(site: LabSite) -> None:
     assert python(site, FILL).strip() == "refused True"
 
 
-def test_a_switchover_loses_no_write(site: LabSite) -> None:
+def test_a_switchover_loses_no_write_and_shows_the_app_no_password(site: LabSite) -> None:
     primary = site.await_verdict()["primary"]["valkey"]
     command = (site.command, "exec", "-e", "lab", "--on", "a", "--", "python", "-c", COUNTS)
     with subprocess.Popen(command, cwd=site.spec.parent, stdout=subprocess.PIPE, text=True) as counting:
@@ -88,3 +88,9 @@ def test_a_switchover_loses_no_write(site: LabSite) -> None:
             assert counting.stdout.readline() == "repeated 0\n"
         finally:
             counting.terminate()
+    # Its verdict has shown that the former primary replicates, so it has its password back.
+    ask = "/etc/colonnade/valkey/ask web"
+    assert on(site, successor, f"{ask} CONFIG GET primaryauth").split() == ["primaryauth"]
+    assert on(site, successor, f"{ask} ACL DRYRUN web CONFIG GET hz").strip() == "OK"
+    for replica in set("abc") - {successor}:
+        assert "no permissions" in on(site, replica, f"{ask} ACL DRYRUN web CONFIG GET hz")

@@ -10,6 +10,7 @@ import valkey
 client = valkey.from_url(sys.argv[1] if sys.argv[1:] else os.environ["VALKEY_URL"], decode_responses=True)
 run = client.execute_command
 LIBRARY = "#!lua name=shop\nredis.register_function('twice', function(keys, args) return 2 * args[1] end)"
+PASSWORDS = ("primaryauth", "masterauth", "requirepass", "tls-key-file-pass")
 
 
 def heard(channel, *command):
@@ -35,6 +36,8 @@ def refusal(*command):
 ALIKE = {
     "CLIENT LIST": lambda: [client.client_setname("rq"), "rq" in {entry["name"] for entry in client.client_list()}],
     "CLIENT NO-EVICT": lambda: run("CLIENT", "NO-EVICT", "off"),
+    "CONFIG GET": lambda: client.config_get("maxmemory-policy"),
+    "no password": lambda: {value for name, value in client.config_get("*").items() if name in PASSWORDS} == {""},
     "INFO": lambda: client.info("memory")["maxmemory_policy"],
     "ROLE": lambda: run("ROLE")[0],
     "LASTSAVE": lambda: bool(client.lastsave()),
@@ -51,7 +54,7 @@ ALIKE = {
     "FLUSHDB": client.flushdb,
 }
 # Each would change nothing if it were allowed.
-REFUSED = ("CONFIG GET primaryauth", "CONFIG SET hz 5", "ACL LIST", "REPLICAOF NO ONE", "BGREWRITEAOF")
+REFUSED = ("CONFIG SET hz 5", "ACL LIST", "REPLICAOF NO ONE", "BGREWRITEAOF")
 
 client.flushdb()
 alike = {name: behaviour() for name, behaviour in ALIKE.items()}

@@ -13,7 +13,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
-from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, DATA, DROP_IN, ROOT
+from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, DATA, DROP_IN, GUARD, GUARD_UNIT, ROOT
 from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.components.valkey.probes import primaries_on, probes
 from colonnade.model.cleanup import Cleanup
@@ -39,7 +39,7 @@ SENTINEL_PORT = 26379
 SENTINEL_CONF = f"{ROOT}/sentinel.conf"
 FORGET = f"{ROOT}/forget"
 WITHOUT_MAJORITY = f"{ROOT}/without-majority"
-PROGRAMS = ("keep-sentinel-state", "forget", "find-primary", "reload", "without-majority")
+PROGRAMS = ("keep-sentinel-state", "forget", "find-primary", "reload", "without-majority", "guard-password")
 STATE = f"{DATA}/sentinel"
 SENTINEL_DROP_IN = "/etc/systemd/system/valkey-sentinel.service.d/50-colonnade.conf"
 JOURNAL = Journal(
@@ -110,8 +110,8 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     apps = " ".join(app.name for app in site.apps)
     settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA}
     yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings, LOST=LOST, ONLY_SERVER=ONLY_SERVER)
-    for path in (DROP_IN, SENTINEL_DROP_IN):
-        yield File(path, render("valkey", path, state=STATE))
+    for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
+        yield File(path, render("valkey", path, state=STATE, program=GUARD))
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:

@@ -1,4 +1,4 @@
-"""What each app's own Valkey has on a server: a user, a folder, its files, a unit."""
+"""What each app's own Valkey has on a server: a user, a folder, its files, its units."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ ASK = f"{ROOT}/ask"
 ASK_SENTINEL = f"{ROOT}/ask-sentinel"
 DATA = "/var/lib/valkey"
 DROP_IN = "/etc/systemd/system/valkey-server@.service.d/50-colonnade.conf"
+GUARD, GUARD_UNIT = f"{ROOT}/guard-password", "/etc/systemd/system/colonnade-cache-guard@.service"
 # Templates, and what each file of an app is called in its folder.
 TEMPLATES = f"{ROOT}/apps/app"
 CONFIG, LIVE, ACL = "valkey.conf", "live.conf", "users.acl"
@@ -68,3 +69,4 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         progress=f"{ASK} {app.name} INFO persistence | sed -n 's/^loading_loaded_perc:/loads its data, percent: /p'",
         effect="replica: none; primary: sessions wait a few seconds",
     )
+    yield Unit(f"colonnade-cache-guard@{app.name}.service", restart_on=(GUARD, GUARD_UNIT, ASK), interrupts=False)
