@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
 from colonnade.model.site import Role
@@ -11,6 +11,7 @@ from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
 PATRONICTL = "patronictl -c /etc/patroni/config.yml"
+PROGRESS = r"copies the database: \d+ of \d+ MB, \d+ (s|min) left"
 LOCAL = "SET synchronous_commit = local"
 
 
@@ -52,3 +53,22 @@ def limited(site: LabSite, *servers: str, rule: str = "drop") -> Iterator[None]:
     finally:
         for server in servers:
             lift_limit(site, server)
+
+
+@contextmanager
+def slow_copies(site: LabSite, primary: str, others: Iterable[str], seconds: int) -> Iterator[None]:
+    """A copy of the database takes longer than this, for every server but the others, also after its reboot."""
+    spared = ", ".join(site.address_of(server) for server in (primary, *others))
+    rule = f"tcp sport 5432 ip daddr != {{ 127.0.0.1, {spared} }} limit rate over 500 kbytes/second drop"
+    sql(site, primary, "DROP TABLE IF EXISTS large", rows("large", seconds // 2))
+    on(
+        site,
+        primary,
+        f"nft 'add table inet test; add chain inet test output {{ type filter hook output priority 0; {rule}; }}'",
+    )
+    try:
+        yield
+    finally:
+        if primary in site.session.site.by_name:
+            lift_limit(site, primary)
+    sql(site, site.primary("patroni"), "DROP TABLE large")

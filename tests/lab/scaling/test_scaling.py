@@ -3,25 +3,26 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 
 import pytest
 
 from tests.lab.bench import bench, done
+from tests.lab.database import PATRONICTL, PROGRESS, journal, slow_copies
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 MEMBERS = "/etc/colonnade/etcd/ask https://127.0.0.1:2379 member list"
-PATRONICTL = "patronictl -c /etc/patroni/config.yml"
 RECOVERING = "runuser -u postgres -- psql -AtXc 'SELECT pg_is_in_recovery()'"
 SLOTS = "runuser -u postgres -- psql -AtXc 'SELECT count(*) FROM pg_replication_slots'"
 
 
-def scaled(site: LabSite, *words: str) -> None:
-    site.run("scale", *words, "-e", "lab", "--yes")
+def scaled(site: LabSite, *words: str) -> str:
+    return site.run("scale", *words, "-e", "lab", "--yes").stderr
 
 
 def on(site: LabSite, server: str, command: str) -> str:
@@ -59,8 +60,11 @@ def test_five_databases_and_three_again(scaling: LabSite) -> None:
 
 
 def test_a_vote_moves_with_its_server_and_there_are_never_more_than_four(scaling: LabSite) -> None:
-    """s3 leaves and another database takes its place in etcd and among the Sentinels."""
-    scaled(scaling, "db", "--add", "s4", "--remove", "s3")
+    """s3 leaves and another database takes its place in etcd and among the Sentinels, after a slow copy."""
+    started = time.time()
+    with slow_copies(scaling, scaling.primary("patroni"), ("s1", "s2", "s3"), 120):
+        assert re.search(PROGRESS, scaled(scaling, "db", "--add", "s4", "--remove", "s3"))
+    assert journal(scaling, "s4", "patroni", started).count("waiting for checkpoint") == 1
     members = on(scaling, "s1", MEMBERS)
     assert sorted(line.split(", ")[2] for line in members.splitlines()) == ["s1", "s2", "s4"]
     assert all(line.endswith("false") for line in members.splitlines())
