@@ -74,14 +74,14 @@ def test_connections_stay_at_the_balancers_that_have_an_address_of_their_family(
     site = example("guestbook")
     lb1, lb2 = site.with_role(Role.LB)
     virtual = tuple((vip.address, 51 + number) for number, vip in enumerate(site.vips))
-    assert moved_connections(site, lb1) == (MovedConnections("ip", virtual, (lb2.address,)),)
+    assert moved_connections(site, lb1) == (MovedConnections("ip", virtual, (lb2.address,), (lb2.address,)),)
     assert moved_connections(site, site.with_role(Role.WEB)[0]) == ()
     assert moved_connections(without(site, "lb2"), lb1) == ()
     rented = replace(lb2, address="10.0.0.3", public=("203.0.113.3", "2001:db8::3"))
     both = replace(changed(site, "lb2", rented), vips=(*site.vips, VirtualAddress("2001:db8::10", "lb1")))
     assert moved_connections(both, lb1) == (
-        MovedConnections("ip", virtual, ("10.0.0.3", "203.0.113.3")),
-        MovedConnections("ip6", (("2001:db8::10", 53),), ("2001:db8::3",)),
+        MovedConnections("ip", virtual, ("10.0.0.3", "203.0.113.3"), ("10.0.0.3",)),
+        MovedConnections("ip6", (("2001:db8::10", 53),), ("2001:db8::3",), ("10.0.0.3",)),
     )
 
 

@@ -45,3 +45,8 @@ def lost(site: LabSite, *servers: str) -> Iterator[None]:
         for server in servers:
             site.lab("start", server)
     site.await_verdict()
+
+
+def stop_for(site: LabSite, server: str, unit: str, seconds: float, whom: str = "all") -> None:
+    signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
+    on(site, server, f"{signal} STOP; sleep {seconds}; {signal} CONT; sleep 2")

@@ -5,8 +5,14 @@ from __future__ import annotations
 import http.client
 import ssl
 from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from threading import Event
+from time import sleep
 
+from colonnade.cli.lab import spec_of
+from colonnade.components.shared.timeouts import FIRST_PING, FORMER_HOLDER, PAUSE
+from colonnade.lab import rough
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
@@ -41,3 +47,29 @@ def holders(site: LabSite, address: str, balancers: Iterable[str]) -> list[str]:
 
 def await_holder(site: LabSite, address: str, balancer: str) -> None:
     until(lambda: holders(site, address, [balancer]) == [balancer], f"{balancer} did not get {address}", SOON)
+
+
+@contextmanager
+def asked_throughout(site: LabSite, address: str) -> Iterator[None]:
+    """One connection asks without a break, so that it has packets under way whatever happens. It must last."""
+    end = Event()
+
+    def keep_asking(connection: http.client.HTTPSConnection) -> int:
+        while not end.wait(0.05):
+            assert ask(connection) == 200
+        return ask(connection)
+
+    with connected(site, address) as connection, ThreadPoolExecutor(1) as pool:
+        last = pool.submit(keep_asking, connection)
+        try:
+            yield
+        finally:
+            end.set()
+    assert last.result() == 200
+
+
+def pause_server(site: LabSite, server: str) -> None:
+    """Returns when what the pause has caused is over."""
+    machines = spec_of(site.session)
+    rough.pause_briefly(machines.named(server), machines.bridge, PAUSE)
+    sleep(FORMER_HOLDER + FIRST_PING)

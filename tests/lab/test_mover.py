@@ -10,8 +10,10 @@ from typing import Any
 
 import pytest
 
+from colonnade.components.shared.timeouts import PAUSE
 from tests.lab.conftest import standing
-from tests.lab.machines import lost, on
+from tests.lab.machines import lost, on, stop_for
+from tests.lab.moved_addresses import asked_throughout, pause_server
 from tests.lab.outage import asked
 from tests.lab.sites import LabSite, copied
 from tests.lab.test_networks import configure
@@ -47,6 +49,16 @@ def target(site: LabSite) -> str:
     """The balancer to which the provider sends the address."""
     (number,) = provider(site)["targets"].values()
     return ("lb1", "lb2")[number - 1]
+
+
+def test_a_pause_of_the_balancer_or_of_its_daemons_moves_no_address(moved: LabSite) -> None:
+    name, other = holder(moved)
+    before = moves(moved)
+    with asked_throughout(moved, moved.network.vip(0, public=True)):
+        pause_server(moved, name)
+        for unit in ("haproxy", "keepalived"):
+            stop_for(moved, name, unit, PAUSE)
+    assert (holder(moved), moves(moved)) == ((name, other), before)
 
 
 @pytest.mark.parametrize("delay", [0, 4])

@@ -13,12 +13,14 @@ from pathlib import Path
 from shlex import quote
 from socketserver import BaseRequestHandler, ThreadingUDPServer
 from threading import Thread
-from time import sleep
+from time import sleep, time
 
 import pytest
 
 from tests.lab.conftest import standing
+from tests.lab.database import journal
 from tests.lab.machines import on
+from tests.lab.moved_addresses import asked_throughout, pause_server
 from tests.lab.outage import asked
 from tests.lab.repackage import entry
 from tests.lab.sites import LabSite, copied, renamed
@@ -95,6 +97,16 @@ def test_the_addresses_of_both_families_move_between_the_public_cards(rented: La
     finally:
         rented.lab("start", lost)
     rented.await_verdict()
+
+
+def test_a_connection_over_ipv6_outlasts_a_pause_of_its_balancer(rented: LabSite) -> None:
+    address = rented.network.vip_ipv6(1)
+    (holder,) = rented.await_verdict()["holders"][address]
+    (other,) = {"lb1", "lb2"} - {holder}
+    with asked_throughout(rented, address):
+        started = time()
+        pause_server(rented, holder)
+    assert "Entering MASTER STATE" in journal(rented, other, "keepalived", started)
 
 
 def test_without_a_virtual_address_every_balancer_is_asked(rented: LabSite) -> None:

@@ -15,7 +15,7 @@ from colonnade.cli.lab import spec_of
 from colonnade.components.shared.timeouts import PAUSE
 from colonnade.lab import rough
 from tests.lab.database import roles, sql
-from tests.lab.machines import on
+from tests.lab.machines import on, stop_for
 from tests.lab.probing import Request, ask
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
@@ -35,11 +35,6 @@ def psql(statement: str) -> str:
 def await_sleeper(site: LabSite, primary: str) -> None:
     sleeping = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
     until(lambda: sql(site, primary, sleeping) != "0", "the statement has not begun")
-
-
-def stop_for(site: LabSite, server: str, unit: str, seconds: float, whom: str = "all") -> None:
-    signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
-    on(site, server, f"{signal} STOP; sleep {seconds}; {signal} CONT; sleep 2")
 
 
 @contextmanager

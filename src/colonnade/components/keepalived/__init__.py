@@ -23,6 +23,7 @@ from colonnade.components.shared.haproxy_admin import (
 )
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
+from colonnade.components.shared.timeouts import HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER
 from colonnade.model import recovery
 from colonnade.model.component import Component
 from colonnade.model.drain import Drain
@@ -111,6 +112,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "NEIGHBOURS": neighbours,
         "LOST_SERVERS": recovery.LOST,
         "HAPROXY": BALANCER,
+        "ANSWER_SECONDS": HAPROXY_ANSWER_WITH_MOVER if is_moved_by_provider(site) else HAPROXY_ANSWER,
         "MARK": MARK,
         "TABLE": TABLE,
         "LOST": haproxy_watch.LOST,

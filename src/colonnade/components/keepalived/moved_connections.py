@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from colonnade.model.networks import by_family
-from colonnade.model.site import Role, Server, Site
+from colonnade.model.site import Role, Server, Site, is_ipv6
 
 # Router ids are 1 to 255 and shared with whatever else speaks VRRP on the network; unicast keeps the sites apart.
 FIRST_ROUTER_ID = 51
@@ -26,6 +26,12 @@ class MovedConnections:
     """Each address with its router id."""
     balancers: tuple[str, ...]
     """Addresses of the others."""
+    peers: tuple[str, ...]
+    """Addresses from which the others advertise, of whichever family."""
+
+    @property
+    def peers_family(self) -> str:
+        return "ip6" if is_ipv6(self.peers[0]) else "ip"
 
 
 def router_ids(site: Site) -> Mapping[str, int]:
@@ -39,9 +45,9 @@ def moved_connections(site: Site, server: Server) -> tuple[MovedConnections, ...
         return ()
     balancers = [balancer for balancer in site.with_role(Role.LB) if balancer != server]
     others = dict(by_family(tuple(address for other in balancers for address in (other.address, *other.public))))
-    ids = router_ids(site)
+    ids, peers = router_ids(site), tuple(other.address for other in balancers)
     return tuple(
-        MovedConnections(family, tuple((address, ids[address]) for address in addresses), others[family])
+        MovedConnections(family, tuple((address, ids[address]) for address in addresses), others[family], peers)
         for family, addresses in by_family(tuple(ids))
         if family in others
     )

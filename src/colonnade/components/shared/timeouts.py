@@ -47,9 +47,15 @@ UPLOADED_FILE = PAUSE + 2
 
 ADVERTISEMENT = 0.1
 """Of VRRP. An address moves after three are missed, also in a pause: new clients need not wait for its end."""
+ADVERTISEMENT_WITH_MOVER = PAUSE / 2
+"""A move by a provider ends all connections. So three of these outlast a pause and the interval before it."""
+HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER = 2, PAUSE + 1
+"""A load balancer gives its addresses up if its HAProxy leaves a check unanswered for so long."""
 FORMER_HOLDER = PAUSE + 0.5
 """After a load balancer's last advertisement, the new holder passes on packets of its connections instead of resetting
 them. If it has crashed, their clients learn that so much later."""
+FIRST_PING = 2
+"""So much longer a busy former holder may need to say that it has connections."""
 
 # PostgreSQL and PgBouncer
 

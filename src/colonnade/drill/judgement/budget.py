@@ -68,7 +68,7 @@ BUDGETS = (
     Budget("balancer-lost", 3, 3, MayFail.ANY, 6.5),
     # HAProxy looks twice at its neighbours, in 1.5 s, keepalived once a second at HAProxy; a SYN comes again after 1 s.
     Budget("balancer-deaf", 5, 5, MayFail.ANY, 5),
-    # 5 s until another balancer has asked the provider. What the provider takes then is its own: 5 to 6 s at AWS.
+    # 6 s until another balancer has asked the provider. What the provider takes then is its own: 5 to 6 s at AWS.
     Budget("address-moved", 15, 15, MayFail.ANY, 15),
     # Sentinel waits for 4 s, and needs 2 s more for the failover.
     Budget("cache-lost", 7, 7, MayFail.NOTHING),

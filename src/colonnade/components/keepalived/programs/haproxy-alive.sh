@@ -11,7 +11,7 @@ exec 3<>/dev/tcp/127.0.0.1/8405 || return 1
 path=/alive
 [[ -z $NEIGHBOURS || -e $LOST_SERVERS ]] || path=/neighbours
 printf 'GET %s HTTP/1.0\r\n\r\n' $path >&3
-read -r -t 2 line <&3
+read -r -t "$ANSWER_SECONDS" line <&3
 [[ $line != *" 200 "* ]] || return 0
 [[ -n $NEIGHBOURS && $line == *" 503 "* ]] || return 1
 
