@@ -14,6 +14,8 @@ from colonnade.model.edge import Edge
 
 Options = TypeVar("Options")
 
+SSH_TIMEOUT = 60
+
 
 class Role(StrEnum):
     """What a server is for. One server may have several."""
@@ -81,10 +83,15 @@ class Access:
     """Balancers through which those are reached that have a private address alone; any that answers."""
     user_config: bool = True
     """The operator's ~/.ssh/config counts for all that is not set here."""
-    timeout: int = 60
+    timeout: int = SSH_TIMEOUT
     """Seconds that a server which is on may make no progress with a login or the start of a unit."""
     deploy_key: str | None = field(default=None, repr=False)
     """A private key in place of `key`. Servers take no code from it, only the requests of onhost/deploy_key.py."""
+
+    @property
+    def patience(self) -> float:
+        """A longer `timeout` gives the answers of probes and of a deploy's steps as many times longer."""
+        return max(1.0, self.timeout / SSH_TIMEOUT)
 
     def is_direct(self, server: Server) -> bool:
         return not self.via or bool(server.ssh or server.public) or any(server.name == jump.name for jump in self.via)

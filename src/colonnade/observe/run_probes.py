@@ -37,7 +37,7 @@ async def run_probes(
     servers = [server for server in layout.site.servers if names is None or server.name in names]
 
     async def probe_server(remote: Remote) -> tuple[Reading, ...]:
-        return await readings(remote, probes_of(layout, remote.server, components))
+        return await readings(remote, probes_of(layout, remote.server, components), layout.site.access.patience)
 
     results, failed = await fleet.run_on(probe_server, [s.name for s in servers if s.name in fleet.remotes])
     failures: Mapping[str, UserError] = {**fleet.failures, **failed}
@@ -57,11 +57,11 @@ async def run_probes_in_batches(layout: Layout, fleet: Fleet, size: int) -> Read
     return results
 
 
-async def readings(remote: Remote, probes: tuple[Probe, ...]) -> tuple[Reading, ...]:
-    commands = [probe.command for probe in probes]
+async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -> tuple[Reading, ...]:
+    commands, seconds = [probe.command for probe in probes], PROBE_SECONDS * patience
     try:
         answer = await asyncio.wait_for(
-            ask(remote, "probe", commands=commands, timeout=PROBE_SECONDS), PROBE_SECONDS + ANSWER_SECONDS
+            ask(remote, "probe", commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
         )
     except TimeoutError:
         return unknown(probes, NO_ANSWER)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import subprocess
 import tempfile
-import time
 
 from colonnade.onhost.read import listening, release
 from colonnade.onhost.shared import reply, run
@@ -16,7 +15,6 @@ DATA = "/var/lib"
 def main(request: dict) -> None:
     reply(
         {
-            "time": time.time(),
             "system": release("PRETTY_NAME"),
             "boot": boot(),
             "free": free_space(DATA),

@@ -145,6 +145,7 @@ class AppServers:
 
     async def _ask(self, remote: Remote, op: str, within: float, **request: Any) -> Any:
         answer = ask(remote, "release", op=op, app=self.app.name, **request)
+        within *= self.layout.site.access.patience
         return only_answer(remote.server, await in_time(remote.server, op, within, answer))
 
 

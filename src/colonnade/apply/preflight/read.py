@@ -27,14 +27,19 @@ async def read_facts(design: Design, fleet: Fleet, actual: Mapping[str, Actual])
 
     async def read(remote: Remote) -> ServerFacts:
         name = remote.server.name
-        client = await remote.connection.run("echo $SSH_CLIENT")
         asked_at = time()
+        login = await remote.connection.run("echo $(date +%s.%N) $SSH_CLIENT")
+        at, client, *_ = (*str(login.stdout).strip().rpartition("\n")[2].split(), "")
+        clock = clock_offset(float(at), asked_at, time())
         answer = await ask(remote, "preflight", packages=missing_packages(design, actual, name))
-        return _facts(
-            remote, actual[name], answer, answer["time"] - asked_at, str(client.stdout).partition(" ")[0].strip()
-        )
+        return _facts(remote, actual[name], answer, clock, client)
 
     return await fleet.run_or_raise(read, [name for name in design.servers if name in actual])
+
+
+def clock_offset(at: float, asked_at: float, answered_at: float) -> float:
+    """The least by which a server's clock is ahead. A busy one reads it at any time before its answer."""
+    return at - min(max(at, asked_at), answered_at)
 
 
 def _facts(remote: Remote, actual: Actual, answer: dict[str, Any], clock: float, client: str) -> ServerFacts:

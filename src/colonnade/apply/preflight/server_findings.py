@@ -22,7 +22,7 @@ MACHINES = ("x86_64", "aarch64")
 SPACE = 2_000_000_000
 """Bytes: 1 GB of packages, as much again while they are installed."""
 SECONDS = 2.0
-"""etcd complains of clocks that are further apart than 1 s; a slow answer may take the other one."""
+"""etcd complains of clocks that are further apart than 1 s; the other one is for this computer's own error."""
 SSH = 22
 FIREWALLS = {"ufw.service": "ufw disable", "firewalld.service": "systemctl disable --now firewalld"}
 

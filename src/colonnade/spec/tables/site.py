@@ -9,6 +9,7 @@ from pydantic import Field
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
 from colonnade.model.option_values import SecretName
+from colonnade.model.site import SSH_TIMEOUT
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.tables.edge import AccessTable, RateLimitTable, RedirectEntry
 from colonnade.spec.tables.servers import ServersTable
@@ -28,10 +29,11 @@ class SshTable(Table):
         default=None, description="networks that may open SSH; everybody when not set"
     )
     timeout: int = Field(
-        default=60,
+        default=SSH_TIMEOUT,
         ge=5,
         le=3600,
-        description="seconds a busy server may make no progress with a login or a unit's start",
+        description="seconds a busy server may make no progress with a login or a unit's start; above the default, "
+        "`status` and `deploy` wait longer in proportion",
     )
 
 
