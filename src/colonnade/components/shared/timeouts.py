@@ -52,8 +52,8 @@ ADVERTISEMENT_WITH_MOVER = PAUSE / 2
 HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER = 2, PAUSE + 1
 """A load balancer gives its addresses up if its HAProxy leaves a check unanswered for so long."""
 FORMER_HOLDER = PAUSE + 0.5
-"""After a load balancer's last advertisement, the new holder passes on packets of its connections instead of resetting
-them. If it has crashed, their clients learn that so much later."""
+"""After a load balancer's last advertisement or ping, the new holder passes on packets of its connections instead of
+resetting them. If it has crashed, their clients learn that so much later."""
 FIRST_PING = 2
 """So much longer a busy former holder may need to say that it has connections."""
 
