@@ -38,7 +38,7 @@ FromNothingOption = Annotated[
     bool, typer.Option("--from-nothing", help="after the loss of all servers: database and releases from the bucket")
 ]
 ReleaseOption = Annotated[
-    Choice, typer.Option("--release", help="the release that was live then, or the live one and its migration")
+    Choice, typer.Option("--release", help="then: the release that was live at that time; now: the live one, migrated")
 ]
 WithoutUndoOption = Annotated[
     bool, typer.Option("--without-undo", help="continue even if the last commits cannot be archived")
