@@ -36,7 +36,7 @@ def load_text(text, folder):
     (folder / "Dockerfile").write_text("FROM scratch\n")
     for certificate in re.findall(r'"(.+\.pem)"', text):
         (folder / certificate).write_text(VAULT.ca_certs)
-    if "name" in table:
+    if "name" in table and "apps" in table:
         return load(path, drafts={path.name: text})
     has_app = any("path" in app for app in table.get("apps", {}).values())
     (folder / "colonnade.part.toml").write_text(text)

@@ -91,8 +91,8 @@ groups:
 
         Do:
 
-        - Bring back the missing server before you change any other server of the tier. `colonnade apply` refuses to stop
-        one now.'
+        - Bring back the missing server, or replace it. Until then the next failure is an outage, and `colonnade apply` refuses
+        to stop the tier''s other servers.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1h])))
       > 0.0144 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[5m])) /
@@ -166,7 +166,7 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+        - Which pages and queries are slow? `colonnade top --since 1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -192,7 +192,7 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+        - Which pages and queries are slow? `colonnade top --since 1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -288,8 +288,8 @@ groups:
         - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
         it, and has no effect otherwise.
 
-        - Which queries are slow? In `colonnade psql --admin`: `SELECT pid, now() - query_start, query FROM pg_stat_activity
-        WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
+        - Which queries are slow, and who waits for a lock? `colonnade top`. For those that run now, in `colonnade psql --admin`:
+        `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
 
         Do:
 
@@ -347,10 +347,14 @@ groups:
 
         - Power it on, or repair its network. It rejoins by itself.
 
-        - If it is lost for good, give `colonnade.toml` a server with a new name and address in its place. Then run `colonnade
-        plan` and `colonnade apply`.
+        - If it is lost for good, keep it off and rent a new one. Accept its host key, also in the spec''s `known_hosts`,
+        and add the operators'' SSH keys. Put it into `colonnade.toml` in the old one''s place, under a new name unless it
+        has the old address. Run `colonnade apply`, correct the DNS records, and commit. No deploy is needed.
 
-        - Before you stop another server, look at `can lose` of its tiers. At 0 the next failure is an outage.'
+        - If it was the site''s only server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
+        in a bucket.
+
+        - Stop no other server of a tier whose `can lose` is 0.'
   - alert: TargetDown
     expr: up == 0
     for: 1m
@@ -779,7 +783,6 @@ groups:
       steps: 'Look at:
 
         - Which server do the Sentinels name? Run `/etc/colonnade/valkey/ask-sentinel SENTINEL PRIMARY APP` on a cache server.
-        APP is the name of the app.
 
         - How many Sentinels run? Two of three are needed.
 
@@ -800,7 +803,7 @@ groups:
       runbook_url: docs/runbooks/TwoCachePrimaries.md
       steps: 'Look at:
 
-        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both. APP is the name of the app.
+        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both.
 
         Do:
 
@@ -834,8 +837,7 @@ groups:
       runbook_url: docs/runbooks/CacheReplicaAlone.md
       steps: 'Look at:
 
-        - Which primary does it use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica. APP is the name
-        of the app.
+        - Which primary does it use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica.
 
         Do:
 
@@ -1275,7 +1277,7 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+        - Which pages and queries are slow? `colonnade top --since 1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -1301,7 +1303,7 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages are slow? See `app_seconds` in the logs of the web servers.
+        - Which pages and queries are slow? `colonnade top --since 1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -1356,7 +1358,7 @@ groups:
       runbook_url: docs/runbooks/CacheFull.md
       steps: 'Look at:
 
-        - Run `/etc/colonnade/valkey/ask APP INFO memory`. APP is the name of the app.
+        - Run `/etc/colonnade/valkey/ask APP INFO memory`.
 
         Do:
 
