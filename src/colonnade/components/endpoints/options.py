@@ -1,4 +1,4 @@
-"""`[endpoints]`: the local addresses that applications use."""
+"""`[endpoints]`: the local proxy, through which apps reach the database and the cache."""
 
 from __future__ import annotations
 
