@@ -17,6 +17,7 @@ from bench import (
     dashboard_page,
     deploy,
     edge,
+    first_start,
     growth,
     health_checks,
     idle,
@@ -78,8 +79,8 @@ PARTS: dict[str, Part] = {
 }
 # Only when they are named. They need the lab of growth.py, which the last one enlarges.
 GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replicas, "plans": growth.plans}
-# Only when it is named: it is a part of `path`.
-NAMED: dict[str, Part] = {"proxies": path.smallest, **GROWTH}
+# Only when they are named: the first is a part of `path`, the second makes labs of its own.
+NAMED: dict[str, Part] = {"proxies": path.smallest, "one": first_start.one_against_three, **GROWTH}
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {
     "deploy": deploy.deployed,

@@ -34,9 +34,7 @@ GATE = Area(_in("lab/gate", "apply http deploy failures rotation restore django"
 # Each takes at most 25 minutes on two cores: split one that grows beyond that.
 AREAS = {
     "alerts": Area(
-        _in("golden", "rules receivers test_alert") + _in("lab/guestbook", "doctor alerts"),
-        "components/*/alerts.py components/*/diagnostics components/prometheus components/exporters "
-        "components/slo doctor",
+        _in("lab/guestbook", "doctor alerts"), "components/*/diagnostics components/exporters components/slo doctor"
     ),
     "apps": Area(
         _in("lab", "day_to_day open_connections"),
@@ -88,10 +86,10 @@ AREAS = {
         _in("lab/healing", "replicas copies archive"),
         "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
     ),
-    "images": Area(
-        _in("lab", "images guestbook_image foreign_images container_engines"),
-        "release/build/image release/build/layer release/build/container release/build/build_ "
-        "release/build/dockerignore onhost/layers",
+    "images": Area(_in("lab", "images guestbook_image"), "release/build/image release/build/layer onhost/layers"),
+    "builds": Area(
+        _in("lab", "foreign_images container_engines"),
+        "release/build/container release/build/build_ release/build/dockerignore",
     ),
     "machines": Area(
         _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
@@ -130,6 +128,7 @@ AREAS = {
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "release/build recognition",
     ),
+    "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
         "lab/scaling " + _in("lab", "two_debians"),
         "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance",

@@ -43,7 +43,7 @@ UNITS = {
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
-        colonnade-statements.timer colonnade-events.service""",
+        colonnade-statements.timer colonnade-events.service colonnade-cache-guard@web.service""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",
 }

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import tomlkit
 
 from tests.lab.backups.queries import COUNT, ask
 from tests.lab.backups.test_rehearsal import MIGRATION, live_releases
@@ -211,3 +212,19 @@ def test_a_rehearsal_catches_a_migration_that_fails_only_on_real_rows(site: LabS
     assert failed.returncode == 1 and "is duplicated" in failed.stdout, failed
     assert ask(site, "SELECT to_regclass('rehearsed')") == ""
     assert live_releases(site) == before
+
+
+def test_its_apps_move_to_servers_of_their_own(site: LabSite) -> None:
+    spec = tomlkit.parse(site.spec.read_text())
+    servers = spec["servers"]
+    servers["db"] = servers.pop("all")
+    servers.update(dict.fromkeys(("lb", "web", "monitor"), ["a", "b", "c"]), app={"d": "10.0.0.31", "e": "10.0.0.32"})
+    release = next(iter(site.await_verdict()["releases"]))
+    with traffic(site) as visitors:
+        site.spec.write_text(tomlkit.dumps(spec))
+        site.lab("up")
+        seen = site.await_verdict()
+    assert visitors.seen.failures == []
+    assert seen["releases"] == {release: ["d", "e"]}
+    assert on(site, "a", "systemctl list-units --plain --no-legend --state=active 'colonnade-web@*'") == ""
+    assert run(site, "d", "cat", "media/photo") == "kept\n"

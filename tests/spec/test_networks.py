@@ -87,7 +87,7 @@ def test_without_a_virtual_address_dns_names_every_balancer(loads: Loads) -> Non
         ("shop.example.com", "AAAA", "2001:db8::3"),
     )
     (cost,) = [note.text for note in loaded.notes if "DNS names every balancer" in note.text]
-    assert "browsers use another within 1 s" in cost and "137 s" in cost
+    assert "browsers use another within 1 s" in cost and "for minutes" in cost
 
 
 def test_dns_that_sends_visitors_to_private_addresses_gets_a_warning(loads: Loads) -> None:

@@ -1,4 +1,4 @@
-"""One small site for all tests of this folder. Each of them ends with the servers that it began with."""
+"""One small site for all tests of this folder. All but the last end with the servers that they began with."""
 
 from __future__ import annotations
 

@@ -144,3 +144,16 @@ def test_maintenance(scaling: LabSite) -> None:
     finally:
         scaling.run("maintenance", "off", "-e", "lab")
     assert on(scaling, "s3", f"{ask}/") == "200"
+
+
+def test_a_server_that_is_lost_for_good_is_replaced(scaling: LabSite) -> None:
+    """By the steps of docs/scale.md. It had a database, a vote and a cache."""
+    with traffic(scaling):
+        scaling.lab("stop", "s3")
+        scaling.await_verdict("degraded")
+        scaling.spec.write_text(scaling.spec.read_text().replace("s3 = ", "s9 = ").replace(".113.4", ".113.9"))
+        scaling.lab("up")
+        seen = scaling.await_verdict()
+    assert [seen["tiers"][tier]["alive"] for tier in ("database", "etcd", "cache")] == [3, 3, 3]
+    assert sorted(line.split(", ")[2] for line in on(scaling, "s1", MEMBERS).splitlines()) == ["s1", "s2", "s9"]
+    assert on(scaling, seen["primary"]["patroni"], SLOTS) == "2"

@@ -16,9 +16,8 @@ from colonnade.spec.servers import ServerEntries
 
 DNS_ONLY = Note(
     "info",
-    # Measured with the first address silent.
     "no vip: DNS names every balancer; when one is lost, browsers use another within 1 s, and programs such as curl "
-    "wait up to 137 s",
+    "wait for minutes",
 )
 HETZNER_TOKEN = Note(
     "warning",
