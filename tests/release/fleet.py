@@ -28,7 +28,7 @@ from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.release import health_gate as gate
 from colonnade.release import server_steps
-from colonnade.remote import agent
+from colonnade.remote import agent, waiting
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from tests.release.machine import Machine
@@ -194,7 +194,9 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     patch.setattr(agent, "_source", lambda name: "")
     patch.setattr(gate, "get", get)
     # Time passes only as the gate looks at its clock, however busy this computer is.
-    patch.setattr(gate, "monotonic", count(step=0.05).__next__)
+    clock = count(step=0.05).__next__
+    patch.setattr(gate, "monotonic", clock)
+    patch.setattr(waiting, "monotonic", clock)
     patch.setattr(gate, "BETWEEN", 0)
     patch.setattr(gate, "SOON", 0)
     return world

@@ -15,6 +15,7 @@ from colonnade.model.site import Role
 from colonnade.observe.https import Answer
 from colonnade.release import health_gate as module
 from colonnade.release.health_gate import VISITORS, VISITS, HealthGate, Unhealthy, verdict
+from colonnade.remote import waiting
 from tests.sites import designed
 
 LAYOUT = designed("guestbook").layout
@@ -64,7 +65,8 @@ def passes(monkeypatch: pytest.MonkeyPatch, statuses: list[int], hold: float = 0
 
     monkeypatch.setattr(module, "get", get)
     # Each request takes 10 ms, however busy this computer is.
-    monkeypatch.setattr(module, "monotonic", lambda: len(asked) / 100)
+    for timed in (module, waiting):
+        monkeypatch.setattr(timed, "monotonic", lambda: len(asked) / 100)
     monkeypatch.setattr(module, "BETWEEN", 0)
     monkeypatch.setattr(module, "SOON", 0)
     gate = HealthGate(LAYOUT, APP, CONTEXT)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
-from time import monotonic
 
 from colonnade.apply.lock import site_lock
 from colonnade.apply.run_metrics import recorded_run
@@ -73,7 +71,7 @@ class Recovery:
     async def _settled_step(self, last: Step | None) -> Step | None:
         """The step that is still needed after the site has had its time to heal, and the last step its effect."""
         seen: tuple[object, ...] = ()
-        since = monotonic()
+        wait = Wait(0, POLL_SECONDS)
         while True:
             state = await read_state(self.layout, self.fleet, self.lost)
             if (step := next_step(state, self.lost)) is None:
@@ -83,17 +81,18 @@ class Recovery:
             # Writes need not wait for the copy of a replica.
             progress = [] if step.action is Action.WITHOUT_REPLICA else [m for m in state.members if m.progress]
             if (now := (step.finding, *(member.progress for member in progress))) != seen:
-                seen, since = now, monotonic()
+                seen, wait = now, Wait(patience, POLL_SECONDS)
                 for member in progress:
                     self.log(f"{member.name}: {member.progress}")
                 if patience and not is_repeated and not progress:
                     self.log(f"{step.finding}; waiting up to {patience:.0f} s for that to end by itself")
-            if monotonic() - since >= patience:
+            # The same finding may lead to a step on other servers.
+            wait.seconds = patience
+            if not await wait.pause():
                 if is_repeated or step.action is Action.FAIL:
                     hint = "colonnade logs -u patroni -u etcd" if is_repeated else step.plan
                     raise UserError(self.layout.site.name, step.finding, hint)
                 return step
-            await asyncio.sleep(POLL_SECONDS)
 
     async def _take(self, step: Step) -> None:
         self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())

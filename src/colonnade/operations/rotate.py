@@ -5,7 +5,7 @@ The secrets file is written before each apply. So whatever ends the command, a r
 
 from __future__ import annotations
 
-import asyncio
+import math
 from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -21,6 +21,7 @@ from colonnade.operations.site_state import read_site_state, require_all
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
 from colonnade.spec.secrets.contents import Contents, Rotation, Secret
 from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
 from colonnade.spec.secrets.store import change, open_contents
@@ -107,15 +108,15 @@ async def _require_nothing_pending(session: Session) -> None:
 
 
 async def _wait_until_unused(session: Session, contents: Contents, fleet: Fleet) -> None:
-    """Jobs and commands that began before still have the old passwords: they may end first."""
+    """Jobs and commands that began before still have the old passwords: they may end first, however late."""
     passwords = _old_passwords(session, contents)
-    last_text = ""
+    last_text, wait = "", Wait(math.inf, POLL_SECONDS)
     while units_on := await units_with_passwords(fleet, session.site, passwords):
         text = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
         if text != last_text:
             session.log(f"waiting for {text}, which has an old password (--now does not wait)")
             last_text = text
-        await asyncio.sleep(POLL_SECONDS)
+        await wait.pause()
 
 
 def _old_passwords(session: Session, contents: Contents) -> list[str]:

@@ -17,6 +17,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer, get
 from colonnade.observe.routes import alternate_balancers
+from colonnade.remote.waiting import Wait
 
 # One answer's time: a page that takes longer is as good as none, and balancers think so after 1 s.
 ANSWER = 3.0
@@ -82,16 +83,15 @@ class HealthGate:
     async def _first_healthy(
         self, names: tuple[str, ...], addresses: Iterator[str], within: float, broken: Broken
     ) -> None:
-        began = looked = monotonic()
+        wait, looked = Wait(within, SOON), monotonic()
         while problem := await self._round(names, next(addresses)):
             now = monotonic()
             if now - looked > CHECK_EVERY:
                 looked = now
                 if reason := await broken():
                     raise NeverHealthy(reason)
-            if now - began > within:
+            if not await wait.pause():
                 raise NeverHealthy(f"{problem}, for {within:.0f} s")
-            await asyncio.sleep(SOON)
 
     async def _warm_up(self, names: tuple[str, ...], addresses: Iterator[str]) -> dict[str, str]:
         """Prepares what visitors would wait for. Returns the pages that answered with nothing but errors, and how."""

@@ -20,12 +20,12 @@ on_slow_login: Report = silent
 class Wait:
     """Paces a loop: `while problem := await look(): await wait.pause_or_raise(problem)`.
 
-    `progress` is what each server is doing, by its name.
+    `progress` is what each server is doing, by its name. `seconds` may be changed during the wait.
     """
 
     def __init__(self, seconds: float, every: float, report: Report = silent) -> None:
-        self._seconds, self._every, self._report = seconds, every, report
-        self._deadline, self._next_report = monotonic() + seconds, monotonic() + REPORT_EVERY
+        self.seconds, self._every, self._report = seconds, every, report
+        self._since, self._next_report = monotonic(), monotonic() + REPORT_EVERY
         self._progress: dict[str, str] = {}
 
     async def pause_or_raise(
@@ -45,13 +45,13 @@ class Wait:
 
     def is_over(self, progress: Mapping[str, str], reason: Mapping[str, str] | None = None) -> bool:
         if progress.items() - self._progress.items():
-            self._deadline = monotonic() + self._seconds
+            self._since = monotonic()
         self._progress.update(progress)
         if monotonic() > self._next_report:
             self._next_report = monotonic() + REPORT_EVERY
             for name, text in (progress or reason or {}).items():
                 self._report(name, text)
-        return monotonic() >= self._deadline
+        return monotonic() >= self._since + self.seconds
 
 
 def progress_of(readings: Readings) -> dict[str, str]:

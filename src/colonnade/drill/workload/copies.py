@@ -10,6 +10,7 @@ from typing import TypeVar
 from colonnade.drill.sql.driver import ERRORS, Connection
 from colonnade.drill.sql.routes import Routes
 from colonnade.drill.workload.ledger import IDS
+from colonnade.remote.waiting import Wait
 
 Subject = TypeVar("Subject")
 Answer = TypeVar("Answer")
@@ -57,10 +58,10 @@ async def _read_each(subjects: Mapping[str, Subject], ask: Callable[[Subject], A
 
 
 async def _caught_up(connection: Connection, written: list[str], deadline: float) -> bool:
+    wait = Wait(deadline - monotonic(), PAUSE)
     while not all([await connection.fetchval(REPLAYED, position) for position in written]):
-        if monotonic() > deadline:
+        if not await wait.pause():
             return False
-        await asyncio.sleep(PAUSE)
     return True
 
 
