@@ -12,7 +12,6 @@ from colonnade.html.text import clean
 from colonnade.model import events
 from colonnade.model.site import Role, Site
 from colonnade.model.textfile import Sample, as_text, prepend_command, write_command
-from colonnade.remote.connection import KeyRemote, Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.operator_key import own_name
 
@@ -67,27 +66,17 @@ async def write_event(site: Site, fleet: Fleet, kind: str, text: str, problem: s
     texts = (("text", clean(text)[:LONGEST_TEXT]), ("cause", clean(cause)[:LONGEST_TEXT]))
     sample = Sample(events.METRIC, at, (("kind", kind), ("subject", ""), *texts, ("at", f"{at:.3f}")))
     content = as_text([sample], {events.METRIC: events.HELP})
-
-    async def write(remote: Remote) -> None:
-        if isinstance(remote, KeyRemote):
-            await remote.run_step("event", content)
-        else:
-            await remote.run(prepend_command("run-events", events.MOST), content.encode())
-
-    await fleet.run_on(write, fleet.reached(site.with_role(Role.MONITOR)))
+    await _write_on_monitors(site, fleet, prepend_command("run-events", events.MOST), "event", content)
 
 
 async def write_metrics(
     site: Site, fleet: Fleet, name: str, samples: Iterable[Sample], help_of: Mapping[str, str] = HELP
 ) -> dict[str, UserError]:
     """Writes `NAME.prom` on every monitor that is reached; returns what went wrong, which is no failure of the verb."""
-    text = as_text(samples, help_of)
+    return await _write_on_monitors(site, fleet, write_command(name), f"record {name}", as_text(samples, help_of))
 
-    async def write(remote: Remote) -> None:
-        problem = "this run could not be recorded"
-        if isinstance(remote, KeyRemote):
-            await remote.require_step(f"record {name}", problem, text)
-        else:
-            await remote.require(write_command(name), problem, text.encode(), hint="")
 
-    return (await fleet.run_on(write, fleet.reached(site.with_role(Role.MONITOR))))[1]
+async def _write_on_monitors(site: Site, fleet: Fleet, words: str, step: str, text: str) -> dict[str, UserError]:
+    problem, monitors = "this run could not be recorded", fleet.reached(site.with_role(Role.MONITOR))
+    _, errors = await fleet.run_on(lambda remote: remote.require_or_step(words, step, problem, text), monitors)
+    return errors

@@ -95,6 +95,10 @@ class Remote:
             raise UserError(self.server.name, problem, hint, detail=result.detail)
         return result.output
 
+    async def require_or_step(self, words: str, step: str, problem: str, text: str) -> bytes:
+        """As `require`, with the text as input. A deploy key runs its step of that name instead of the words."""
+        return await self.require(words, problem, text.encode(), hint="")
+
     async def run(self, words: str, stdin: bytes = b"") -> Result:
         """As `require`, for a caller to whom a failure is an answer."""
         # asyncssh leaves standard input open where there is nothing to put in: who reads it would wait for ever.
@@ -206,6 +210,9 @@ class KeyRemote(Remote):
 
     def shell(self, script: str) -> str:
         return COMMAND
+
+    async def require_or_step(self, words: str, step: str, problem: str, text: str) -> bytes:
+        return await self.require_step(step, problem, text)
 
     async def run_step(self, name: str, argument: str = "", source: Path | None = None) -> Result:
         """One of the scripts that `apply` has left there for the key."""
