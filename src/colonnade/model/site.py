@@ -181,6 +181,11 @@ class Site:
         return tuple(name for app in self.apps for name in app.databases)
 
     @property
+    def longest_drain(self) -> int:
+        """Seconds that the slowest app has to close its connections."""
+        return max((app.drain for app in self.apps), default=0)
+
+    @property
     def internal(self) -> str:
         """The DNS suffix of names that exist only in the servers' hosts files and certificates."""
         return f"{self.name}.internal"

@@ -49,7 +49,7 @@ async def undrain(session: Session, name: str) -> None:
 async def _wait_for_end_of_drain(session: Session, state: SiteState, server: Server) -> None:
     """Until then it would also close the connections of new requests."""
     if server.name in state.fleet.remotes and not await wait_until_closed(state.fleet, server, 0):
-        within = max((app.drain for app in state.design.layout.site.apps), default=0)
+        within = state.design.layout.site.longest_drain
         session.log(f"{server.name}: waiting up to {within} s until its last connections are closed")
         await wait_until_closed(state.fleet, server, within)
 

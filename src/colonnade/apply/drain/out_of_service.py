@@ -55,7 +55,7 @@ class OutOfService:
         if not self.closing and all(drain.component != "app" for drain in self.drains):
             return is_idle
         # Also workers that a deploy has just replaced: the undrain would give them requests again.
-        longest = max((app.drain for app in self.layout.site.apps), default=0)
+        longest = self.layout.site.longest_drain
         is_closed = await wait_until_closed(fleet, self.server, max(self.seconds, min(longest, LEASE_SECONDS / 2)))
         return is_idle and is_closed
 
