@@ -90,16 +90,16 @@ def _servers(layout: Layout, ranked: Iterable[Component]) -> dict[str, ServerDes
 
 
 def _sorted(resources: Iterable[Resource]) -> tuple[Resource, ...]:
-    """By kind, then by path or name; units and tasks keep the order in which the component stated them."""
+    """By kind, then by path or name; early files, units and tasks keep the order in which they were stated."""
     return tuple(sorted(resources, key=_rank))
 
 
 def _rank(resource: Resource) -> tuple[int, str]:
     match resource:
+        case File(early=True) | Unit() | Task():
+            name = ""
         case File() | Directory() | Program():
             name = resource.path
-        case Unit() | Task():
-            name = ""
         case _:
             name = resource.name
     return RANKS[type(resource)], name

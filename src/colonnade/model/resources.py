@@ -37,7 +37,8 @@ class File:
     """A file, checked before it takes the place of the old one.
 
     `prepare` and `check` are shell commands in which `{path}` is the new content's temporary path. The first makes what
-    the file refers to, the second refuses wrong content. `early` files are written before packages are installed.
+    the file refers to, the second refuses wrong content. `early` files are written before packages are installed,
+    one by one in the order in which their component states them.
     """
 
     path: str

@@ -102,7 +102,6 @@ def _name_servers(addresses: list[str]) -> Iterable[Resource]:
         f"{FOLDER}/name-servers",
         f"/etc/systemd/system/{NAMES_UNIT}",
     )
-    # Files are put in place by their names: this one must be there when the program first runs.
     yield File(settings, json_settings(addresses=addresses), early=True)
     text = program("nftables", "name_servers.py")
     yield File(script, text, mode=0o755, early=True, prepare="python3 {path} once")
