@@ -96,6 +96,7 @@ def test_a_bad_release_leaves_the_fleet_on_the_old_one(bench: Bench, fault: str)
     assert bench.world.machines["app1"].killed == workers
     wanted = "column gone" if fault == "migrate_fails" else "what the app wrote"
     assert wanted in (caught.value.detail or "")
+    assert ("in [apps.web] set health" in caught.value.hint) == (fault == "sick")
 
 
 def test_the_way_back_may_take_longer(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:

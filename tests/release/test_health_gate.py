@@ -30,6 +30,8 @@ CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         (302, "app1-1", ""),
         (500, "app1-1", "worker app1-1 answers 500 on /healthz"),
         (200, "app2-1", "worker app1-1 is not in rotation yet"),
+        (404, "app2-1", "worker app1-1 is not in rotation yet, and worker app2-1 answers 404 on /healthz"),
+        (404, "", "no response for worker app1-1: 404"),
         (503, "", "no response for worker app1-1: 503"),
     ],
 )

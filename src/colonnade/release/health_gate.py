@@ -27,7 +27,7 @@ SOON, BETWEEN = 0.2, 0.25
 CHECK_EVERY = 1.0
 # Each asks a new worker for a page so many times before others come. docs/design/releases.md
 VISITORS, VISITS = 2, 4
-SERVER_ERROR = 500
+CLIENT_ERROR, SERVER_ERROR = 400, 500
 
 Broken = Callable[[], Awaitable[str]]
 """Why it is no use to go on asking, or nothing."""
@@ -35,6 +35,10 @@ Broken = Callable[[], Awaitable[str]]
 
 class Unhealthy(Exception):
     """What was seen last."""
+
+    def __init__(self, problem: str, hint: str = "") -> None:
+        super().__init__(problem)
+        self.hint = hint
 
 
 class NeverHealthy(Unhealthy):
@@ -91,7 +95,11 @@ class HealthGate:
                 if reason := await broken():
                     raise NeverHealthy(reason)
             if not await wait.pause():
-                raise NeverHealthy(f"{problem}, for {within:.0f} s")
+                hint = (
+                    f"make {self.app.health} answer 2xx or 3xx; or in [apps.{self.app.name}] set health to another "
+                    "path or start to more seconds, then colonnade apply"
+                )
+                raise NeverHealthy(f"{problem}, for {within:.0f} s", hint)
 
     async def _warm_up(self, names: tuple[str, ...], addresses: Iterator[str]) -> dict[str, str]:
         """Prepares what visitors would wait for. Returns the pages that answered with nothing but errors, and how."""
@@ -157,8 +165,10 @@ def answered_by(answer: Answer) -> str:
 
 def verdict(name: str, path: str, status: int, by: str) -> str:
     """Another worker answers for one that the endpoints consider unhealthy."""
-    if by == name and 200 <= status < 400:
+    if by == name and 200 <= status < CLIENT_ERROR:
         return ""
     if by == name:
         return f"worker {name} answers {status} on {path}"
+    if by and CLIENT_ERROR <= status < SERVER_ERROR:
+        return f"worker {name} is not in rotation yet, and worker {by} answers {status} on {path}"
     return f"worker {name} is not in rotation yet" if by else f"no response for worker {name}: {status}"

@@ -112,7 +112,8 @@ class ServerUpdates:
             kind = NeverHealthyOnServer if isinstance(unhealthy, NeverHealthy) else UserError
             printed = await self.servers.on(server, "why", units=units, since=since)
             detail = printed or "(it printed nothing)"
-            raise kind(server.name, f"release {turn.release}: {unhealthy}", detail=detail) from unhealthy
+            problem = f"release {turn.release}: {unhealthy}"
+            raise kind(server.name, problem, unhealthy.hint, detail=detail) from unhealthy
 
     async def _stay_healthy(self, names: tuple[str, ...], turn: ServerUpdate) -> None:
         """Both come to their end: what has been started must be known on the way back."""
