@@ -80,7 +80,7 @@ def test_another_key_than_the_known_one_is_a_warning(home: Path) -> None:
     other = asyncssh.generate_private_key("ssh-ed25519").export_public_key().decode()
     refused = refusal(home, known=f"web1 {other}")
     assert refused.problem == "the host key of web1 is not the one in ~/.ssh/known_hosts"
-    assert "somebody answers in its place" in refused.hint
+    assert "another machine answers in its place" in refused.hint
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from enum import StrEnum
 
 
 class Severity(StrEnum):
-    """Who hears of it, and when."""
+    """Who is notified, and when."""
 
     CRITICAL = "critical"
     """Visitors notice, or the next loss would end a tier: sent at once."""

@@ -1,4 +1,4 @@
-"""Keeps a connection open to every server and hears its beat, so that one that is lost is missed within two seconds."""
+"""Keeps a connection with a heartbeat open to every server, so that a lost one is noticed within two seconds."""
 
 from __future__ import annotations
 

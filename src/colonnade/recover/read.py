@@ -52,7 +52,7 @@ async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> Sta
 
 
 def outvoted(site: Site, serving: Collection[str]) -> list[str]:
-    """A load balancer that hears no other server gives up its addresses. Sentinel needs a majority."""
+    """A load balancer that reaches no other server gives up its addresses. Sentinel needs a majority."""
     caches = [server.name for server in site.with_role(Role.CACHE)]
     left = [name for name in caches if name in serving]
     names = left if 2 * len(left) <= len(caches) else []

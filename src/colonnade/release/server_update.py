@@ -36,7 +36,7 @@ class ServerUpdate:
     next: Server | None = None
     """Its workers start during these seconds."""
     kill: bool = False
-    """The workers whose place it takes are not asked to finish what they have begun."""
+    """The workers that it replaces do not finish their in-flight requests."""
     judge_pages: bool = False
     """Pages of `warm` that answer with an error fail the release."""
 

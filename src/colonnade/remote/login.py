@@ -166,7 +166,7 @@ def _host_key_refused(server: Server, access: Access) -> UserError:
             server,
             f"the host key of {host} is not the one in {file}",
             f"if the server was reinstalled, replace its line there: ssh-keygen -R {host}; "
-            "if it was not, somebody answers in its place",
+            "if it was not, another machine answers in its place",
         )
     way = "" if access.is_direct(server) else f"-J {access.user}@{access.via[0].ssh_host} "
     if access.known_hosts:

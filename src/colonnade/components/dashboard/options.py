@@ -31,7 +31,7 @@ class DashboardOptions(Table):
 
     @field_validator("users")
     @classmethod
-    def _somebody(cls, value: dict[str, str], info: ValidationInfo) -> dict[str, str]:
+    def _has_users(cls, value: dict[str, str], info: ValidationInfo) -> dict[str, str]:
         if info.data.get("host") and not value:
             hint = 'add users = { ada = "DASHBOARD_ADA" } and: colonnade secrets set DASHBOARD_ADA'
             problem = "host is set, but no user may log in: expected users"

@@ -113,7 +113,7 @@ def _targets(layout: Layout, listener: Listener) -> Iterator[dict[str, Any]]:
 
 
 def alertmanagers(layout: Layout, certificate: Certificate) -> list[dict[str, Any]]:
-    """Every Alertmanager hears every alert; they agree among each other who sends it."""
+    """Every Alertmanager receives every alert; they agree on which of them sends it."""
     listeners = layout.listeners_of("alertmanager", "web")
     names = [f"{listener.server}:{listener.port}" for listener in listeners]
     tls = client(certificate, listeners[0])

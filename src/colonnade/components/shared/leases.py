@@ -10,7 +10,7 @@ from colonnade.model.scripts import shell_script
 
 def lease_unit(drain: Drain) -> str:
     """The timer that undrains the server when the command that drained it did not."""
-    # Of a server one place may keep away several things: a database's reads, and its promotion.
+    # One server can have several drains of one component: a database's reads, and its promotion.
     identity = "/".join((drain.component, drain.server, drain.is_drained))
     return f"colonnade-back-{hashlib.sha256(identity.encode()).hexdigest()[:12]}"
 

@@ -52,10 +52,10 @@ function connect() {
   source?.close();
   source = new EventSource("events");
   source.onmessage = (event) => {
-    const told = JSON.parse(event.data);
-    heard = performance.now() - 1000 * told.age;
-    waited = told.waiting;
-    show(told);
+    const update = JSON.parse(event.data);
+    heard = performance.now() - 1000 * update.age;
+    waited = update.waiting;
+    show(update);
     tick();
   };
   // The browser connects again by itself, but not after a refusal: a login that ended, a server with another token.

@@ -45,7 +45,7 @@ class SshSource:
     outside: tuple[Reading, ...] = ()
     outside_at: float | None = None
     top: Top | None = None
-    """Set by whoever reads it."""
+    """Set by the command, which reads it from the servers."""
     points: deque[Point] = field(default_factory=lambda: deque(maxlen=KEPT))
     _totals: dict[str, tuple[int, int]] = field(default_factory=dict)
     _counted_at: float = 0.0

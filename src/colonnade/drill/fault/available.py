@@ -9,7 +9,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
 
-# As a kernel that panics: no process hears of it, nothing is flushed.
+# As a kernel that panics: no process gets a signal, nothing is flushed.
 REBOOT = "echo 1 >/proc/sys/kernel/sysrq && echo b >/proc/sysrq-trigger"
 CAN_REBOOT = (
     "! systemd-detect-virt --quiet --container && [ -w /proc/sysrq-trigger ] || "
