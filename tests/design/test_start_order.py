@@ -7,7 +7,7 @@ from graphlib import CycleError
 import pytest
 
 from colonnade.components import discover
-from colonnade.design import KINDS
+from colonnade.design import KINDS, _sorted
 from colonnade.design.start_order import phases
 from colonnade.model.component import Component
 from colonnade.model.resources import Directory, File, Package, User
@@ -57,6 +57,11 @@ def test_a_servers_components_come_in_the_order_of_the_phases(name: str) -> None
         assert found == [component for component in ranked if component in found]
 
 
+def test_early_files_keep_the_order_in_which_they_are_stated() -> None:
+    files = (File("/d", ""), File("/settings", "", early=True), File("/c", ""), File("/program", "", early=True))
+    assert _sorted(files) == (files[1], files[3], files[2], files[0])
+
+
 @pytest.mark.parametrize("name", NAMES)
 def test_resources_come_by_kind_and_then_by_name(name: str) -> None:
     for server in designed(name).servers.values():
@@ -64,7 +69,7 @@ def test_resources_come_by_kind_and_then_by_name(name: str) -> None:
             kinds = [KINDS.index(type(resource)) for resource in resources]
             assert kinds == sorted(kinds), component
             for kind in (Directory, File):
-                paths = [resource.path for resource in resources if isinstance(resource, kind)]
+                paths = [r.path for r in resources if isinstance(r, kind) and not getattr(r, "early", False)]
                 assert paths == sorted(paths)
             for kind_ in (Package, User):
                 names = [resource.name for resource in resources if isinstance(resource, kind_)]
