@@ -9,6 +9,7 @@ from pathlib import Path
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.lab import host, nspawn
 from colonnade.lab.spec import LabSpec
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Site
 
 NAME = "provider"
@@ -23,11 +24,7 @@ WantedBy=multi-user.target
 """
 # Of the routes that lead to it.
 PROTOCOL = "214"
-# It forwards to the network that packets come from, and must not send ICMP redirects for that.
-ROUTER = """
-sysctl -qw net.ipv4.ip_forward=1
-for card in /proc/sys/net/ipv4/conf/*; do echo 0 >$card/send_redirects; done
-"""
+ROUTER = shell_script("lab", "become-router")
 
 
 def is_needed(site: Site) -> bool:

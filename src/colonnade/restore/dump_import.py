@@ -29,6 +29,7 @@ REPLACED_DATABASE = "colonnade-replaced"
 ON_SEARCH_PATH = ("heroku_ext", "extensions")
 """Schemas that Heroku and Supabase have there, which no dump says."""
 PREPARE, SWAP = sql_script("restore", "prepare-import"), sql_script("restore", "swap-databases")
+UNSUBSCRIBE = sql_script("restore", "unsubscribe")
 LOCALE = "SELECT datlocale FROM pg_database WHERE datname = :'app' AND datlocprovider = 'i'"
 UNCHANGED = "nothing was changed"
 
@@ -52,9 +53,7 @@ class Import:
             loaded = await _read(primary, self.app, self.source, "load")
             for name, sql in self.finishing.items():
                 await _finish(primary, self.app, name, sql)
-            # Of a `db follow` that was begun before. A database with a subscription cannot be dropped.
-            unfollow = '\\connect :"app"\nDROP SUBSCRIPTION IF EXISTS :"subscription"'
-            await self._sql(primary, unfollow, f"still follows another database; {UNCHANGED}")
+            await self._sql(primary, UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
             await self._sql(primary, SWAP, f"cannot be replaced; {UNCHANGED}")
         except (UserError, asyncio.CancelledError):
             await _drop(primary, IMPORT_DATABASE)

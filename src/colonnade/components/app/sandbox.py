@@ -7,6 +7,7 @@ from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
+from colonnade.model.scripts import shell_script
 
 RELEASES = "/srv/colonnade"
 # In an app's folder: a link for each worker to its release, and a file beside it once the worker is to end.
@@ -44,10 +45,7 @@ def account(app: str) -> str:
 
 def restrict_code(group: str) -> str:
     """Shell, run in an app's folder: other apps cannot read its code. nginx can read the static files beside it."""
-    return (
-        "chmod -f 600 *.json* layers/*.json releases/*/release.* || :; for layer in releases/*/app releases/*/site; do "
-        f"[ ! -d $layer ] || {{ chgrp {group} $layer/. && chmod 750 $layer/.; }} || exit 1; done"
-    )
+    return shell_script("components/app", "restrict-code", GROUP=group)
 
 
 def root(app: App) -> str:

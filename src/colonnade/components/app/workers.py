@@ -5,6 +5,7 @@ from __future__ import annotations
 from colonnade.components.app.sandbox import RETIRED, WORKERS, root
 from colonnade.components.shared.generations import instance
 from colonnade.model.app import App
+from colonnade.model.scripts import shell_script
 
 FIRST_PORT = 8000
 # Monitors, exporters and others have ports from 9000 on.
@@ -55,10 +56,6 @@ def serves(instance: str) -> str:
 
 def link_workers(app: App) -> str:
     """Shell, before a worker's files change: one that is new gets the live release, as those beside it have it."""
-    folder, names = f"{root(app)}/{WORKERS}", " ".join(str(worker) for worker in range(1, app.workers + 1))
-    live = f"{serves(f'{folder}/1b')} && generation=b || generation="
-    link = f"[ -e {folder}/$worker$generation ] || ln -sfn ../$release {folder}/$worker$generation"
-    return (
-        f"release=$(readlink {root(app)}/current) || exit 0; {live}; "
-        f"mkdir -p {folder} && for worker in {names}; do {link} || exit 1; done"
-    )
+    current, links = f"{root(app)}/current", f"{root(app)}/{WORKERS}"
+    names = " ".join(str(worker) for worker in range(1, app.workers + 1))
+    return shell_script("components/app", "link-workers", CURRENT=current, LINKS=links, WORKERS=names, RETIRED=RETIRED)

@@ -8,6 +8,7 @@ from shlex import quote
 from colonnade.components.base import network_faults
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server
 
 FILL = "colonnade-drill-fill.service"
@@ -34,18 +35,10 @@ while True:
     time.sleep(0.1)
 """
 RUN_FILLER = f"systemd-run --quiet --collect --unit={FILL} --description='takes all free disk space'"
-OWN_DISK = (
-    "[ $(findmnt -n -o FSTYPE -T /var/lib) != overlay ] || findmnt -n -o OPTIONS -T /var/lib | "
-    "grep -q 'upperdir=[^,]*/disk/upper' || { echo 'its disk is that of the computer it runs on'; false; }"
-)
+OWN_DISK = shell_script("components/base", "has-own-disk")
 
 CLOCK = "/run/colonnade-drill-clock"
-# Bit 25 of the capabilities; a container that has it would set the clock of the computer that it runs on.
-MAY_SET_CLOCK = (
-    "! systemd-detect-virt --quiet --container && "
-    "[ $((0x$(sed -n 's/^CapEff:\\s*//p' /proc/self/status) >> 25 & 1)) = 1 ] || "
-    "{ echo 'its clock is that of the computer it runs on'; false; }"
-)
+MAY_SET_CLOCK = shell_script("components/base", "may-set-clock")
 # The offset from the boot clock, which cannot be set, gives the correct time later.
 JUMP = f"""
 import time

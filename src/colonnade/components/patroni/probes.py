@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
@@ -25,19 +24,15 @@ from colonnade.model.probe import (
     Result,
     Status,
 )
-from colonnade.model.scripts import sql_script
+from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"
 PROGRESS = "/etc/colonnade/patroni/progress"
 REPLICAS = sql_script("components/patroni", "confirming-replicas")
 COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'status')"
-# On SIGINT psql cancels its query. Otherwise each look would leave a session behind that waits for a replica.
-TRY_COMMIT = (
-    f"[ -e {DATA}/postmaster.pid ] && [ ! -e {DATA}/standby.signal ] || exec echo no-primary\n"
-    f"timeout -s INT -k 0.5 2 {AS_POSTGRES} {BIN}/psql -AtqX -h {SOCKETS} "
-    f"-c {shlex.quote(REPLICAS)} -c {shlex.quote(COMMIT)}"
-)
+PSQL = f"{AS_POSTGRES} {BIN}/psql -AtqX -h {SOCKETS}"
+TRY_COMMIT = shell_script("components/patroni", "try-commit", DATA=DATA, PSQL=PSQL, REPLICAS=REPLICAS, COMMIT=COMMIT)
 KILLED = 137
 
 
@@ -104,17 +99,15 @@ def read_promotion(server: str, output: Output) -> Result:
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    ask = f"curl -s -m 2 --cacert {layout.certificate('postgres', server).ca_path} {rest_url(server)}"
-    member = (
-        f'member=$({ask}/patroni); code=$?; echo "$member"\n'
-        f'case $member in *\'"state": "running"\'*) ;; *) [ ! -x {PROGRESS} ] || {PROGRESS} ;; esac; exit $code'
-    )
+    ca, url = layout.certificate("postgres", server).ca_path, rest_url(server)
+    member = shell_script("components/patroni", "ask-member", CA=ca, URL=f"{url}/patroni", PROGRESS=PROGRESS)
     yield Probe("patroni", UNIT, member, read_member)
     has_replicas = len(layout.with_role(Role.DB)) > 1
     is_asynchronous = layout.site.option(PatroniOptions).durability == "none"
     yield Probe("patroni", "commits", TRY_COMMIT, partial(read_commit, has_replicas and not is_asynchronous))
     if has_replicas and is_asynchronous:
-        yield Probe("patroni", "promotion", f"{ask}/cluster", partial(read_promotion, server.name))
+        cluster = f"curl -s -m 2 --cacert {ca} {url}/cluster"
+        yield Probe("patroni", "promotion", cluster, partial(read_promotion, server.name))
 
 
 def promotable(readings: tuple[Reading, ...]) -> bool:

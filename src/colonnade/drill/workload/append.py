@@ -13,12 +13,10 @@ from colonnade.drill.sql.driver import Connection
 from colonnade.drill.waiting import pause
 from colonnade.drill.workload.context import Context
 from colonnade.drill.workload.keys import Keys
+from colonnade.model.scripts import sql_script
 
 TABLES = "CREATE TABLE colonnade_drill.append (key text PRIMARY KEY, list bigint[] NOT NULL);"
-APPEND = """
-INSERT INTO colonnade_drill.append AS own VALUES ($1, ARRAY[$2::bigint])
-ON CONFLICT (key) DO UPDATE SET list = own.list || $2::bigint
-"""
+APPEND = sql_script("drill/workload", "append")
 READ = "SELECT list FROM colonnade_drill.append WHERE key = $1"
 # Snapshot isolation, the strongest that the app gets without retries of its own: G0, G1 and G-single cannot be.
 ISOLATION = "REPEATABLE READ"

@@ -11,15 +11,12 @@ from colonnade.drill.sql.classify import words
 from colonnade.drill.sql.driver import ERRORS
 from colonnade.drill.sql.routes import Route, Routes
 from colonnade.errors import UserError
+from colonnade.model.scripts import sql_script
 
-TABLES = """CREATE TABLE colonnade_drill.data (id bigint PRIMARY KEY, text text NOT NULL);
-CREATE TABLE colonnade_drill.bulk (LIKE colonnade_drill.data);"""
+TABLES, COPY = sql_script("drill/workload", "bulk-tables"), sql_script("drill/workload", "bulk-copy")
 # Bytes of a row, of one step of the filling, and at most of one transaction of the writer.
 ROW, STEP, LARGEST = 1024, 128_000_000, 256_000_000
 FILL = "INSERT INTO colonnade_drill.data SELECT id, repeat(md5(id::text), 30) FROM generate_series({}, {}) AS id"
-# Like an index build or VACUUM, it does not wait for replicas.
-COPY = """SET LOCAL synchronous_commit = local; SET LOCAL lock_timeout = '5s'; TRUNCATE colonnade_drill.bulk;
-INSERT INTO colonnade_drill.bulk SELECT * FROM colonnade_drill.data LIMIT {}"""
 # Seconds after which a statement is given up: its server may be lost.
 PATIENCE = 120.0
 
@@ -40,7 +37,7 @@ async def write(routes: Routes, size: int, until: asyncio.Event) -> None:
         while True:
             started = monotonic()
             with suppress(*ERRORS, IndexError):
-                await _execute(routes.up[0], COPY.format(min(size, LARGEST) // ROW))
+                await _execute(routes.up[0], COPY.replace(":rows", str(min(size, LARGEST) // ROW)))
             await asyncio.sleep(min(10.0, max(0.5, 2 * (monotonic() - started))))
 
     writer = asyncio.create_task(repeat())

@@ -8,14 +8,10 @@ from colonnade.drill.history import Result
 from colonnade.drill.sql.client import Client
 from colonnade.drill.waiting import pause
 from colonnade.drill.workload.context import Context
+from colonnade.model.scripts import sql_script
 
 TABLES = "CREATE TABLE colonnade_drill.primaries (server text NOT NULL);"
-# The first eight hexadecimal digits of a WAL file's name are the timeline being written. The control file's is not
-# asked: after a promotion it is the old one until the first checkpoint.
-COMMIT = """
-INSERT INTO colonnade_drill.primaries VALUES ($1)
-RETURNING ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int AS timeline
-"""
+COMMIT = sql_script("drill/workload", "commit-with-timeline")
 
 
 async def run(context: Context, until: asyncio.Event) -> None:

@@ -7,6 +7,7 @@ import shlex
 from typing import Any
 
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.model.scripts import shell_script
 
 # A catalog that another session has locked is left alone, and no query of these keeps a busy server busy.
 OPTIONS = "-c default_transaction_read_only=on -c statement_timeout=5s -c lock_timeout=1s"
@@ -24,11 +25,8 @@ def on_primary(sql: str) -> str:
 
 def in_each_database(sql: str) -> str:
     """On the primary: replicas have the same tables."""
-    return _unless_replica(
-        f'databases=$({on_every_member(DATABASES)}) || {{ echo "$databases"; exit 1; }}\n'
-        f'echo "$databases" | while read -r database; do\n'
-        f'    {PSQL} -d "$database" -c {shlex.quote(sql)} </dev/null || exit\ndone'
-    )
+    script = shell_script("components/patroni", "in-each-database", PSQL=PSQL, DATABASES=DATABASES, SQL=sql)
+    return _unless_replica(script)
 
 
 def _unless_replica(command: str) -> str:

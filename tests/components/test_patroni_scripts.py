@@ -1,0 +1,69 @@
+"""The shell of the database's probes and diagnostics, with stand-ins for curl and psql."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from colonnade.components.patroni.configuration import rest_url
+from colonnade.components.patroni.diagnostics import query
+from colonnade.components.patroni.probes import COMMIT, PROGRESS, REPLICAS, TRY_COMMIT, probes
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.onhost.shared import shell
+from tests.sites import designed
+
+PRINT_ARGUMENTS = "printf '%s\\n' \"$@\""
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+
+
+def program(name: str, text: str) -> None:
+    Path(name).write_text(f"#!/bin/sh\n{text}\n")
+    Path(name).chmod(0o755)
+
+
+def run(command: str) -> tuple[int, str]:
+    for real, local in ((f"{AS_POSTGRES} ", ""), (DATA, "."), (BIN, "."), (PROGRESS, "./progress")):
+        command = command.replace(real, local)
+    return shell(command, 30)
+
+
+@pytest.mark.parametrize(
+    ("answer", "status", "progress"),
+    [('{"state": "running"}', 0, ""), ('{"state": "starting"}', 0, "copies\n"), ("", 28, "copies\n")],
+)
+def test_a_member_that_does_not_run_adds_its_progress(answer: str, status: int, progress: str) -> None:
+    layout = designed("guestbook").layout
+    server = layout.site.by_name["db1"]
+    program("curl", f"echo \"$*\" >arguments; echo '{answer}'; exit {status}")
+    program("progress", "echo copies")
+    member, *_ = probes(layout, server)
+    assert run(member.command) == (status, f"{answer}\n{progress}")
+    ca = layout.certificate("postgres", server).ca_path
+    assert Path("arguments").read_text() == f"-s -m 2 --cacert {ca} {rest_url(server)}/patroni\n"
+
+
+def test_only_a_running_primary_is_asked_to_commit() -> None:
+    program("psql", f"{PRINT_ARGUMENTS}; exit 2")
+    assert run(TRY_COMMIT) == (0, "no-primary\n")
+    Path("postmaster.pid").touch()
+    assert run(TRY_COMMIT) == (2, f"-AtqX\n-h\n{SOCKETS}\n-c\n{REPLICAS}\n-c\n{COMMIT}\n")
+    Path("standby.signal").touch()
+    assert run(TRY_COMMIT) == (0, "no-primary\n")
+
+
+def test_a_query_runs_in_each_database_of_a_primary_until_one_fails() -> None:
+    sql = "SELECT '$HOME', \"a b\""
+    listing = f"[ \"$5\" != '{query.DATABASES}' ] || exec printf 'a b\\nbad\\nc\\n'"
+    program("psql", f'{listing}\necho "$PGOPTIONS|$5|$7"; [ "$5" != bad ] || exit 3')
+    assert run(query.in_each_database(sql)) == (3, f"{query.OPTIONS}|a b|{sql}\n{query.OPTIONS}|bad|{sql}\n")
+    program("psql", "echo refused; exit 2")
+    assert run(query.in_each_database(sql)) == (1, "refused\n")
+    Path("standby.signal").touch()
+    assert run(query.in_each_database(sql)) == (0, "")

@@ -1,0 +1,72 @@
+"""What CONTRIBUTING.md says exists once is not written a second time."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+SOURCE = Path(__file__).parent.parent / "src/colonnade"
+CHANGE_SITES = ("operations", "apply", "release", "patch", "restore", "recover", "backups", "uploads")
+# How many sleeps a file has that wait for nothing.
+OWN_SLEEPS = {
+    "operations/top.py": 2,  # samples at an interval
+    "patch/health.py": 1,  # watches a healthy site for a fixed time
+    "release/health_gate.py": 1,  # watches healthy workers for a fixed time
+    "release/migration.py": 1,  # backs off before the next attempt
+}
+SCRIPT = re.compile(r"\b(SELECT|INSERT INTO|CREATE TABLE|DROP [A-Z]+)\b|; (do|then)\b|\$\(|\|\| exit\b")
+OWN_SCRIPTS = {
+    "components/base/network_faults.py": "joins generated nft commands",
+    "components/deploy_keys/grant.py": "joins two generated scripts",
+    "components/exporters/patched.py": "one command, whose text has lines",
+    "components/patroni/diagnostics/query.py": "one line before a generated command",
+    "release/build/image_start.py": "generates the start scripts of a release, for busybox",
+}
+
+
+def test_operations_wait_with_wait() -> None:
+    files = (path for package in CHANGE_SITES for path in (SOURCE / package).rglob("*.py"))
+    sleeps = {str(path.relative_to(SOURCE)): len(re.findall(r"\bsleep\(", path.read_text())) for path in files}
+    assert {name: count for name, count in sleeps.items() if count} == OWN_SLEEPS
+
+
+def strings(node: ast.AST) -> Iterator[str]:
+    """Without docstrings. The values of an f-string are `_`."""
+    match node:
+        case ast.Constant(str(text)):
+            yield text
+        case ast.JoinedStr(parts):
+            yield "".join(str(part.value) if isinstance(part, ast.Constant) else "_" for part in parts)
+        case ast.Expr(ast.Constant()):
+            pass
+        case _:
+            for child in ast.iter_child_nodes(node):
+                yield from strings(child)
+
+
+def has_script(source: str) -> bool:
+    return any("\n" in text.strip() and SCRIPT.search(text) for text in strings(ast.parse(source)))
+
+
+@pytest.mark.parametrize(
+    ("source", "is_script"),
+    [
+        ('A = """\nSELECT 1\nFROM t\n"""', True),
+        ('run(f"cd {a}\\n" "for f in *; do rm $f; done")', True),
+        ('A = "SELECT 1\\n"', False),
+        ('"""SELECT\nin a docstring"""', False),
+    ],
+)
+def test_a_script_is_shell_or_sql_with_a_second_line(source: str, is_script: bool) -> None:
+    assert has_script(source) == is_script
+
+
+def test_scripts_are_files_that_a_linter_reads() -> None:
+    """A program for servers is one file, with its SQL. `recognition` has other projects' texts."""
+    files = {path.relative_to(SOURCE): path for path in SOURCE.rglob("*.py")}
+    own = {name: path for name, path in files.items() if not {"programs", "recognition"} & set(name.parts)}
+    assert {str(name) for name, path in own.items() if has_script(path.read_text())} == set(OWN_SCRIPTS)
