@@ -89,17 +89,19 @@ class HealthGate:
     ) -> None:
         wait, looked = Wait(within, SOON), monotonic()
         while problem := await self._round(names, next(addresses)):
-            now = monotonic()
-            if now - looked > CHECK_EVERY:
+            now, is_over = monotonic(), wait.is_over({})
+            # A crash says more than a time limit.
+            if is_over or now - looked > CHECK_EVERY:
                 looked = now
                 if reason := await broken():
                     raise NeverHealthy(reason)
-            if not await wait.pause():
+            if is_over:
                 hint = (
                     f"make {self.app.health} answer 2xx or 3xx; or in [apps.{self.app.name}] set health to another "
                     "path or start to more seconds, then colonnade apply"
                 )
                 raise NeverHealthy(f"{problem}, for {within:.0f} s", hint)
+            await wait.pause()
 
     async def _warm_up(self, names: tuple[str, ...], addresses: Iterator[str]) -> dict[str, str]:
         """Prepares what visitors would wait for. Returns the pages that answered with nothing but errors, and how."""
