@@ -218,7 +218,8 @@ def test_its_apps_move_to_servers_of_their_own(site: LabSite) -> None:
     spec = tomlkit.parse(site.spec.read_text())
     servers = spec["servers"]
     servers["db"] = servers.pop("all")
-    servers.update(dict.fromkeys(("lb", "web", "monitor"), ["a", "b", "c"]), app={"d": "10.0.0.31", "e": "10.0.0.32"})
+    servers.update({role: ["a", "b", "c"] for role in ("lb", "web", "monitor")})
+    servers["app"] = {"d": "10.0.0.31", "e": "10.0.0.32"}
     release = next(iter(site.await_verdict()["releases"]))
     with traffic(site) as visitors:
         site.spec.write_text(tomlkit.dumps(spec))
