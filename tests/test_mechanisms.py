@@ -70,3 +70,14 @@ def test_scripts_are_files_that_a_linter_reads() -> None:
     files = {path.relative_to(SOURCE): path for path in SOURCE.rglob("*.py")}
     own = {name: path for name, path in files.items() if not {"programs", "recognition"} & set(name.parts)}
     assert {str(name) for name, path in own.items() if has_script(path.read_text())} == set(OWN_SCRIPTS)
+
+
+@pytest.mark.slow
+def test_the_linter_reads_the_sql_of_programs_too() -> None:
+    import sqlfluff
+
+    texts = (text for path in SOURCE.rglob("programs/*.py") for text in strings(ast.parse(path.read_text())))
+    statements = [text for text in texts if "\n" in text.strip() and SCRIPT.search(text)]
+    assert statements
+    for text in statements:
+        sqlfluff.parse(re.sub(r"%(\(\w+\))?s|\{+\w*\}+", "NULL", text), dialect="postgres")

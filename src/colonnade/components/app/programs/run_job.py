@@ -54,7 +54,7 @@ WHERE job = %(job)s ORDER BY point DESC LIMIT 1
 """
 DELETE_OLD = """
 DELETE FROM colonnade.runs WHERE job = %(job)s
-AND point < (SELECT point FROM colonnade.runs WHERE job = %(job)s ORDER BY point DESC OFFSET 99 LIMIT 1)
+AND point < (SELECT point FROM colonnade.runs WHERE job = %(job)s ORDER BY point DESC LIMIT 1 OFFSET 99)
 """
 ALIVE = "UPDATE colonnade.runs SET alive = now() WHERE token = %(token)s"
 ENDED = "UPDATE colonnade.runs SET alive = now(), ended = now(), status = %(status)s WHERE token = %(token)s"
