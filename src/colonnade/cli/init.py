@@ -117,7 +117,7 @@ def _report(folder: Path, app: FoundApp, notes: list[str]) -> None:
     for name, text in app.files.items():
         if not (folder / name).exists():
             _write(folder / name, text)
-            log(f"wrote {folder / name}: the app's settings on the site")
+            log(f"wrote {folder / name}: the app needs it on the site")
     for line in (*left_out_lines(app), *(f"note: {note}" for note in notes)):
         log(line)
 

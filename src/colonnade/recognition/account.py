@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Literal
@@ -98,3 +98,23 @@ class Account:
     def questions(self) -> list[Entry]:
         """The worst first."""
         return sorted((entry for entry in self.entries if entry.state == "open"), key=lambda entry: entry.risk)
+
+    @property
+    def grouped_questions(self) -> list[list[Entry]]:
+        """Entries with the same question are asked together. Each dangerous one needs its own answer."""
+        groups = dict[object, list[Entry]]()
+        for entry in self.questions:
+            groups.setdefault(id(entry) if entry.is_dangerous else (entry.risk, entry.detail), []).append(entry)
+        return list(groups.values())
+
+
+def question_text(group: Sequence[Entry], most: int | None = None) -> str:
+    """With the names of the first `most` entries, or of all."""
+    if len(group) == 1:
+        return str(group[0])
+    by_source = dict[str, dict[str, None]]()
+    for entry in group[:most]:
+        by_source.setdefault("" if entry.name == entry.source else f" ({entry.source})", {})[entry.name] = None
+    names = ", ".join(f"{', '.join(names)}{source}" for source, names in by_source.items())
+    more = f" and {len(group) - most} more in the spec" if most and group[most:] else ""
+    return " ".join(f"each of {names}{more}: {group[0].detail}".split())

@@ -38,7 +38,6 @@ NO_PLACE = {
     "working_dir": "commands start in the image's WORKDIR, or in the folder of a Python app",
 }
 """Keys of a service, and why."""
-COMMENTED_MOUNT = re.compile(r"""(?m)^[ \t]*#[ \t]*-[ \t]+["']?[\w./~${}-]+:(/[\w/-]+)["']?[ \t]*$""")
 DEVELOPMENT_STAGE = re.compile(r"dev(elop(ment)?)?|local|test")
 
 
@@ -127,10 +126,6 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     served = {mount.partition(":")[0] for service in proxies for mount in _mounts(service)}
     add_volumes(app, _mounts(services[web]), source, served)
     _add_web(app, root, web, services[web], source)
-    if app.image and not _mounts(services[web]):
-        for folder in dict.fromkeys(COMMENTED_MOUNT.findall(read_text(root / source))):
-            question = "a comment suggests it. Does the app keep files there? Then name it in uploads"
-            app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
     awaited = {
         name
         for service in services.values()

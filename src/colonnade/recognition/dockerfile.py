@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from glob import escape
 from pathlib import Path, PurePosixPath
 
 from colonnade.recognition.account import Risk
@@ -12,8 +11,9 @@ from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.health import forget_fallback
 from colonnade.recognition.interpolation import interpolate
-from colonnade.recognition.processes import DESTRUCTIVE, ask_about_migration
+from colonnade.recognition.processes import DESTRUCTIVE, WEB_SERVER, ask_about_migration
 from colonnade.recognition.services import role_of
+from colonnade.recognition.start_scripts import script_of, steps_in
 from colonnade.recognition.volumes import UPLOADS, add_volumes, add_writable, ask_about_sqlite, keep_folder
 
 NAMES = ("Dockerfile", "Containerfile")
@@ -25,7 +25,9 @@ INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
 """Entry points that run their arguments."""
 LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|REF$|TAG|BRANCH")
 """Build arguments that the engine sets, or that only describe the image."""
-NODE_PACKAGES = re.compile(r"node_modules|\b(npm|pnpm|yarn|bun) (ci|i|install|add)\b|--from\S+ (--\S+ )*/[\w-]+/? ")
+REPLACED_STEP = re.compile(
+    rf"{WEB_SERVER.pattern}|rails s|puma|db:(prepare|migrate)|manage\.py (migrate|collectstatic)|\b(ch(own|mod)|tini)\b"
+)
 APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
 Stage = list[tuple[str, str]]
 """Instructions with their arguments, after those of the stage that it is built on."""
@@ -112,18 +114,6 @@ def working_folder(app: FoundApp, root: Path) -> str | None:
     return folder.rstrip("/") if folder.startswith("/") else None
 
 
-def entry_point_steps(app: FoundApp, root: Path) -> str:
-    """ENTRYPOINT, unless it hands over to CMD."""
-    words = _words(dict(_stage(app, root)).get("ENTRYPOINT", ""))
-    return "" if default_command(app, root) or INIT.fullmatch(words) else words
-
-
-def lacks_packages(app: FoundApp, root: Path) -> bool:
-    """Whether the stage that runs takes only the output of a Node.js build."""
-    steps = "\n".join(f"{name} {argument}" for name, argument in _stage(app, root))
-    return "--from" in steps and not NODE_PACKAGES.search(steps)
-
-
 def _values(stage: Stage) -> dict[str, str]:
     """Of ARG and ENV."""
     values = dict[str, str]()
@@ -153,16 +143,14 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
         app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
 
 
-def steps_of(app: FoundApp, root: Path, source: str) -> str:
-    """What RUN does in the last stage of this Dockerfile."""
-    return "\n;".join(argument for name, argument in _stage(app, root, source) if name == "RUN")
-
-
-def start_script(app: FoundApp, root: Path, source: str) -> str:
-    """Its ENTRYPOINT and CMD, with their scripts."""
+def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
+    """The steps of ENTRYPOINT and CMD, for an app that the site starts without them."""
     instructions = dict(_stage(app, root, source))
     commands = [_words(instructions.get(name, "")) for name in ("ENTRYPOINT", "CMD")]
-    return "\n".join((*commands, *(_script(app, root, command) for command in commands)))
+    script = "\n".join(_script(app, root, command) or command for command in commands)
+    for step in (step for step in steps_in(script) if not REPLACED_STEP.search(step)):
+        question = "the image runs it at its start, and the site does not. Does it belong in a command of the spec?"
+        app.account.declare("process", f"`{step}`", source).ask(question, Risk.FAILURE)
 
 
 def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
@@ -180,28 +168,14 @@ def _review_steps(app: FoundApp, name: str, script: str, source: str) -> None:
         question = f"`{step}` may change or delete data each time a worker starts. Is it safe? If not, set {key}"
         app.account.declare("process", name, source).ask(question, Risk.DESTRUCTIVE)
     ask_about_migration(app, name, script, source)
+    steps = steps_in(script)
+    for step in steps if steps[1:] else ():
+        question = "each worker runs it at its start, in a read-only image and not as root. Does that work?"
+        app.account.declare("process", f"`{step}`", source).ask(question)
 
 
-def _script(app: FoundApp, root: Path, words: str) -> str:
-    """The project's shell script that a command starts, without comments and messages."""
-    names = [PurePosixPath(word).name for word in words.split() if re.search(r"\.sh$|entrypoint|/", word)]
-    patterns = ["*/" * depth + escape(name) for name in names if name.strip(".") for depth in range(4)]
-    paths = (path for folder in dict.fromkeys((root / app.path, root)) for one in patterns for path in folder.glob(one))
-    script = next((read_text(path) for path in paths if _is_script(path)), "")
-    return re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;\n]*$)", "", script)
-
-
-def _is_script(path: Path) -> bool:
-    """A command may also name a program that was built in the project's folder."""
-    if "node_modules" in path.parts or not path.is_file():
-        return False
-    if re.search(r"\.sh$|entrypoint", path.name):
-        return True
-    try:
-        with path.open("rb") as file:
-            return bool(re.match(rb"#!.*sh\b", file.read(80)))
-    except OSError:
-        return False
+def _script(app: FoundApp, root: Path, command: str) -> str:
+    return script_of(command, list(dict.fromkeys((root / app.path, root))))
 
 
 def _words(argument: str) -> str:

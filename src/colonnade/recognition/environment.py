@@ -14,7 +14,6 @@ from colonnade.recognition.site_values import (
     DEBUG,
     LOCAL,
     OFF,
-    OWN_ADDRESS,
     SECOND_DATABASE,
     by_name,
     by_url,
@@ -46,7 +45,8 @@ UNGUARDED = re.compile(
 )
 """Switches for a trial, which let everybody in."""
 PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
-UNSET = "it has no value, and a question names it"
+NOT_SET = "the spec does not set it"
+"""Until all files are read. What no other file sets by then is asked."""
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
 
@@ -78,7 +78,7 @@ def _without_file(app: FoundApp, variable: Variable) -> Variable:
     if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
         return variable
     name = variable.name.removesuffix("_FILE")
-    question = f"secrets are variables on the site, so the spec has {name}. Does the app read that?"
+    question = "secrets are variables on the site, so the spec has the name without _FILE. Does the app read that?"
     app.account.declare("variable", variable.name, variable.source).ask(question, Risk.FAILURE)
     return Variable(name, variable.source, is_confidential=True)
 
@@ -185,8 +185,6 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
             entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
         elif PLACEHOLDER.search(value):
             entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
-        elif re.fullmatch(OWN_ADDRESS, name) and "://" in value:
-            entry.ask(f'"{value}" is in env. Is it the address of this site? Then write "https://${{DOMAIN}}"')
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:
@@ -219,18 +217,14 @@ def _use_site_value(app: FoundApp, entry: Entry, variable: Variable, site_value:
 
 
 def _keep_default(entry: Entry, variable: Variable) -> None:
-    if variable.is_example and variable.value and is_secret(variable.name, variable.value):
-        entry.ask("the example has a value for it. Does the app need one? Then add it to secrets", Risk.FAILURE)
-    elif variable.is_example:
-        entry.leave_out("its value is an example")
+    if variable.is_example:
+        entry.leave_out(NOT_SET)
     elif re.fullmatch(r"/(etc|opt|srv|var|data)/.+", variable.value or ""):
         entry.ask(f"its default is {variable.value}, which the servers do not have. Does the app need it?")
     elif LOCAL.search(variable.value or ""):
         entry.ask("its default names localhost. What is its value on the site? Add it to env", Risk.FAILURE)
-    elif "SECRET" in variable.name.upper() and variable.value:
-        entry.ask("its default is in the source, so it is no secret. Add it to secrets if the app uses it")
     else:
-        entry.leave_out("the app has a default" if variable.has_default else UNSET)
+        entry.leave_out(NOT_SET)
 
 
 def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) -> None:
@@ -240,19 +234,6 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
     else:
         app.env[variable.name] = ""
         entry.ask(f"{question} It is empty in env", Risk.FAILURE)
-
-
-def ask_about_unset(app: FoundApp) -> None:
-    """Variables that the app reads without a default, and those that the project leaves to be filled in."""
-    asked = {entry.name for entry in app.account.questions}
-    if names := [entry.name for entry in app.account.entries if entry.detail == UNSET and entry.name not in asked]:
-        question = f"no file has a value for {', '.join(names)}. Which does the site need in env or secrets?"
-        app.account.declare("setting", "optional variables", "the source").ask(question)
-    if empty := [name for name, value in app.env.items() if not value and name not in asked]:
-        question = (
-            f"{', '.join(empty)} {'are' if empty[1:] else 'is'} empty in env. Which does the site need a value for?"
-        )
-        app.account.declare("setting", "empty variables", "the project").ask(question, Risk.FAILURE)
 
 
 def ask_for_missing_parts(app: FoundApp) -> None:

@@ -24,9 +24,4 @@ def read_examples(app: FoundApp, root: Path, texts: Collection[str] = ()) -> Non
         values = {name: value for name, value in assignments(read_text(path)).items() if name not in known}
         values = {name: value for name, value in values.items() if app.image or name in texts}
         add_variables(app, root, [Variable(n, path.name, value, False, is_example=True) for n, value in values.items()])
-        if app.image:
-            entry.ask(
-                "its values are examples, so the spec has only those that the site knows. Which others are needed?"
-            )
-        else:
-            entry.leave_out("the source tells which variables the app reads")
+        entry.leave_out("its values are examples; each variable that the spec lacks is a question")

@@ -44,6 +44,13 @@ class FoundApp:
     files: dict[PurePosixPath, str] = field(default_factory=dict)
     """New files that the app needs on the site, from the spec's folder."""
 
+    @property
+    def commands(self) -> dict[str, str]:
+        """By their keys."""
+        commands = {key: self.keys[key] for key in ("command", "build", "collect", "migrate") if key in self.keys}
+        commands |= {f"processes.{name}": command for name, command in self.processes.items()}
+        return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
+
     def table_of(self, key: str) -> tuple[dict[str, Any], str]:
         """Where a key such as `port` or `env.DEBUG` is kept, and its name there."""
         table, dot, name = key.partition(".")

@@ -10,13 +10,17 @@ from pathlib import Path, PurePosixPath
 from colonnade.errors import UserError
 from colonnade.recognition import compose, django, dockerfile, health, web_app
 from colonnade.recognition.account import Kind, Risk
+from colonnade.recognition.assumptions import ask_about_assumptions
 from colonnade.recognition.compose_file import read_compose
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
-from colonnade.recognition.environment import add_variables, ask_about_unset, ask_for_missing_parts
+from colonnade.recognition.environment import add_variables, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.named_variables import ask_about_named, ask_about_required
+from colonnade.recognition.named_folders import ask_about_folders
+from colonnade.recognition.named_steps import ask_about_steps
+from colonnade.recognition.named_variables import ask_about_variables
+from colonnade.recognition.project_texts import read_project
 from colonnade.recognition.python_needs import (
     add_needs,
     add_outside_settings,
@@ -29,7 +33,6 @@ from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions, ask_about_database
-from colonnade.recognition.unused_image import review_unused_image
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
 from colonnade.spec import user_text
@@ -48,14 +51,23 @@ def recognise(root: Path) -> FoundApp | None:
     if app:
         add_queue(app, root)
         ask_for_missing_parts(app)
-        ask_about_required(app, root)
-        ask_about_named(app, root)
-        ask_about_unset(app)
-        list_unread(app, files)
+        _ask_about_rest(app, root, files)
         _refuse_garbled(app, root)
         if app.secrets:
             app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
     return app
+
+
+def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> None:
+    """The spec is complete. What the project names beyond it is asked, and so is what it has without evidence."""
+    texts = read_project(root, list(map(str, files)))
+    list_unread(app, files)
+    if app.image:
+        ask_about_database(app, texts, root)
+    ask_about_assumptions(app, root, texts)
+    ask_about_variables(app, texts)
+    ask_about_folders(app, texts)
+    ask_about_steps(app, texts)
 
 
 def _refuse_garbled(app: FoundApp, root: Path) -> None:
@@ -117,7 +129,7 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     images = (file for file in files if file.name in dockerfile.NAMES and not FOR_DEVELOPERS.search(str(file)))
     of_python = (file for file in images if re.search(r"(?i)\b(python|pip|uv)", read_text(root / file)))
     if image := min(of_python, key=lambda file: str(file.parent) != app.path, default=None):
-        review_unused_image(app, root, str(image))
+        dockerfile.ask_about_unused_start(app, root, str(image))
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
         kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
         source = str(PurePosixPath(app.path, file))
@@ -160,7 +172,6 @@ def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
         dockerfile.review_start(app, root, "Dockerfile")
     else:
         dockerfile.ask_about_unseen_start(app, name or "")
-    ask_about_database(app, root)
     if "health" not in app.keys:
         health.choose(app, (), "/")
     return app

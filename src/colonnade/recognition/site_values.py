@@ -36,7 +36,6 @@ SECOND_DATABASE = re.compile(
     rf"(?:\w+_)?(?:TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST(?:_|$)"
 )
 DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_)?(?:SSL|TLS)(?:_?MODE|_ENABLED|_REQUIRED?)?")
-OWN_ADDRESS = r"(?:BASE|ROOT|PUBLIC|APP|APPLICATION|SITE|EXTERNAL|CANONICAL|NEXTAUTH)_URL"
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 DIALECT = re.compile(r"^postgresql\+\w+(?=://)")

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from colonnade.recognition.account import question_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.spec.checks.unanswered import MARK
 from colonnade.spec.template import with_servers
@@ -81,17 +82,21 @@ def _lines(app: FoundApp) -> Iterator[str]:
 
 
 def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
-    if key in sources:
+    if key in sources and key not in open_names:
         return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}")
     if key in DEFAULTS:
         return DEFAULTS[key]
-    return "# see the open questions" if app.image or key.removeprefix("env.") in open_names else "# from the source"
+    return (
+        "# see the open questions" if app.image or {key, key.removeprefix("env.")} & open_names else "# from the source"
+    )
 
 
 def _questions(app: FoundApp) -> Iterator[str]:
-    if questions := app.account.questions:
+    if groups := app.account.grouped_questions:
         yield from ("", "# Open questions, the worst first. Change the spec as each needs, then delete its line.")
-        yield from (_comment(f"{MARK if entry.is_dangerous else 'open:'} {entry}") for entry in questions)
+        yield from (
+            _comment(f"{MARK if group[0].is_dangerous else 'open:'} {question_text(group)}") for group in groups
+        )
 
 
 def _comment(text: str) -> str:

@@ -8,16 +8,15 @@ from pathlib import Path, PurePosixPath
 from colonnade.recognition.account import Entry, Kind, Risk
 from colonnade.recognition.dockerfile import (
     MANIFESTS,
-    default_command,
-    entry_point_steps,
+    ask_about_unused_start,
     image_values,
-    lacks_packages,
     manifest_folder,
     working_folder,
 )
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import add_process
+from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.recognition.volumes import add_writable, ask_about_sqlite, keep_folder
 
@@ -27,7 +26,7 @@ RAILS_WORKERS = {
     "good_job": "bundle exec good_job start",
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
-DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)""")
+DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)|ecto_sql|prisma""")
 CREATE_EXTENSION = re.compile(r'(?im)^\s*CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?"?([\w-]+)')
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
@@ -87,19 +86,19 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
 
 
-def ask_about_database(app: FoundApp, root: Path) -> None:
-    """For an app with a driver of PostgreSQL, whose framework is not known."""
-    project = _Project(app, root)
-    file = next((name for name in MANIFESTS if DRIVER.search(project.text(name))), None)
-    names = {entry.name for entry in app.account.entries}
-    if file is None or file == "Gemfile":
+def ask_about_database(app: FoundApp, texts: ProjectTexts, root: Path) -> None:
+    """A project that speaks of PostgreSQL needs a way to it, and tables."""
+    manifests = {name: read_text(root / manifest_folder(app, root) / name) for name in MANIFESTS}
+    source = next((name for name, text in (manifests | texts.instructions).items() if DRIVER.search(text)), None)
+    if source is None:
         return
-    if "${DATABASE_" not in str(app.env) and "DATABASE_URL" not in names:
-        question = "no file names its variables. Does the app read DATABASE_URL? If not, add its variables to env"
-        project.declare("database", "connection", file).ask(question, Risk.FAILURE)
-    if "migrate" not in app.keys and not any(name.startswith("migration") for name in names):
+    reads_url = any(re.search(r"\bDATABASE_URL\b", text) for text in (texts.code | texts.instructions).values())
+    if "${DATABASE_" not in str(app.env) and not reads_url and not manifests["Gemfile"]:
+        question = "no file names DATABASE_URL. How does the app learn of its database? Add its variables to env"
+        app.account.declare("database", "connection", source).ask(question, Risk.FAILURE)
+    if "migrate" not in app.keys and not any(entry.name.startswith("migration") for entry in app.account.entries):
         question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
-        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
+        app.account.declare("build step", "migrations", source).ask(question, Risk.FAILURE)
 
 
 def _add_rails(project: _Project, gems: list[str]) -> None:
@@ -108,11 +107,10 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         # The entry point of `rails new` migrates at each start.
         project.suggest("setting", "entrypoint", "", file)
         project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
-        start = default_command(app, project.root) or entry_point_steps(app, project.root)
-        if "image" in app.image or (start and not re.search(r"rails s|puma", start)):
-            step = f"`{start}`" if start else "the image's own command"
-            question = f"the spec starts Rails itself, and not with {step}. Does the app need its other steps?"
-            project.declare("process", "CMD", file).ask(question, Risk.FAILURE)
+        if "dockerfile" in app.image:
+            ask_about_unused_start(app, project.root, str(PurePosixPath(app.path, str(app.image["dockerfile"]))))
+        elif (project.root / "Dockerfile").is_file():
+            ask_about_unused_start(app, project.root, "Dockerfile")
     if "dockerfile" in app.image and image_values(app, project.root).get("RAILS_ENV") != "production":
         project.suggest("variable", "env.RAILS_ENV", "production", file)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
@@ -179,9 +177,6 @@ def _add_phoenix(project: _Project) -> None:
     if project.text("rel/overlays/bin/migrate"):
         folder = working_folder(project.app, project.root) or "/app"
         project.suggest("build step", "migrate", f"{folder}/bin/migrate", "rel/overlays/bin/migrate")
-    elif ":ecto_sql" in project.text(file) and "migrate" not in project.app.keys:
-        question = "the release has no command for them. Does `mix phx.gen.release` add one? Name it in migrate"
-        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
 
 
 def _add_prisma(project: _Project, schema: str) -> None:
@@ -191,12 +186,4 @@ def _add_prisma(project: _Project, schema: str) -> None:
         for name in CREATE_EXTENSION.findall(read_text(path)):
             add_extension(project.app, name.lower(), project.source(path.relative_to(project.folder).as_posix()))
     if (project.folder / "prisma/migrations").is_dir():
-        if "migrate" not in project.app.keys and lacks_packages(project.app, project.root):
-            question = (
-                "the image may lack Prisma's command. Does it have it? If the app migrates itself, delete migrate"
-            )
-            project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)
         project.suggest("build step", "migrate", "npx prisma migrate deploy", file)
-    elif "migrate" not in project.app.keys:
-        question = "there is no prisma/migrations. Which command creates the tables? Name it in migrate"
-        project.declare("build step", "migrations", file).ask(question, Risk.FAILURE)

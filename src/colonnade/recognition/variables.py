@@ -10,8 +10,7 @@ from pathlib import Path
 
 from colonnade.recognition.sources import Module, argument, name_of, text_of, texts_in
 
-READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "config")
-"""`config` is python-decouple's."""
+READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "env.get")
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
 OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
 WITH_PASSWORD = re.compile(r"://[^/\s]*:[^/\s]*@")
@@ -33,8 +32,6 @@ class Variable:
     """The project keeps it with its secrets."""
     is_example: bool = False
     """`value` only shows what it may be."""
-    has_default: bool = True
-    """False: the app reads it and takes None for an answer."""
 
 
 def is_secret(name: str, value: str | None) -> bool:
@@ -52,7 +49,7 @@ def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
         for node, variable in _of_module(module):
             read = replace(variable, source=source, switch=switches.get(node))
             if module.is_command and read.required:
-                read = replace(read, value=None, required=False, has_default=False)
+                read = replace(read, value=None, required=False)
             by_name[read.name] = max(by_name.get(read.name, read), read, key=_need)
     return tuple(by_name.values())
 
@@ -101,7 +98,7 @@ def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
                 default = argument(node, 1, "default") or defaults.get(node)
                 value = literal(module.values.get(name_of(default), default))
                 required = variable.required or (default is None and node in needed)
-                yield node, replace(variable, value=value, required=required, has_default=default is not None)
+                yield node, replace(variable, value=value, required=required)
         elif isinstance(node, ast.ClassDef) and any(name_of(base).endswith("BaseSettings") for base in node.bases):
             yield from ((node, variable) for variable in _of_settings(node))
 
@@ -145,7 +142,7 @@ def _of_call(call: ast.Call) -> Iterator[Variable]:
         yield Variable(text_of(argument(call, 9, "env")) or "DATABASE_URL", "", required=False)
     elif name and re.fullmatch(r"[A-Za-z_]\w*", name):
         default = argument(call, 1, "default")
-        if function in ("config", "env") or function.startswith("env."):
+        if function in ("config", "env") or (function.startswith("env.") and function not in READERS):
             yield Variable(name, "", literal(default), required=default is None)
         elif function in READERS:
             yield Variable(name, "", literal(default), required=False)

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import ast
+import re
 import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from posixpath import normpath
 
 from colonnade.recognition import health
 from colonnade.recognition.account import Risk
+from colonnade.recognition.deployment_files import FOR_DEVELOPERS, deployment_files
+from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
 from colonnade.recognition.sources import Module, argument, name_of, text_of
@@ -19,6 +22,7 @@ from colonnade.recognition.uploads import uploads_folder
 MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "__init__")
 """Names of modules that usually have it, the most likely first."""
 NAMES = ("app", "application", "api", "server")
+CALLER = "colonnade_app"
 API_PAGES = {"FastAPI": "/docs", "Litestar": "/schema"}
 """Pages that the frameworks add."""
 
@@ -34,15 +38,16 @@ class Entry:
     """Where the framework's class is called."""
     home: Module
     """The module of that call."""
-    is_callable: bool = True
-    """False for a function with required parameters: only the project can call it."""
+    parameters: tuple[str, ...] = ()
+    """Those that a function requires. The spec can call only one without them."""
 
     @property
-    def rank(self) -> tuple[int, int, int, int]:
+    def rank(self) -> tuple[int, ...]:
         last = self.module.path.stem
         position = MODULES.index(last) if last in MODULES else len(MODULES)
         plain = self.name.removesuffix("()")
         return (
+            bool(self.parameters),
             len(self.module.path.parts),
             self.name.endswith("()"),
             position,
@@ -54,16 +59,15 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     """The most likely application of the project."""
     modules = tuple(module for module in modules if not module.configures_alembic)
     subclasses = subclasses_in(modules)
-    factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: entry.is_callable)}
-    callable_ones = (entry for entry in factories.values() if entry.is_callable)
-    entries = sorted((*_variables(modules, factories, subclasses), *callable_ones), key=lambda entry: entry.rank)
+    factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: not entry.parameters)}
+    entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
     if not entries:
         return None
     entry = entries[0]
     kind = KINDS[entry.kind]
     app = FoundApp(entry.kind, _path(root, entry.module))
     web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
-    app.put(web, kind, entry_point(kind, entry.module.name, entry.name))
+    app.put(web, kind, entry_point(kind, *_importable(app, root, entry, web.source)))
     _static(app, root, entry, modules)
     _migrate(app, root, entry, modules)
     _uploads(app, modules)
@@ -81,6 +85,25 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     return app
 
 
+def _importable(app: FoundApp, root: Path, entry: Entry, source: str) -> tuple[str, str]:
+    """A module and a name in it. A function with parameters gets a module that calls it."""
+    if not entry.parameters:
+        return entry.module.name, entry.name
+    function = entry.name.removesuffix("()")
+    stated = re.compile(
+        rf"""[\w.]+:{function}\(((?:(?:\w+=)?(?:'[\w.-]*'|"[\w.-]*"|\d+|True|False)(?:, ?)?){{1,9}})\)"""
+    )
+    files = (file for file in deployment_files(root) if not FOR_DEVELOPERS.search(str(file)))
+    call = next(filter(None, (stated.search(read_text(root / file)) for file in files)), None)
+    arguments = call[1] if call else ", ".join(f"{name}=..." for name in entry.parameters)
+    text = f"from {entry.module.name} import {function}\n\napp = {function}({arguments})\n"
+    app.files[PurePosixPath(app.path, f"{CALLER}.py")] = text
+    if not call:
+        question = f"it needs {', '.join(entry.parameters)}. Which values are for production? Write them in {CALLER}.py"
+        app.account.declare("setting", entry.name, source).ask(question, Risk.FAILURE)
+    return CALLER, "app"
+
+
 def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasses: dict[str, str]) -> Iterator[Entry]:
     """`app = Flask(__name__)`, and `app = create_app()`."""
     for module in modules:
@@ -96,7 +119,6 @@ def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterato
     """Functions that make an application; aiohttp's may be coroutines."""
     for module in modules:
         for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
-            required = len(function.args.args) - len(function.args.defaults)
             calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
             constructors = ((call, kind) for call in calls if (kind := framework(module, call, subclasses)))
             constructor, kind = next(constructors, (None, ""))
@@ -105,7 +127,13 @@ def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterato
                 and (isinstance(function, ast.FunctionDef) or kind == "aiohttp")
                 and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function))
             ):
-                yield Entry(module, f"{function.name}()", kind, constructor, module, is_callable=not required)
+                yield Entry(module, f"{function.name}()", kind, constructor, module, _required(function.args))
+
+
+def _required(parameters: ast.arguments) -> tuple[str, ...]:
+    positional = [*parameters.posonlyargs, *parameters.args]
+    named = (name for name, default in zip(parameters.kwonlyargs, parameters.kw_defaults, strict=True) if not default)
+    return tuple(name.arg for name in (*positional[: len(positional) - len(parameters.defaults)], *named))
 
 
 def _path(root: Path, module: Module) -> str:

@@ -33,7 +33,7 @@ def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[
 
 def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
     """A provider's scheduler or a crontab runs them, and neither is among the project's files."""
-    words = " ".join((*app.keys.values(), *app.processes.values(), *app.jobs.values())).split()
+    words = " ".join(app.commands.values()).split()
     if names := sorted({module.path.stem for module in modules if module.is_command} - set(words)):
         question = f"nothing runs {', '.join(names)}. Does one run on a schedule today? Add it to jobs"
         app.account.declare("process", "commands of manage.py", "the source").ask(question)

@@ -6,11 +6,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from colonnade.recognition.account import Entry
+from colonnade.recognition.account import Entry, question_text
 from colonnade.recognition.found_app import FoundApp
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""
+MOST_NAMES = 8
 
 
 def left_out_lines(app: FoundApp) -> Iterator[str]:
@@ -19,9 +20,9 @@ def left_out_lines(app: FoundApp) -> Iterator[str]:
 
 
 def question_lines(app: FoundApp) -> Iterator[str]:
-    questions = app.account.questions
-    yield from (f"open ({entry.risk.label}): {entry}" for entry in questions)
-    if any(entry.is_dangerous for entry in questions):
+    groups = app.account.grouped_questions
+    yield from (f"open ({group[0].risk.label}): {question_text(group, MOST_NAMES)}" for group in groups)
+    if any(group[0].is_dangerous for group in groups):
         yield "check, apply and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
 
 

@@ -1,0 +1,51 @@
+"""Folders and files that a project mounts, makes, writes or wants copied. The site has only those of the spec."""
+
+from __future__ import annotations
+
+import re
+from pathlib import PurePosixPath
+
+from colonnade.recognition.account import Risk
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.project_texts import ProjectTexts
+from colonnade.recognition.volumes import OF_RELEASE
+
+MOUNT = re.compile(
+    r"""(?m)(?:(?:^[ \t#]*-|[ \t]-v|--volume)[ \t=]+["']?[\w./~${}()<>"-]+:|mountPath: *|--mount \S*target=)"""
+    r"""(/[\w./-]+)(?=["'\s:,]|$)"""
+)
+OF_SERVICE = re.compile(
+    r"/(var/lib/(postgres|mysql|redis)|var/run|etc/(nginx|caddy|traefik|letsencrypt|localtime|timezone|ssl)|bitnami"
+    r"|docker-entrypoint|usr/share/nginx|tmp$|dev/)"
+)
+WRITE = re.compile(
+    r"\b(?:[mM]kdir(?:Sync|All|_p!?)?|makedirs|create_dir_all|createDirectories|[wW]riteFile(?:Sync)?|createWriteStream"
+    r"|os\.Create|File(?:\.write!?|\.cp!?|::create)|file_put_contents|move_uploaded_file|write_(?:text|bytes))[( ]"
+    r"""|\bopen\([^()\n]+, *["'][wa]b?["']"""
+)
+TOOL = re.compile(r"(^|/)(scripts?|tools|bin|build|cli|commands|tasks|install|setup)[/.]|\.config\.|gulpfile", re.I)
+"""Code that no worker runs."""
+
+
+def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
+    known = {entry.name.rstrip("/") for entry in app.account.entries if entry.kind in ("volume", "file")}
+    for source, text in texts.instructions.items():
+        for folder in (folder.rstrip("/") for folder in MOUNT.findall(text)):
+            is_kept = app.uploads and folder.endswith(f"/{app.uploads.lstrip('/')}")
+            if not (folder in known or is_kept or OF_SERVICE.match(folder) or _is_of_release(folder)):
+                known.add(folder)
+                question = "the project mounts it, and the site does not. Does the app need it? Only uploads is kept"
+                app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
+    for source in (source for source in texts.templates if source not in known):
+        question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"
+        app.account.declare("file", source, source).ask(question)
+    named = {entry.source for entry in app.account.questions if entry.kind == "volume"}
+    for source, text in texts.code.items():
+        if source not in named and not TOOL.search(source) and WRITE.search(text):
+            places = f"{app.uploads} is kept" if app.uploads else "the spec has no uploads"
+            question = f"it writes files. The app's folder is read-only, and {places}. Where does it write?"
+            app.account.declare("volume", source, source).ask(question, Risk.REVIEW if app.uploads else Risk.FAILURE)
+
+
+def _is_of_release(folder: str) -> bool:
+    return bool(OF_RELEASE.fullmatch(PurePosixPath(folder).name))

@@ -1,0 +1,82 @@
+"""Commands, packages and services that a project's guides and images have, and the spec does not."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from colonnade.recognition.account import Risk
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
+from colonnade.recognition.services import add_service, role_of
+from colonnade.recognition.start_scripts import first_words
+
+INSTALL = re.compile(r"\b(?:apt-get|apt|apk)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`\n]*)")
+NOT_AT_RUN_TIME = re.compile(
+    r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
+    r"|^(gcc|g\+\+|make|cargo|rust|pkg-?conf(ig)?|curl|wget|git|bash|tini|dumb-init|gosu|su-exec|tzdata|gnupg|npm)$"
+    r"|docker|certbot"
+)
+"""Compilers, tools of a container, and what wheels or the servers have."""
+TASK = re.compile(
+    r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
+    r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w",
+    re.MULTILINE,
+)
+IN_CONTAINER = re.compile(
+    r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)(?: (?:-[euw] \S+|--user \S+|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
+)
+CRON = re.compile(r"(?m)^[ \t]*(?:(?:[\d*][\d*/,-]* +){5}|@(?:hourly|daily|weekly) +)([a-z/].*)")
+NO_NEED = re.compile(
+    r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|install|check"
+    r"|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
+)
+"""For development, or what the site does itself."""
+IMAGE = re.compile(r"""(?m)^[ \t]*image:[ \t]*["']?([\w./-]+)""")
+
+
+def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
+    instructions = {source: re.sub(r"[ \t]*\\\n\s*", " ", text) for source, text in texts.instructions.items()}
+    _ask_about_commands(app, instructions)
+    _ask_about_services(app, instructions)
+    if not app.image:
+        _ask_about_packages(app, instructions)
+
+
+def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
+    known = {word for command in app.commands.values() for word in command.split()}
+    for source, text in instructions.items():
+        for command in map(first_words, CRON.findall(text)):
+            if command not in known:
+                known.add(command)
+                question = "cron runs it there, and nothing on the site. Does it belong in jobs?"
+                app.account.declare("process", f"`{command}`", source).ask(question, Risk.FAILURE)
+        for command in () if app.image and DOCKERFILE.search(source) else _commands(text):
+            if (task := command.split()[-1]) not in known and not NO_NEED.search(command):
+                known.add(task)
+                question = "the site does not run it. Does it belong in collect, migrate or jobs, or once in exec?"
+                app.account.declare("process", f"`{command}`", source).ask(question)
+
+
+def _commands(text: str) -> Iterator[str]:
+    yield from (command.lstrip("$` ").removeprefix("exec ").removeprefix("run ") for command in TASK.findall(text))
+    yield from filter(None, (first_words(c) for c in IN_CONTAINER.findall(text) if not TASK.search(c)))
+
+
+def _ask_about_services(app: FoundApp, instructions: Texts) -> None:
+    known = " ".join(entry.detail for entry in app.account.entries if entry.kind == "service")
+    images = {image: source for source, text in reversed(instructions.items()) for image in IMAGE.findall(text)}
+    for image, source in images.items():
+        if role_of(image) == "store" and image not in known:
+            add_service(app, image.rpartition("/")[2], image, source)
+
+
+def _ask_about_packages(app: FoundApp, instructions: Texts) -> None:
+    known = set[str]()
+    for source, text in instructions.items():
+        words = (word.partition("=")[0] for listed in INSTALL.findall(text) for word in listed.split())
+        for name in words:
+            if re.fullmatch(r"[a-z][\w.+-]+", name) and name not in known and not NOT_AT_RUN_TIME.search(name):
+                known.add(name)
+                question = "the servers lack this package. Does the app need it? Then run it with dockerfile"
+                app.account.declare("build step", name, source).ask(question, Risk.FAILURE)

@@ -1,0 +1,88 @@
+"""The texts in which a project tells what it needs: guides, templates, deployment files and code."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+from pathlib import Path
+
+from colonnade.errors import UserError
+from colonnade.recognition.deployment_files import FOR_DEVELOPERS
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.sources import MOST, MOST_FOLDERS, SKIPPED
+from colonnade.release.build.app_servers import SITE_SETTINGS
+from colonnade.release.build.ignore import is_environment
+
+Texts = dict[str, str]
+"""By the path from the project's folder, the nearest first."""
+GUIDE = re.compile(
+    r"(?i)README(\.\w+)?|(?=.*(install|deploy|config|docker|host|environment|setup|production|start)).*\.(mdx?|rst|adoc)"
+)
+TEMPLATE = re.compile(
+    r"(?i)(?=.*(env|conf|setting|secret))(?=.*[._-](example|sample|template|dist)\b|\.?(example|sample)[._-])"
+    r"(?!.*\.(mdx?|rst|html|png)$).*"
+)
+"""Of a file's name."""
+CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties))")
+DOCKERFILE = re.compile(r"(?i)(docker|container)file")
+CONFIGURATION = re.compile(r"(.*/)?(config/[^/]*|application[^/]*)\.ya?ml")
+NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public"} - {"docs"}
+NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen")
+"""Of a guide's path."""
+HEADING = re.compile(r"(?m)^(?=#{2,4} )")
+MOST_GUIDES = 100
+LONGEST_LINE = 1000
+
+
+@dataclass(frozen=True, slots=True)
+class ProjectTexts:
+    guides: Texts
+    templates: Texts
+    """Such as `.env.example` and `config.sample.yml`."""
+    deployment: Texts
+    code: Texts
+    """Without lines of comments."""
+
+    @property
+    def instructions(self) -> Texts:
+        """All that is written for operators."""
+        return self.guides | self.templates | self.deployment
+
+
+def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
+    paths = sorted(_paths(root), key=lambda path: (path.count("/"), path))
+    guides = [path for path in paths if GUIDE.fullmatch(path) and not NOT_FOR_OPERATORS.search(path)]
+    templates = [path for path in paths if TEMPLATE.fullmatch(path.rpartition("/")[2])]
+    shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))
+    code = [path for path in shipped if CODE.fullmatch(path) or CONFIGURATION.fullmatch(path)]
+    return ProjectTexts(
+        {path: _for_operators(_text(root / path)) for path in guides[:MOST_GUIDES]},
+        {path: _text(root / path) for path in templates[:MOST_GUIDES]},
+        {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
+        {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},
+    )
+
+
+def _paths(root: Path) -> Iterator[str]:
+    for folder, folders, names in islice(os.walk(root), MOST_FOLDERS):
+        folders[:] = [
+            n for n in folders if n not in NOT_SHIPPED and n[0] != "." and not is_environment(Path(folder, n))
+        ]
+        relative = Path(folder).relative_to(root)
+        yield from (path for name in names if not FOR_DEVELOPERS.search(path := (relative / name).as_posix()))
+
+
+def _text(path: Path) -> str:
+    """Without long lines, which programs write. A file that is too large or no text is empty."""
+    try:
+        return "\n".join(line for line in read_text(path).split("\n") if len(line) <= LONGEST_LINE)
+    except UserError:
+        return ""
+
+
+def _for_operators(guide: str) -> str:
+    first, *sections = HEADING.split(guide)
+    return first + "".join(text for text in sections if not re.match(r"(?i)#+ .*(contribut|develop|\btest)", text))
