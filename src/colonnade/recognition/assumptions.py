@@ -9,9 +9,15 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.site_values import CACHE, DATABASE, own_prefixes
+from colonnade.recognition.web_app import CALLER
 
 OF_DJANGO = re.compile(r"(python manage\.py|django-admin) (migrate|collectstatic) ")
 """Every project has these, and the settings for the site configure them."""
+OF_BUILDPACKS = ("Procfile", "app.json")
+SERVED = re.compile(
+    r"""(?m)\b(?:gunicorn|uvicorn|daphne|hypercorn|granian)\b.*?[ "']([a-z_][\w.]*):[a-z_]\w*(?=[\s"'(]|$)"""
+    r"|^(?:wsgi-file|module) *= *([\w./]+)"
+)
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
@@ -19,20 +25,35 @@ PREFIX = re.compile(rf"(\w+?_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY|CELERY)")
 
 
 def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
+    evidence = set(texts.deployment) - set(OF_BUILDPACKS if app.image else ())
     for key, command in app.commands.items():
         entries = app.account.used_for(key)
         missing = [name for name in FILE.findall(command) if not app.image and not (root / app.path / name).exists()]
         if missing and "cd " not in command:
-            question = (
-                f'`{command}` names {missing[0]}, which is not in path = "{app.path}". What is the command there?'
-            )
-            app.account.declare("process", key, entries[0].source if entries else app.framework).ask(
-                question, Risk.FAILURE
-            )
-        elif entries and not OF_DJANGO.match(command) and not any(e.source in texts.deployment for e in entries):
-            entries[0].name = key
-            entries[0].ask("its command is the framework's usual one, and no file states it. Does it work in this app?")
+            question = f'`{command}` names {missing[0]}, which path = "{app.path}" lacks. What is the command there?'
+            app.account.declare("process", key, entries[0].source if entries else app.path).ask(question, Risk.FAILURE)
+        elif not entries or key == "build" or OF_DJANGO.match(command) or evidence & {e.source for e in entries}:
+            continue
+        elif entries[0].source in OF_BUILDPACKS:
+            question = "its command is written for a buildpack. Does the image have that program, in that folder?"
+            app.account.declare("process", key, entries[0].source).ask(question, Risk.FAILURE)
+        else:
+            question = "its command is the framework's usual one, and no file states it. Does it work in this app?"
+            app.account.declare("process", key, entries[0].source).ask(question)
+    _ask_about_entry_point(app, texts)
     _ask_about_values(app, root)
+
+
+def _ask_about_entry_point(app: FoundApp, texts: ProjectTexts) -> None:
+    """The source may have several applications, or a module that prepares the one that was found."""
+    key = next((key for key in ("wsgi", "asgi") if key in app.keys), None)
+    stated = ((source, "".join(match)) for source, text in texts.deployment.items() for match in SERVED.findall(text))
+    modules = {re.sub(r"\.py$", "", name).replace("/", "."): source for source, name in stated}
+    own = app.keys[key].partition(":")[0] if key else ""
+    if key and modules and own != CALLER and not any(f".{name}".endswith(f".{own}") for name in modules):
+        name, source = next(iter(modules.items()))
+        question = f'the project serves the module {name}, and the spec has "{app.keys[key]}". Which is right?'
+        app.account.declare("setting", key, source).ask(question, Risk.FAILURE)
 
 
 def _ask_about_values(app: FoundApp, root: Path) -> None:

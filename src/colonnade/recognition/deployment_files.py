@@ -22,7 +22,7 @@ READERS: dict[str, Reader] = {
     r"fly\.toml": platforms.read_fly,
     r"Procfile": process_lists.read_procfile,
     r"app\.json": platforms.read_app_json,
-    r"(.*/)?[^/]*uwsgi[^/]*\.ini": process_lists.read_uwsgi,
+    r"(.*/)?[^/]*wsgi[^/]*\.ini": process_lists.read_uwsgi,
     r"(.*/)?supervisord?[^/]*(/[^/]*)?\.(conf|ini)": process_lists.read_supervisord,
 }
 """By the path from the project's folder. Where two files disagree, the earlier one counts."""

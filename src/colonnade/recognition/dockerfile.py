@@ -188,8 +188,8 @@ def _stage(app: FoundApp, root: Path, source: str | None = None) -> Stage:
 
 
 def default_command(app: FoundApp, root: Path) -> str:
-    """The words of CMD; empty where the app has no Dockerfile, or that has none."""
-    return _words(dict(_stage(app, root)).get("CMD", ""))
+    """The words of CMD; empty where the project has no Dockerfile, or that has none."""
+    return _words(dict(_stage(app, root, None if "dockerfile" in app.image else "Dockerfile")).get("CMD", ""))
 
 
 def _add_owned(app: FoundApp, folder: str, source: str) -> None:

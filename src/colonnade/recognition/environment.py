@@ -183,6 +183,8 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
             entry.ask(f'"{value}" is in env, and the site has only HTTPS. Should it change?', Risk.FAILURE)
         elif character := next(filter(None, map(lookalike, PASTED.findall(value))), None):
             entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
+        elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
+            entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
         elif PLACEHOLDER.search(value):
             entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
 

@@ -11,8 +11,8 @@ from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.volumes import OF_RELEASE
 
 MOUNT = re.compile(
-    r"""(?m)(?:(?:^[ \t#]*-|[ \t]-v|--volume)[ \t=]+["']?[\w./~${}()<>"-]+:|mountPath: *|--mount \S*target=)"""
-    r"""(/[\w./-]+)(?=["'\s:,]|$)"""
+    r"""(?m)(?:(?:^[ \t#]*-|[ \t]-v|--volume)[ \t=]+["']?[\w./~${}()<>"-]+:(?!//)|mountPath: *|--mount \S*target=)"""
+    r"""(/[\w.][\w./-]*)(?=["'\s:,]|$)"""
 )
 OF_SERVICE = re.compile(
     r"/(var/lib/(postgres|mysql|redis)|var/run|etc/(nginx|caddy|traefik|letsencrypt|localtime|timezone|ssl)|bitnami"

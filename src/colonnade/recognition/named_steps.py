@@ -26,6 +26,7 @@ TASK = re.compile(
 IN_CONTAINER = re.compile(
     r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)(?: (?:-[euw] \S+|--user \S+|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
 )
+BUILD = re.compile(r"(?:^RUN|&&) +((?:[a-z]+ ){1,2}(?:build|generate)\b[\w:-]*)", re.MULTILINE)
 CRON = re.compile(r"(?m)^[ \t]*(?:(?:[\d*][\d*/,-]* +){5}|@(?:hourly|daily|weekly) +)([a-z/].*)")
 NO_NEED = re.compile(
     r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|install|check"
@@ -51,7 +52,13 @@ def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
                 known.add(command)
                 question = "cron runs it there, and nothing on the site. Does it belong in jobs?"
                 app.account.declare("process", f"`{command}`", source).ask(question, Risk.FAILURE)
-        for command in () if app.image and DOCKERFILE.search(source) else _commands(text):
+        is_image = DOCKERFILE.search(source)
+        for command in BUILD.findall(text) if is_image and not app.image else ():
+            if command not in known and command not in app.commands.values():
+                known.add(command)
+                question = "the image runs it, and the site does not. Does the app serve its result? Then set build"
+                app.account.declare("build step", f"`{command}`", source).ask(question, Risk.FAILURE)
+        for command in () if app.image and is_image else _commands(re.sub(r"(?m)^COPY .*", "", text)):
             if (task := command.split()[-1]) not in known and not NO_NEED.search(command):
                 known.add(task)
                 question = "the site does not run it. Does it belong in collect, migrate or jobs, or once in exec?"

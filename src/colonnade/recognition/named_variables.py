@@ -14,7 +14,7 @@ from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts
 NAME = r"[A-Z][A-Z0-9_]{1,60}[A-Z0-9]"
 WITH_PARTS = re.compile(r"\b[A-Z][A-Z0-9]*(?:_+[A-Z0-9]+)+\b(?![*_]|\.\w)")
 ASSIGNED = re.compile(rf"""(?m)(?:^[ \t]*(?:- |export |ENV )?|(?:-e|--env)[ =])["']?({NAME})(?:=| = |: )""")
-SHOWN = re.compile(rf"(?m)^# ?({NAME})=|^\| *`?({NAME})`? *\||`({NAME})=")
+SHOWN = re.compile(rf"(?m)^[ \t]*#[ -]*({NAME})[=:]|^\| *`?({NAME})`? *\||`({NAME})=")
 READ = re.compile(rf"""(?i:env)[\w.!:]{{0,20}}(?:[(\[]\s*|:| = )["']({NAME})["',]|\benv\.({NAME})\b""")
 """`getenv("NAME")`, `ENV["NAME"]`, `process.env.NAME`, Go's `env:"NAME"`, and helpers with `env` in their name."""
 SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml)")
@@ -28,7 +28,7 @@ STOPS = re.compile(
 SAYS_REQUIRED = re.compile(r"(?i)(?<!not )\b(required|mandatory|must be set)\b(?! (if|when|for|to|only|by|with))")
 OF_TOOLS = re.compile(
     r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+|DEBIAN_\w+"
-    r"|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+"
+    r"|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
 )
 OF_POSTGRES_IMAGE = re.compile(r"POSTGRES_(USER|PASSWORD|DB|HOST_AUTH_METHOD|INITDB_ARGS)")
 OPTIONAL_FEATURE = re.compile(
@@ -43,10 +43,10 @@ TOPICS = {
         "Does the app need it to reach PostgreSQL or Valkey?"
     ),
     r"SECRET|(KEY|SALT|PEPPER|PASSWORD|PASS)$": "A default may be public, or differ between workers. Is it a secret?",
-    r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE|PROXY|PROXIES": (
+    r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
         'The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
     ),
-    r"(DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": "Only the folder of uploads is kept. Does the app store files there?",
+    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": "Only the folder of uploads is kept. Does the app store files there?",
     r"PORT$": "Workers on one server cannot share a second port. Does the app open one?",
 }
 """By a word of the name; the first that fits counts."""

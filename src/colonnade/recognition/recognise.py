@@ -61,6 +61,10 @@ def recognise(root: Path) -> FoundApp | None:
 def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> None:
     """The spec is complete. What the project names beyond it is asked, and so is what it has without evidence."""
     texts = read_project(root, list(map(str, files)))
+    for entry in (entry for entry in app.account.used_for("apps.web") if re.search(COMPOSE, entry.source)):
+        # Its services are accounted for. Its comments suggest more.
+        comments = re.findall(r"(?m)^[ \t]*#.*", texts.deployment.get(entry.source, ""))
+        texts.deployment[entry.source] = "\n".join(comments)
     list_unread(app, files)
     if app.image:
         ask_about_database(app, texts, root)

@@ -57,11 +57,20 @@ def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | No
         return OFF.get(value, value if value.lower() in ("false", "0", "no", "off") else "disable")
     for pattern, reference in BY_NAME:
         if re.fullmatch(rf"(?:\w+_)?(?:{pattern})", name):
-            return reference
+            return _shaped(reference, value)
     for pattern, reference in BY_OWN_NAME:
         if (match := re.fullmatch(rf"(\w+_)??(?:{pattern})", name)) and (match[1] or "") in prefixes:
-            return None if _is_foreign_url(value or "") else reference
+            return None if _is_foreign_url(value or "") else _shaped(reference, value)
     return None
+
+
+def _shaped(reference: str, stated: str | None) -> str | None:
+    """The site's address in the form of the project's: a name does not tell a URL from a host or a path."""
+    if not stated or "$" in stated or not reference.startswith("https://"):
+        return reference
+    if match := re.fullmatch(r"(https?://)?[\w.-]+(?::\d+)?(/[\w/-]*)?", stated):
+        return f"{'https://' if match[1] else ''}${{DOMAIN}}{match[2] or ''}"
+    return None if stated.startswith("/") else reference
 
 
 def is_external(name: str, host: str, prefixes: Collection[str]) -> bool:
@@ -81,7 +90,7 @@ def by_url(value: str) -> str | None:
         return "${REDIS_URL}"
     if value.startswith("jdbc:postgresql://"):
         return f"jdbc:postgresql://{PLACE}"
-    if not re.match(r"postgres(?:ql)?(?:\+\w+)?://", value):
+    if not re.match(r"(?:ecto|postgres(?:ql)?)(?:\+\w+)?://", value):
         return None
     options = re.findall(r"(?<=[?&])(?:sslmode|schema|pgbouncer|connection_limit|pool|charset)=[\w-]+", value)
     query = re.sub(r"sslmode=[\w-]+", "sslmode=disable", "&".join(options))

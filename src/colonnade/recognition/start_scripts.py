@@ -16,7 +16,7 @@ MOST_SCRIPTS = 20
 PACKAGE_SCRIPT = re.compile(r"\b(?:npm|pnpm|yarn|bun)(?: run)? ([\w:-]+)")
 SHELL = re.compile(
     r"(echo|printf|set|unset|export|local|cd|exit|return|sleep|shift|trap|test|true|false|wait|read|break|continue"
-    r"|fi|done|esac|case|for|function|source|cat|grep|pg_isready|nc|EOF|\w+\(\))(\s|$)|[^a-z./]|\w+\+?=|\S+\)|\S*$(?<!\w)"
+    r"|eval|head|fi|done|esac|case|for|function|source|cat|grep|pg_isready|nc|EOF|\w+\(\))(\s|$)|[^a-z./]|\w+\+?=|\S+\)|\S*$(?<!\w)"
 )
 """Lines that change nothing."""
 
@@ -34,16 +34,17 @@ def script_of(command: str, folders: Sequence[Path]) -> str:
 
 def steps_in(script: str) -> list[str]:
     """The first words of each command."""
+    functions = set(re.findall(r"(?m)^\s*(?:function )?([\w-]+) *\(\)", script))
     parts = re.split(r"&&|\|\||[;\n]", re.sub(r"\\\n", " ", script))
     commands = (
         re.sub(r"""^((if|elif|then|else|do|until|while|exec|!|\w+=[^\s"'(]*)(\s+|$))+""", "", p.strip()) for p in parts
     )
-    return list(dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c)))
+    return list(dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c) and c.split()[0] not in functions))
 
 
 def first_words(command: str) -> str:
     """Enough to find it again, and none that may hold a password."""
-    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-+p", word), command.split()[:5]))
+    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-+p|^[|&>]", word), command.split()[:5]))
 
 
 def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tuple[str, str]]:
