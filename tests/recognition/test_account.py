@@ -57,7 +57,7 @@ def test_the_report_ends_with_the_questions_worst_first(tmp_path: Path, capsys: 
 def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:
     text = initialised(tmp_path, DECLARED).text
     assert 'COLOUR = "red"  # from compose.yaml\n' in text
-    assert "limit = 3600 }  # from Procfile\n" in text
+    assert "limit = 3600 }  # from Procfile; see the open questions\n" in text
 
 
 @pytest.mark.parametrize("command", [check, apply, deploy])

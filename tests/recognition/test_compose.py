@@ -103,7 +103,7 @@ def test_variables_have_the_values_that_compose_gives_them(tmp_path: Path, capsy
     assert (app.image.name, app.port) == ("ghcr.io/acme/shop:7", 8000)
     assert dict(app.env) == {"SITE": "https://shop.example.com/x", "MAIL": "", "COLOR": "", "QUIET": "true"}
     printed = capsys.readouterr().err
-    assert all(f"{name} (compose.yaml): the project has no value for it" in printed for name in ("MAIL", "COLOR"))
+    assert "each of MAIL, COLOR (compose.yaml): the project has no value for it" in printed
 
 
 def test_a_database_is_never_the_app(tmp_path: Path) -> None:

@@ -98,6 +98,7 @@ def test_lists_of_processes(tmp_path: Path) -> None:
     files = {
         "etc/uwsgi.ini": "[uwsgi]\nattach-daemon = ./manage.py alerts\ncron = -5 -1 -1 -1 -1 ./tidy\n",
         "supervisord.conf": "[program:web]\ncommand=gunicorn a\n[program:index]\ncommand=python index.py\n",
+        "index.py": "",
     }
     result = initialised(tmp_path, django("INSTALLED_APPS = ['huey.contrib.djhuey']") | files)
     assert set(result.app["processes"].values()) == {
@@ -105,7 +106,7 @@ def test_lists_of_processes(tmp_path: Path) -> None:
         "python index.py",
         "python manage.py run_huey",
     }
-    assert list(result.risks) == ["cron -5 -1 -1 -1 -1 ./tidy"]
+    assert list(result.risks) == ["cron -5 -1 -1 -1 -1 ./tidy", "processes.queue"]
 
 
 KAMAL = """

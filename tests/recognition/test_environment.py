@@ -22,7 +22,6 @@ SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "i
         ("DEBUG", "False", "False"),
         ("DEBUG", "True", "False"),
         ("APP_DEBUG", "yes", "no"),
-        ("PUSH_TOKEN", "", ""),
         ("USE_TOKENS", "true", "true"),
         ("SHIPPING_BASE_URL", "https://ship.post.test", "https://ship.post.test"),
         ("BASE_URL", "http://localhost:3000", "https://${DOMAIN}"),
@@ -43,6 +42,15 @@ def test_a_value(tmp_path: Path, name: str, stated: str, value: str) -> None:
 def test_an_address_that_the_site_lacks_is_open(tmp_path: Path, name: str, stated: str) -> None:
     result = initialised(tmp_path, compose({"environment": {name: stated}}, **SERVICES))
     assert (result.app["env"], result.risks[name]) == ({name: ""}, "failure")
+
+
+def test_an_empty_token_is_no_required_secret(tmp_path: Path) -> None:
+    result = initialised(tmp_path, compose({"environment": {"PUSH_TOKEN": ""}}))
+    assert (result.app["env"], "secrets" in result.app, result.state("PUSH_TOKEN")) == (
+        {"PUSH_TOKEN": ""},
+        False,
+        "open",
+    )
 
 
 def test_secrets_of_others_are_neither_copied_nor_replaced(tmp_path: Path) -> None:
@@ -90,7 +98,7 @@ if os.getenv("USE_LDAP"):
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
     assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
     assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
-    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review", "optional variables": "review"}
+    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review", "USE_LDAP": "review"}
 
 
 def test_two_files_that_disagree(tmp_path: Path) -> None:

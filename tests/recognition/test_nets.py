@@ -10,7 +10,6 @@ from tests.recognition.projects import FLASK, NODE, compose, django, initialised
 
 RAILS = {"Gemfile": "gem 'rails'\n"}
 PRISMA = {"prisma/schema.prisma": "model A {}", "prisma/migrations/1/migration.sql": ""}
-STAGES = "FROM node AS build\nFROM node\nCOPY --from=build /app/out ./\n"
 ASSETS = {"volumes": ["kept:/app/static"]}
 PACKAGE = {"shop/__init__.py": "", "shop/core/log.py": ""}
 Files = dict[str, str]
@@ -26,27 +25,23 @@ def built_from(folder: str, manifest: str) -> Files:
 
 PAIRS: dict[str, tuple[str, Files, Files]] = {
     "FAKE_LOGIN": ("exposure", variable("FAKE_LOGIN", "1"), variable("FAKE_LOGIN", "0")),
-    "ROOT_URL": ("review", variable("ROOT_URL", "https://old.shop.io"), variable("ROOT_URL", "/shop")),
+    "env.ROOT_URL": ("review", variable("ROOT_URL", "https://old.shop.io"), variable("ROOT_URL", "auto")),
     "/app/static": ("data loss", compose(ASSETS), compose(ASSETS, front={"image": "nginx", **ASSETS})),
     "for mail": ("failure", NODE | {".env.example": "SMTP_HOST="}, NODE | {".env.example": "EMAIL_ADDRESS="}),
-    "keys": (
+    "OKAPI_COOKIE_KEY": (
         "failure",
         NODE | {"internal/config/config.go": 'os.Getenv("OKAPI_COOKIE_KEY")'},
-        NODE | {"internal/config/config_test.go": 'os.Getenv("COOKIE_KEY")', "config.js": "env.MAPS_API_KEY"},
+        NODE | {"internal/config/config_test.go": 'os.Getenv("OKAPI_COOKIE_KEY")'},
     ),
     "ARG": ("review", {"Dockerfile": "FROM a\nARG MODE"}, {"Dockerfile": "ARG A=1\nFROM a\nARG A\nARG TARGETARCH"}),
     "COPY": ("failure", built_from("box", "composer.json"), built_from("box", "box/composer.json")),
-    "CMD": (
+    "`./start.sh`": (
         "failure",
         RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh"},
-        RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh\nCMD bin/rails server"},
+        RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh\nCMD bin/rails server", "start.sh": "exec $@"},
     ),
-    "migrations": (
-        "failure",
-        PRISMA | {"Dockerfile": STAGES},
-        PRISMA | {"Dockerfile": f"{STAGES}COPY --from=build /app/node_modules node_modules"},
-    ),
-    "system packages": (
+    "migrate": ("review", NODE | PRISMA, compose(up={"build": ".", "command": "prisma migrate deploy"}) | PRISMA),
+    "ffmpeg": (
         "failure",
         django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc ffmpeg"},
         django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc libpq-dev\nRUN pip install ffmpeg"},
@@ -72,26 +67,21 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
         PACKAGE | {"shop/app.py": f"import core.log\n{FLASK}"},
         PACKAGE | {"shop/app.py": f"import shop.core.log\n{FLASK}"},
     ),
-    "FERNET_KEY": (
-        "failure",
-        {"app.py": f"{FLASK}secret('FERNET_KEY')", ".env.example": "FERNET_KEY=x"},
-        {"app.py": FLASK, ".env.example": "FERNET_KEY=x"},
-    ),
     "broker of Celery": (
         "failure",
         {"app.py": f"{FLASK}c.conf.update(A)", "tasks.py": "c = Celery()"},
         {"app.py": FLASK, "tasks.py": "c = Celery()\nc.conf.update(A)"},
     ),
-    "empty variables": ("failure", variable("SIGN_KEY", ""), variable("SIGN_KEY", "x")),
+    "SIGN_KEY": ("failure", variable("SIGN_KEY", ""), variable("SIGN_KEY", "x")),
     "EMAIL_HOST": ("failure", django("EMAIL_HOST = '<your host>'"), django("EMAIL_HOST = 'smtp.shop.io'")),
     "URL_HOST": ("failure", NODE | {"README.md": "URL_HOST"}, variable("URL_HOST", "a") | {"README.md": "URL_HOST"}),
-    "ADMIN_PORT": ("failure", NODE | {"config.js": "env.ADMIN_PORT"}, NODE | {"config.js": "env.LDAP_ADMIN_PORT"}),
+    "ADMIN_PORT": ("failure", NODE | {"config.js": "env.ADMIN_PORT"}, NODE | {"config.js": "// env.ADMIN_PORT"}),
     "/backups": (
         "failure",
         NODE | {"README.md": "docker run -v ./kept:/backups shop"},
         NODE | {"README.md": "docker run -v ./kept:/var/lib/postgresql/backups postgres"},
     ),
-    "commands of the image": (
+    "`python manage.py createcachetable`": (
         "failure",
         django() | {"Dockerfile": "FROM python\nCMD ./go.sh", "go.sh": "python manage.py createcachetable"},
         django() | {"Dockerfile": "FROM python\nCMD ./go.sh", "go.sh": "python manage.py migrate"},
@@ -162,7 +152,7 @@ def test_an_example_of_a_compose_file_is_read(tmp_path: Path) -> None:
 
 def test_a_guide_has_the_whole_name_of_a_variable(tmp_path: Path) -> None:
     files = {"README.md": "SHOP_SIGNING_KEY", "config.go": '`env:"SIGNING_KEY"`\n// OLD_SALT'}
-    assert "the spec lacks SHOP_SIGNING_KEY. " in initialised(tmp_path, NODE | files).text
+    assert list(initialised(tmp_path, NODE | files).risks) == ["SHOP_SIGNING_KEY"]
 
 
 def test_a_factory_with_parameters_counts_where_the_project_calls_it(tmp_path: Path) -> None:

@@ -52,7 +52,9 @@ def test_an_example_gives_only_values_of_the_site(tmp_path: Path, name: str) -> 
     text = "DB_URL=postgres://localhost/a\nAPP_URL=http://localhost\nLEVEL=debug\nJWT_SECRET=x\nSMTP_PORT=25\nA_KEY=\n"
     result = initialised(tmp_path, NODE | {name: text})
     assert result.app["env"] == {"DB_URL": "${DATABASE_URL}", "APP_URL": "https://${DOMAIN}"}
-    assert result.risks == {"JWT_SECRET": "failure", "keys": "failure", name: "review"}
+    assert result.risks == dict.fromkeys(("JWT_SECRET", "A_KEY", "SMTP_PORT", "for mail", "migrations"), "failure") | {
+        "LEVEL": "review"
+    }
     assert "firewall" not in result.spec
 
 

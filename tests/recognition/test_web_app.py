@@ -107,7 +107,8 @@ app = Flask(__name__)
     app = project(app=reading)
     assert app.env == {"POSTGRES_HOST": "${DATABASE_HOST}", "DB_USER": "${DATABASE_USER}", "REGION": ""}
     assert app.secrets == ["STRIPE_KEY"]
-    assert [entry.name for entry in app.account.questions] == ["REGION", "connection to POSTGRES_HOST"]
+    asked = [entry.name for entry in app.account.questions]
+    assert asked == ["REGION", "connection to POSTGRES_HOST", "LOG_LEVEL", "CONFIG_FILE"]
 
 
 @pytest.mark.parametrize(

@@ -38,8 +38,8 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
             question = "its command is written for a buildpack. Does the image have that program, in that folder?"
             app.account.declare("process", key, entries[0].source).ask(question, Risk.FAILURE)
         else:
-            question = "its command is the framework's usual one, and no file states it. Does it work in this app?"
-            app.account.declare("process", key, entries[0].source).ask(question)
+            entries[0].name = key
+            entries[0].ask("its command is the framework's usual one, and no file states it. Does it work in this app?")
     _ask_about_entry_point(app, texts)
     _ask_about_values(app, root)
 

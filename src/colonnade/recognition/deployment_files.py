@@ -73,4 +73,4 @@ def list_unread(app: FoundApp, files: Sequence[PurePosixPath]) -> None:
         if FOR_DEVELOPERS.search(source):
             entry.leave_out("its name says that it is for development")
         else:
-            entry.ask("init does not read it. Does it have commands, variables or volumes that the site needs?")
+            entry.ask("the spec has nothing from it. Does it have commands, variables or volumes that are needed?")

@@ -28,6 +28,7 @@ LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|RE
 REPLACED_STEP = re.compile(
     rf"{WEB_SERVER.pattern}|rails s|puma|db:(prepare|migrate)|manage\.py (migrate|collectstatic)|\b(ch(own|mod)|tini)\b"
 )
+MADE = re.compile(r"\bmkdir((?:[ \t]+[\w./-]+)+)")
 APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
 Stage = list[tuple[str, str]]
 """Instructions with their arguments, after those of the stage that it is built on."""
@@ -78,7 +79,7 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
     reads_port = "PORT" in values or re.search(r"PORT|rails server|puma", app.keys.get("command", start))
     if not reads_port and not any(entry.kind == "port" and "mail" not in entry.name for entry in app.account.entries):
         app.account.declare("port", "of the app", source).ask(
-            "no file names it. Does the app read $PORT? If not, set port"
+            "the Dockerfile does not name it. Does the app read $PORT? If not, set port"
         )
 
 
@@ -127,6 +128,9 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     """What the CMD and the ENTRYPOINT of this Dockerfile run each time a worker starts."""
     instructions = dict(_stage(app, root, source))
     command, entry_point = (_words(instructions.get(name, "")) for name in ("CMD", "ENTRYPOINT"))
+    _ask_about_prepared(app, _stage(app, root, source), source)
+    if instructions and not (command or entry_point or "entrypoint" in app.image):
+        _review_inherited_start(app, root, _stage(app, root, source), source)
     if "command" not in app.keys:
         _review_steps(app, "CMD", f"{command}\n{_script(app, root, command)}", source)
     else:
@@ -141,6 +145,27 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
         question = f'`{entry_point}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
         app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
+
+
+def _ask_about_prepared(app: FoundApp, stage: Stage, source: str) -> None:
+    """An image makes an empty folder so that the app can write there."""
+    steps = interpolate("\n".join(argument for name, argument in stage if name == "RUN"), _values(stage))
+    known = [entry.name for entry in app.account.entries if entry.kind == "volume"]
+    filled = " ".join(argument for name, argument in stage if name in ("COPY", "WORKDIR")).split()
+    for folder in dict.fromkeys(" ".join(MADE.findall(steps)).split()):
+        if folder not in (*known, *filled) and not re.match(r"-|/(tmp|usr|etc)\b", folder):
+            question = "the image makes it, and is read-only. Does the app write there? Name it in writable or uploads"
+            app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
+
+
+def _review_inherited_start(app: FoundApp, root: Path, stage: Stage, source: str) -> None:
+    """The base image starts the app, and runs the scripts that are put in its folder for that."""
+    question = f"it is that of {stage[0][1]}, which init cannot see. Does it start the app without root, read-only?"
+    app.account.declare("process", "start of the image", source).ask(question, Risk.FAILURE)
+    copied = (word for name, argument in stage if name == "COPY" for word in argument.split()[:-1])
+    paths = [root / app.path / word for word in copied if "entrypoint" in word and word[0] not in "/-"]
+    names = (file.name for path in paths for file in (sorted(path.iterdir()) if path.is_dir() else [path]))
+    _review_steps(app, "ENTRYPOINT", _script(app, root, " ".join(names)), source)
 
 
 def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from pathlib import PurePosixPath
 
-from colonnade.recognition.account import Risk
+from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.processes import WEB_SERVER
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.start_scripts import first_words
@@ -24,9 +26,15 @@ TASK = re.compile(
     re.MULTILINE,
 )
 IN_CONTAINER = re.compile(
-    r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)(?: (?:-[euw] \S+|--user \S+|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
+    r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)(?: (?:(?:-[euw]|--user) [^-\s]\S*|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
 )
 BUILD = re.compile(r"(?:^RUN|&&) +((?:[a-z]+ ){1,2}(?:build|generate)\b[\w:-]*)", re.MULTILINE)
+COPIED = re.compile(r"(?m)^COPY (?:--\S+ )*--from=\S+ (?:--\S+ )*([^-\s]\S*)")
+OF_PYTHON = re.compile(
+    r"(?i)venv|site-packages|python|pysetup|poetry|wheels"
+    r"|\.local|/uvx?$|^/(app|install|usr/local)?/?$"
+)
+SERVICE_COMMAND = re.compile(r"""(?m)^[ \t]+(?:command|args):[ \t]+([\["']*[\w./].*)""")
 CRON = re.compile(r"(?m)^[ \t]*(?:(?:[\d*][\d*/,-]* +){5}|@(?:hourly|daily|weekly) +)([a-z/].*)")
 NO_NEED = re.compile(
     r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|install|check"
@@ -45,28 +53,36 @@ def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
 
 
 def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
-    known = {word for command in app.commands.values() for word in command.split()}
+    known = {word for command in app.commands.values() for word in (command, first_words(command), *command.split())}
+
+    def ask(kind: Kind, names: Iterable[str], source: str, question: str, risk: Risk = Risk.FAILURE) -> None:
+        for name in names:
+            if name and name not in known:
+                known.add(name)
+                app.account.declare(kind, f"`{name}`", source).ask(question, risk)
+
     for source, text in instructions.items():
-        for command in map(first_words, CRON.findall(text)):
-            if command not in known:
-                known.add(command)
-                question = "cron runs it there, and nothing on the site. Does it belong in jobs?"
-                app.account.declare("process", f"`{command}`", source).ask(question, Risk.FAILURE)
-        is_image = DOCKERFILE.search(source)
-        for command in BUILD.findall(text) if is_image and not app.image else ():
-            if command not in known and command not in app.commands.values():
-                known.add(command)
-                question = "the image runs it, and the site does not. Does the app serve its result? Then set build"
-                app.account.declare("build step", f"`{command}`", source).ask(question, Risk.FAILURE)
-        for command in () if app.image and is_image else _commands(re.sub(r"(?m)^COPY .*", "", text)):
-            if (task := command.split()[-1]) not in known and not NO_NEED.search(command):
-                known.add(task)
-                question = "the site does not run it. Does it belong in collect, migrate or jobs, or once in exec?"
-                app.account.declare("process", f"`{command}`", source).ask(question)
+        question = "cron runs it there, and nothing on the site. Does it belong in jobs?"
+        ask("process", map(first_words, CRON.findall(text)), source, question)
+        commands = (first_words(re.sub(r"""[]["',]""", "", command)) for command in SERVICE_COMMAND.findall(text))
+        question = "a service has this command, and the spec does not. Does it belong in command or processes?"
+        ask("process", (c for c in commands if not role_of(c) and not WEB_SERVER.search(c)), source, question)
+        if DOCKERFILE.search(source):
+            if app.image:
+                continue
+            question = "only the image's build makes it. Does the app need it? Then set build, or use dockerfile"
+            copied = (PurePosixPath(path).name for path in COPIED.findall(text) if not OF_PYTHON.search(path))
+            ask("build step", (*BUILD.findall(text), *copied), source, question)
+        tasks = (c for c in _commands(text) if c.split()[-1] not in known and not NO_NEED.search(c))
+        question = "the site does not run it. Does it belong in collect, migrate or jobs, or once in exec?"
+        ask("process", tasks, source, question, Risk.REVIEW)
 
 
 def _commands(text: str) -> Iterator[str]:
-    yield from (command.lstrip("$` ").removeprefix("exec ").removeprefix("run ") for command in TASK.findall(text))
+    yield from (
+        command.lstrip("$` ").removeprefix("exec ").removeprefix("run ")
+        for command in TASK.findall(re.sub(r"(?m)^COPY .*", "", text))
+    )
     yield from filter(None, (first_words(c) for c in IN_CONTAINER.findall(text) if not TASK.search(c)))
 
 

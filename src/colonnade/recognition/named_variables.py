@@ -10,12 +10,13 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.environment import NOT_SET
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts
+from colonnade.recognition.site_values import SECOND_DATABASE
 
 NAME = r"[A-Z][A-Z0-9_]{1,60}[A-Z0-9]"
 WITH_PARTS = re.compile(r"\b[A-Z][A-Z0-9]*(?:_+[A-Z0-9]+)+\b(?![*_]|\.\w)")
 ASSIGNED = re.compile(rf"""(?m)(?:^[ \t]*(?:- |export |ENV )?|(?:-e|--env)[ =])["']?({NAME})(?:=| = |: )""")
 SHOWN = re.compile(rf"(?m)^[ \t]*#[ -]*({NAME})[=:]|^\| *`?({NAME})`? *\||`({NAME})=")
-READ = re.compile(rf"""(?i:env)[\w.!:]{{0,20}}(?:[(\[]\s*|:| = )["']({NAME})["',]|\benv\.({NAME})\b""")
+READ = re.compile(rf"""(?i:env)[\w.!:]{{0,20}}(?:[(\[]\s*|:| = )["']({NAME})["',](?!\] = )|\benv\.({NAME})\b""")
 """`getenv("NAME")`, `ENV["NAME"]`, `process.env.NAME`, Go's `env:"NAME"`, and helpers with `env` in their name."""
 SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml)")
 """Code that may read variables by a table or a helper of any name."""
@@ -29,6 +30,8 @@ SAYS_REQUIRED = re.compile(r"(?i)(?<!not )\b(required|mandatory|must be set)\b(?
 OF_TOOLS = re.compile(
     r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+|DEBIAN_\w+"
     r"|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
+    r"|(YOUR|SOME|INSERT)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD)"
+    r"|LD_\w+|POETRY_\w+|VIRTUAL_\w+"
 )
 OF_POSTGRES_IMAGE = re.compile(r"POSTGRES_(USER|PASSWORD|DB|HOST_AUTH_METHOD|INITDB_ARGS)")
 OPTIONAL_FEATURE = re.compile(
@@ -64,8 +67,8 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
         entry = unset.get(name) or app.account.declare("variable", name, sources[name])
         topic = next((text for word, text in TOPICS.items() if re.search(rf"(^|_)({word})(_|$)", name)), None)
         if OF_TOOLS.fullmatch(name):
-            entry.leave_out("it belongs to the system or to a tool")
-        elif ENGINE.fullmatch(name) and not has_engine:
+            entry.leave_out("it belongs to the system or a tool, or stands for a value")
+        elif ENGINE.fullmatch(name) and not has_engine and not SECOND_DATABASE.match(name):
             question = "without it the app may keep its data in a file. Does it need a value in env to use PostgreSQL?"
             entry.ask(question, Risk.DATA_LOSS)
             has_engine = True

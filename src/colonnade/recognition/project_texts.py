@@ -32,6 +32,7 @@ CONFIGURATION = re.compile(r"(.*/)?(config/[^/]*|application[^/]*)\.ya?ml")
 NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public"} - {"docs"}
 NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen")
 """Of a guide's path."""
+OWN_VARIABLES = (".env", ".env.production", ".env.prod")
 HEADING = re.compile(r"(?m)^(?=#{2,4} )")
 MOST_GUIDES = 100
 LONGEST_LINE = 1000
@@ -58,8 +59,10 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     templates = [path for path in paths if TEMPLATE.fullmatch(path.rpartition("/")[2])]
     shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))
     code = [path for path in shipped if CODE.fullmatch(path) or CONFIGURATION.fullmatch(path)]
+    # The values of these are secret.
+    names = {name: "\n".join(re.findall(r"(?m)^(?:export )?\w+=", _text(root / name))) for name in OWN_VARIABLES}
     return ProjectTexts(
-        {path: _for_operators(_text(root / path)) for path in guides[:MOST_GUIDES]},
+        {path: _for_operators(_text(root / path)) for path in guides[:MOST_GUIDES]} | names,
         {path: _text(root / path) for path in templates[:MOST_GUIDES]},
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},

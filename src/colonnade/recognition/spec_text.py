@@ -82,8 +82,9 @@ def _lines(app: FoundApp) -> Iterator[str]:
 
 
 def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
-    if key in sources and key not in open_names:
-        return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}")
+    if key in sources:
+        doubt = "; see the open questions" if key in open_names else ""
+        return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}{doubt}")
     if key in DEFAULTS:
         return DEFAULTS[key]
     return (

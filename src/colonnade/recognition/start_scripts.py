@@ -34,17 +34,19 @@ def script_of(command: str, folders: Sequence[Path]) -> str:
 
 def steps_in(script: str) -> list[str]:
     """The first words of each command."""
-    functions = set(re.findall(r"(?m)^\s*(?:function )?([\w-]+) *\(\)", script))
+    functions = set(re.findall(r"(?m)^[ \t]*(?:function )?([\w-]+) *\(\)", script))
     parts = re.split(r"&&|\|\||[;\n]", re.sub(r"\\\n", " ", script))
     commands = (
         re.sub(r"""^((if|elif|then|else|do|until|while|exec|!|\w+=[^\s"'(]*)(\s+|$))+""", "", p.strip()) for p in parts
     )
-    return list(dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c) and c.split()[0] not in functions))
+    return list(
+        dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c) and c.split()[0] not in functions)
+    )
 
 
 def first_words(command: str) -> str:
     """Enough to find it again, and none that may hold a password."""
-    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-+p|^[|&>]", word), command.split()[:5]))
+    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-p.|^--pass|^[|&>]", word), command.split()[:5]))
 
 
 def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tuple[str, str]]:
