@@ -8,6 +8,7 @@ from typing import Any
 
 from colonnade.recognition.account import Account, Entry
 
+COMMAND_KEYS: tuple[str, ...] = ("command", "build", "collect", "migrate")
 IMAGE_KEYS = ("dockerfile", "image", "target", "entrypoint", "port", "writable")
 
 
@@ -47,7 +48,7 @@ class FoundApp:
     @property
     def commands(self) -> dict[str, str]:
         """By their keys."""
-        commands = {key: self.keys[key] for key in ("command", "build", "collect", "migrate") if key in self.keys}
+        commands = {key: self.keys[key] for key in COMMAND_KEYS if key in self.keys}
         commands |= {f"processes.{name}": command for name, command in self.processes.items()}
         return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
 

@@ -26,7 +26,8 @@ TASK = re.compile(
     re.MULTILINE,
 )
 IN_CONTAINER = re.compile(
-    r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)(?: (?:(?:-[euw]|--user) [^-\s]\S*|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
+    r"(?:compose(?: -f \S+)? (?:run|exec)|docker exec)"
+    r"(?: (?:(?:-[euw]|--user) [^-\s]\S*|-\S+))* [\w<$][^\s`]* ([^`\n#|>]+)"
 )
 BUILD = re.compile(r"(?:^RUN|&&) +((?:[a-z]+ ){1,2}(?:build|generate)\b[\w:-]*)", re.MULTILINE)
 COPIED = re.compile(r"(?m)^COPY (?:--\S+ )*--from=\S+ (?:--\S+ )*([^-\s]\S*)")

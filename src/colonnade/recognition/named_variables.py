@@ -28,8 +28,8 @@ STOPS = re.compile(
 """How programs read a variable without which they stop."""
 SAYS_REQUIRED = re.compile(r"(?i)(?<!not )\b(required|mandatory|must be set)\b(?! (if|when|for|to|only|by|with))")
 OF_TOOLS = re.compile(
-    r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+|DEBIAN_\w+"
-    r"|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
+    r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+"
+    r"|DEBIAN_\w+|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
     r"|(YOUR|SOME|INSERT)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD)"
     r"|LD_\w+|POETRY_\w+|VIRTUAL_\w+"
 )
@@ -49,7 +49,7 @@ TOPICS = {
     r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
         'The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
     ),
-    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": "Only the folder of uploads is kept. Does the app store files there?",
+    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": "Only uploads is kept. Does the app store files there?",
     r"PORT$": "Workers on one server cannot share a second port. Does the app open one?",
 }
 """By a word of the name; the first that fits counts."""
