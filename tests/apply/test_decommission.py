@@ -72,16 +72,15 @@ def test_while_it_runs_a_server_that_leaves_stays_in_the_others_configuration() 
 
 
 def test_whoever_leaves_lets_in_who_comes_and_does_nothing_else_for_it() -> None:
-    """The one that leaves may lead etcd: only the leader speaks to a new member."""
+    """The one that leaves may lead etcd or be the primary: a new member speaks to these alone."""
     world, _ = applied("guestbook")
     site = with_db(without(example("guestbook"), "db3"), "db4")
     wide, final, _ = part(replace(site, vips=example("guestbook").vips), world)
     changes = plan_additions(wide, final, read(world)).changes
-    assert [change.target for change in changes if change.server == "db3"] == [
-        "/etc/hosts",
-        "/etc/nftables.conf",
-        "nftables.service",
-    ]
+    own = [change for change in changes if change.server == "db3"]
+    assert {change.component for change in own} == {"base", "nftables", "patroni"}
+    assert ("reload", "patroni.service") in {(change.action, change.target) for change in own}
+    assert not any(change.stops for change in own)
     assert {change.component for change in changes if change.server == "db1"} > {"base", "nftables", "patroni"}
 
 

@@ -25,7 +25,7 @@ SOON = 30.0
 def connected(site: LabSite, address: str) -> Iterator[http.client.HTTPSConnection]:
     """One connection that is kept for all requests."""
     context = ssl.create_default_context(cafile=str(site.ca))
-    connection = http.client.HTTPSConnection(address, context=context, timeout=SOON)
+    connection = http.client.HTTPSConnection(address, 443, context=context, timeout=SOON)
     connection.connect()
     # A second connection would be an error here.
     connection.auto_open = 0

@@ -124,6 +124,8 @@ def test_without_a_virtual_address_every_balancer_is_asked(rented: LabSite) -> N
     lost = rented.run("drill", "run", "balancer-lost", "-e", "lab", check=False, timeout=900).stdout
     assert re.search(r"✓ failed, not in flight at the fault +0 ", lost)
     assert re.search(r"failed at the lost balancer's own address +[1-9]", lost)
+    # The drill may have held the lock through that balancer.
+    until(lambda: rented.run("undrain", "-e", "lab", "lb1", check=False).returncode == 0, "the lock stays", 150)
 
 
 @pytest.mark.parametrize("client", ["proxy", "X-Real-IP"])

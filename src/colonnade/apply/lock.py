@@ -63,7 +63,8 @@ async def majority_lock(site: Site, fleet: Fleet, verb: str, wait: float = 0) ->
             errors += failed.values()
         others = [answer["holder"] for answer in answers if not answer["held"]]
         if others:
-            raise UserError(site.name, f"locked by {others[0]}", "wait until it is done", exit_code=Exit.LOCKED)
+            hint = "wait until it is done; if its connection was lost, the lock ends within two minutes"
+            raise UserError(site.name, f"locked by {others[0]}", hint, exit_code=Exit.LOCKED)
         if len(answers) <= len(voters) // 2:
             raise UserError(
                 site.name,

@@ -33,6 +33,13 @@ def on(site: LabSite, server: str, command: str) -> str:
     return done(asked())
 
 
+def make_primary(site: LabSite, server: str) -> None:
+    primary = site.await_verdict()["primary"]["patroni"]
+    if primary != server:
+        on(site, primary, f"{PATRONICTL} switchover --force --leader {primary} --candidate {server}")
+    until(lambda: site.await_verdict()["primary"]["patroni"] == server, f"{server} did not become the primary")
+
+
 def test_an_app_server_comes_and_goes_and_nobody_notices(scaling: LabSite) -> None:
     before = scaling.spec.read_text()
     with traffic(scaling) as running:
@@ -60,9 +67,10 @@ def test_five_databases_and_three_again(scaling: LabSite) -> None:
 
 
 def test_a_vote_moves_with_its_server_and_there_are_never_more_than_four(scaling: LabSite) -> None:
-    """s3 leaves and another database takes its place in etcd and among the Sentinels, after a slow copy."""
+    """s3, the primary, leaves. Another database takes its place in etcd and among the Sentinels, after a slow copy."""
+    make_primary(scaling, "s3")
     started = time.time()
-    with slow_copies(scaling, scaling.primary("patroni"), ("s1", "s2", "s3"), 120):
+    with slow_copies(scaling, "s3", ("s1", "s2"), 120):
         assert re.search(PROGRESS, scaled(scaling, "db", "--add", "s4", "--remove", "s3"))
     assert journal(scaling, "s4", "patroni", started).count("waiting for checkpoint") == 1
     members = on(scaling, "s1", MEMBERS)
@@ -94,10 +102,7 @@ def test_a_drained_server_stays_out_and_comes_back(scaling: LabSite) -> None:
 
 def test_a_drained_database_hands_over_and_is_not_promoted_until_it_is_brought_back(scaling: LabSite) -> None:
     """s3, which is a database and nothing else. At the end it is the only one left, and not the primary."""
-    primary = scaling.await_verdict()["primary"]["patroni"]
-    if primary != "s3":
-        on(scaling, primary, f"{PATRONICTL} switchover scaling-test --force --leader {primary} --candidate s3")
-    until(lambda: scaling.await_verdict()["primary"]["patroni"] == "s3", "s3 did not become the primary")
+    make_primary(scaling, "s3")
     scaling.run("drain", "s3", "-e", "lab")
     try:
         seen = scaling.status()

@@ -90,7 +90,11 @@ def plan_additions(transition: Design, target: Design, actual: Mapping[str, Actu
     or be the primary. Nothing else is done there: on a rerun some of it has been stopped for good."""
     plan = make_plan(transition, {name: state for name, state in actual.items() if name in transition.servers})
     admitting = {component.name for component in discover().values() if component.admits_members}
-    changes = (c for c in plan.changes if c.server in target.servers or (c.component in admitting and not c.stops))
+
+    def admits(change: Change) -> bool:
+        return change.component in admitting and not (change.stops or change.first or change.action == "start")
+
+    changes = (change for change in plan.changes if change.server in target.servers or admits(change))
     return replace(plan, changes=tuple(changes))
 
 

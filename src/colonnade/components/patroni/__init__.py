@@ -204,6 +204,7 @@ COMPONENT = Component(
     faults=faults,
     journals=JOURNALS,
     cleanups=cleanups,
+    admits_members=True,
     data_paths=(DATA,),
     drains=draining.drains,
     survives=survives,
