@@ -61,9 +61,6 @@ def initialized(folder: Path, command: str) -> LabSite:
     """The guestbook's code without a spec, and then what `init` writes for one server."""
     left_out = shutil.ignore_patterns("colonnade.*", ".colonnade", "Dockerfile", "__pycache__")
     shutil.copytree(EXAMPLES / "guestbook", folder, ignore=left_out)
-    # `init` finds only factories that need no argument.
-    main = folder / "guestbook/main.py"
-    main.write_text(main.read_text().replace("(settings: Settings)", "(settings: Settings = from_environment())"))
     site = LabSite(folder / "colonnade.toml", command)
     assert "found Starlette: guestbook.main:app" in site.run("init", "--servers", "-", stdin="a 10.0.0.11\n").stderr
     site.spec.write_text(site.spec.read_text().replace('"/readyz"', '"/healthz"').replace("[apps.web]\n", ANSWERS))
