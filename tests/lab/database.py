@@ -57,18 +57,19 @@ def limited(site: LabSite, *servers: str, rule: str = "drop") -> Iterator[None]:
 
 @contextmanager
 def slow_copies(site: LabSite, primary: str, others: Iterable[str], seconds: int) -> Iterator[None]:
-    """A copy of the database takes longer than this, for every server but the others, also after its reboot."""
+    """A copy of the database crawls for longer than this, to every server but the others, also after its reboot."""
     spared = ", ".join(site.address_of(server) for server in (primary, *others))
-    rule = f"tcp sport 5432 ip daddr != {{ 127.0.0.1, {spared} }} limit rate over 500 kbytes/second drop"
-    sql(site, primary, "DROP TABLE IF EXISTS large", rows("large", seconds // 2))
-    on(
-        site,
-        primary,
-        f"nft 'add table inet test; add chain inet test output {{ type filter hook output priority 0; {rule}; }}'",
-    )
+    rule = f"tcp sport 5432 ip daddr != {{ 127.0.0.1, {spared} }} limit rate over 300 kbytes/second drop"
+    chain = f"{{ type filter hook output priority 0; {rule}; }}"
+    is_copied = "runuser -u postgres -- psql -AtXc 'TABLE pg_stat_progress_basebackup' | grep -q streaming"
+    lift = f"until {is_copied}; do sleep 2; done; sleep {seconds + 15}; nft delete table inet test"
+    sql(site, primary, "DROP TABLE IF EXISTS large", rows("large", seconds // 3))
+    on(site, primary, f"nft 'add table inet test; add chain inet test output {chain}'")
+    on(site, primary, f"systemd-run --collect --unit=test-lift sh -c {shlex.quote(lift)}")
     try:
         yield
     finally:
         if primary in site.session.site.by_name:
+            on(site, primary, "systemctl stop test-lift || true")
             lift_limit(site, primary)
     sql(site, site.primary("patroni"), "DROP TABLE large")
