@@ -9,6 +9,7 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.site_values import CACHE, DATABASE, own_prefixes
+from colonnade.recognition.start_scripts import script_of
 from colonnade.recognition.web_app import CALLER
 
 OF_DJANGO = re.compile(r"(python manage\.py|django-admin) (migrate|collectstatic) ")
@@ -18,6 +19,7 @@ SERVED = re.compile(
     r"""(?m)\b(?:gunicorn|uvicorn|daphne|hypercorn|granian)\b.*?[ "']([a-z_][\w.]*):[a-z_]\w*(?=[\s"'(]|$)"""
     r"|^(?:wsgi-file|module) *= *([\w./]+)"
 )
+START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
@@ -40,17 +42,23 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
         else:
             entries[0].name = key
             entries[0].ask("its command is the framework's usual one, and no file states it. Does it work in this app?")
-    _ask_about_entry_point(app, texts)
+    _ask_about_entry_point(app, root, texts)
     _ask_about_values(app, root)
 
 
-def _ask_about_entry_point(app: FoundApp, texts: ProjectTexts) -> None:
+def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
     """The source may have several applications, or a module that prepares the one that was found."""
     key = next((key for key in ("wsgi", "asgi") if key in app.keys), None)
-    stated = ((source, "".join(match)) for source, text in texts.deployment.items() for match in SERVED.findall(text))
+    if key is None:
+        return
+    starts = {
+        source: f"{text}\n{script_of(' '.join(START.findall(text)), [(root / source).parent, root])}"
+        for source, text in texts.deployment.items()
+    }
+    stated = ((source, "".join(match)) for source, text in starts.items() for match in SERVED.findall(text))
     modules = {re.sub(r"\.py$", "", name).replace("/", "."): source for source, name in stated}
-    own = app.keys[key].partition(":")[0] if key else ""
-    if key and modules and own != CALLER and not any(f".{name}".endswith(f".{own}") for name in modules):
+    own = app.keys[key].partition(":")[0]
+    if modules and own != CALLER and not any(f".{name}".endswith(f".{own}") for name in modules):
         name, source = next(iter(modules.items()))
         question = f'the project serves the module {name}, and the spec has "{app.keys[key]}". Which is right?'
         app.account.declare("setting", key, source).ask(question, Risk.FAILURE)

@@ -11,11 +11,12 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.compose_file import ComposeFile, Service
 from colonnade.recognition.dockerfile import add_health_check, add_ports, read_stages
 from colonnade.recognition.documents import as_command, as_table, as_text, read_text
-from colonnade.recognition.environment import add_variables
+from colonnade.recognition.environment import NOT_SET, add_variables
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.interpolation import Unresolved, assignments, malformed_lines
 from colonnade.recognition.processes import DEVELOPMENT, add_process, add_web_command
 from colonnade.recognition.services import add_service, role_of
+from colonnade.recognition.site_values import by_name, by_url
 from colonnade.recognition.variables import Variable, is_secret
 from colonnade.recognition.volumes import add_volumes, is_source
 
@@ -148,11 +149,15 @@ def _add_web(app: FoundApp, root: Path, name: str, service: Service, source: str
     variables = _variables(app, root, service, source)
     is_for_development = DEVELOPMENT.search(command) or any(map(is_source, _mounts(service)))
     if is_for_development:
-        question = "it mounts or watches the source, so it is for development. Are its values right for production?"
+        parts = "image and values" if app.image else "values"
+        question = f"it mounts or watches the source, so it is for development. Are its {parts} right for production?"
         app.account.declare("setting", name, source).ask(question, Risk.FAILURE)
     if is_for_development and not app.image:
-        for variable in variables:
-            app.account.declare("variable", variable.name, variable.source).leave_out("it is for development")
+        # Only its values are for development. One of them shows that a variable takes a whole URL.
+        urls = (variable for variable in variables if by_url(variable.value or ""))
+        add_variables(app, root, [v for v in urls if "_HOST" in (by_name(v.name, None, ()) or "")])
+        for variable in (variable for variable in variables if variable.name not in app.env):
+            app.account.declare("variable", variable.name, variable.source).leave_out(NOT_SET)
     else:
         add_variables(app, root, variables)
     _add_other_keys(app, name, [key for key in service if key not in READ_OF_WEB], source)

@@ -30,10 +30,11 @@ COMPOSE = r"(docker-)?compose[^/]*\.ya?ml(\.(example|sample|template|dist))?"
 OTHERS = re.compile(
     rf"(.*/)?({COMPOSE}|([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
     r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
-    r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab|[^/]*\.(cron|service|timer)"
+    r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab(\.\w+)?|[^/]*\.(cron|service|timer)"
+    r"|(crontabs|cron\.d)/[^/]*|[^/]*[.-]compose\.ya?ml|(docker-)?compose/[^/]*\.ya?ml"
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
 )
-FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e)([./_-]|$)")
+FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e|cypress|playwright)([./_-]|$)")
 DEEPEST = 3
 
 

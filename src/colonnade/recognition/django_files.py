@@ -12,7 +12,7 @@ from colonnade.recognition.environment import PLACEHOLDER, open_mail_port
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.mounts import absolute
 from colonnade.recognition.site_values import LOCAL
-from colonnade.recognition.sources import Module, argument, name_of, text_of, texts_in
+from colonnade.recognition.sources import DEVELOPERS, Module, argument, name_of, text_of, texts_in
 from colonnade.recognition.uploads import uploads_folder
 from colonnade.recognition.variables import literal
 
@@ -22,6 +22,7 @@ LOGIN = re.compile(r"(login|permission|staff_member)_required|(Login|Permission)
 SUBDOMAINS = re.compile(r"\.(?!localhost|heroku|onrender|fly\.|vercel)[\w.-]*")
 """Django's `.example.com`. Providers' names, such as `.herokuapp.com`, have the same form."""
 GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
+SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
 
 
 class Settings:
@@ -110,6 +111,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = "it names localhost. What is its value on the site?"
         elif name.endswith("HOST") and PLACEHOLDER.search(text_of(value) or ""):
             question = "it looks like an example. What is its value on the site?"
+        elif name != "DATABASES" and isinstance(value, ast.Dict) and any(map(SQLITE_FILE.search, texts_in(value))):
+            question = "it names a database in a file, which servers do not share. Can it use PostgreSQL or Valkey?"
         if question:
             entry = app.account.declare("setting", name, settings.source(name))
             entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)
@@ -118,6 +121,9 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
     _review_static_folders(app, settings)
     _review_static_root(app, settings)
     for module in settings.chain:
+        if module.path.stem in DEVELOPERS:
+            question = "colonnade_settings.py imports it, and its name says that it is for development. Is that right?"
+            app.account.declare("setting", module.name, _source(settings, module)).ask(question, Risk.FAILURE)
         for name in _missing_imports(module):
             entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
             entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)

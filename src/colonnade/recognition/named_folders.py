@@ -25,6 +25,8 @@ WRITE = re.compile(
 )
 TOOL = re.compile(r"(^|/)(scripts?|tools|bin|build|cli|commands|tasks|install|setup)[/.]|\.config\.|gulpfile", re.I)
 """Code that no worker runs."""
+OF_VARIABLES = re.compile(r"(^|[/.])env([.-](example|sample|template|dist))?$")
+"""A template whose variables are asked one by one."""
 
 
 def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
@@ -36,7 +38,7 @@ def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
                 known.add(folder)
                 question = "the project mounts it, and the site does not. Does the app need it? Only uploads is kept"
                 app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
-    for source in (source for source in texts.templates if source not in known):
+    for source in (source for source in texts.templates if source not in known and not OF_VARIABLES.search(source)):
         question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"
         app.account.declare("file", source, source).ask(question)
     named = {entry.source for entry in app.account.questions if entry.kind == "volume"}

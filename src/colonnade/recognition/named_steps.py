@@ -13,7 +13,9 @@ from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.start_scripts import first_words
 
-INSTALL = re.compile(r"\b(?:apt-get|apt|apk)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`\n]*)")
+CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
+"""The end of a line that goes on, with the comments before its next part."""
+INSTALL = re.compile(r"\b(?:apt-get|apt|apk)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
 NOT_AT_RUN_TIME = re.compile(
     r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
     r"|^(gcc|g\+\+|make|cargo|rust|pkg-?conf(ig)?|curl|wget|git|bash|tini|dumb-init|gosu|su-exec|tzdata|gnupg|npm)$"
@@ -22,7 +24,7 @@ NOT_AT_RUN_TIME = re.compile(
 """Compilers, tools of a container, and what wheels or the servers have."""
 TASK = re.compile(
     r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
-    r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w",
+    r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w|\bpython3? (?!\S*(?:manage|setup)\.py)[\w/.-]+\.py\b",
     re.MULTILINE,
 )
 IN_CONTAINER = re.compile(
@@ -36,9 +38,11 @@ OF_PYTHON = re.compile(
     r"|\.local|/uvx?$|^/(app|install|usr/local)?/?$"
 )
 SERVICE_COMMAND = re.compile(r"""(?m)^[ \t]+(?:command|args):[ \t]+([\["']*[\w./].*)""")
-CRON = re.compile(r"(?m)^[ \t]*(?:(?:[\d*][\d*/,-]* +){5}|@(?:hourly|daily|weekly) +)([a-z/].*)")
+CRON = re.compile(
+    r"(?m)^[ \t]*(?:(?:[\d*][\d*/,-]* +){5}|@(?:hourly|daily|weekly) +)(?:cd \S+ *(?:&&|;) *)?([a-z/.].*)"
+)
 NO_NEED = re.compile(
-    r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|install|check"
+    r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|(?<!:)install|check"
     r"|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
@@ -46,7 +50,7 @@ IMAGE = re.compile(r"""(?m)^[ \t]*image:[ \t]*["']?([\w./-]+)""")
 
 
 def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
-    instructions = {source: re.sub(r"[ \t]*\\\n\s*", " ", text) for source, text in texts.instructions.items()}
+    instructions = {source: CONTINUED.sub(" ", text) for source, text in texts.instructions.items()}
     _ask_about_commands(app, instructions)
     _ask_about_services(app, instructions)
     if not app.image:

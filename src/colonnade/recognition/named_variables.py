@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import chain, islice
 
 from colonnade.components.app.api import SET
 from colonnade.recognition.account import Risk
@@ -18,7 +19,7 @@ ASSIGNED = re.compile(rf"""(?m)(?:^[ \t]*(?:- |export |ENV )?|(?:-e|--env)[ =])[
 SHOWN = re.compile(rf"(?m)^[ \t]*#[ -]*({NAME})[=:]|^\| *`?({NAME})`? *\||`({NAME})=")
 READ = re.compile(rf"""(?i:env)[\w.!:]{{0,20}}(?:[(\[]\s*|:| = )["']({NAME})["',](?!\] = )|\benv\.({NAME})\b""")
 """`getenv("NAME")`, `ENV["NAME"]`, `process.env.NAME`, Go's `env:"NAME"`, and helpers with `env` in their name."""
-SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml)")
+SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*(/\w+)?\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml)")
 """Code that may read variables by a table or a helper of any name."""
 LISTED = re.compile(r"""(?m)(?:["']|\$\{|^[ \t]+(?=\w+: ))([A-Z][A-Z0-9]*_[A-Z0-9_]*[A-Z0-9])["':,}]""")
 STOPS = re.compile(
@@ -30,7 +31,8 @@ SAYS_REQUIRED = re.compile(r"(?i)(?<!not )\b(required|mandatory|must be set)\b(?
 OF_TOOLS = re.compile(
     r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+"
     r"|DEBIAN_\w+|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
-    r"|(YOUR|SOME|INSERT)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD)"
+    r"|(YOUR|SOME|INSERT)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD|SCHEME|FILENAME)"
+    r"|GET|POST|QUERY_STRING|CONTENT_(TYPE|LENGTH)|REMOTE_(ADDR|PORT)|SCRIPT_FILENAME|HTTP_(REFERER|AUTHORIZATION)"
     r"|LD_\w+|POETRY_\w+|VIRTUAL_\w+"
 )
 OF_POSTGRES_IMAGE = re.compile(r"POSTGRES_(USER|PASSWORD|DB|HOST_AUTH_METHOD|INITDB_ARGS)")
@@ -40,9 +42,11 @@ OPTIONAL_FEATURE = re.compile(
 )
 ENGINE = re.compile(r"(\w+_)?(DB|DATABASE)_(TYPE|ENGINE|DRIVER|ADAPTER|CLIENT|DIALECT|BACKEND)")
 MAIL = re.compile(r"\w*(SMTP|MAIL|MAILER)_(HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN|PORT)(?<!MAIL_ADDRESS)")
+SMTP = re.compile(r"(?i)\bsmtp")
 TOPICS = {
     r"SMTP|E?MAIL(ER)?": "Does the app send mail?",
-    r"(DB|DATABASE|POSTGRES(QL)?|REDIS|VALKEY)_(\w+_)?(UR[LI]|DSN|HOST|PORT|USER\w*|PASS\w*|NAME|SSL\w*|CONNECTION)": (
+    r"(DB|DATABASE|POSTGRES(QL)?|REDIS|VALKEY)_(\w+_)?"
+    r"(UR[LI]|DSN|HOST(NAME)?|PORT|USER\w*|PASS\w*|NAME|SSL\w*|CONNECTION)": (
         "Does the app need it to reach PostgreSQL or Valkey?"
     ),
     r"SECRET|(KEY|SALT|PEPPER|PASSWORD|PASS)$": "A default may be public, or differ between workers. Is it a secret?",
@@ -82,7 +86,7 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
             entry.ask("a guide or an example sets it, and the spec does not. Does the site need it?")
         else:
             entry.ask("the app may read it, and the spec does not set it. Is its default right?")
-    _ask_about_mail(app)
+    _ask_about_mail(app, texts)
     for entry in (
         entry for name, value in app.env.items() if not value for entry in app.account.used_for(f"env.{name}")
     ):
@@ -119,8 +123,10 @@ def _matches(pattern: re.Pattern[str], text: str) -> Iterator[str]:
     return ("".join(groups) for groups in pattern.findall(text))
 
 
-def _ask_about_mail(app: FoundApp) -> None:
-    entry = next((entry for entry in app.account.entries if MAIL.fullmatch(entry.name)), None)
-    if entry and not app.egress:
-        question = f"the firewall blocks it. Does the app use {entry.name}? Then add the port to [firewall] egress"
-        app.account.declare("port", "for mail", entry.source).ask(question, Risk.FAILURE)
+def _ask_about_mail(app: FoundApp, texts: ProjectTexts) -> None:
+    """Some apps take their mail server from a page of settings, and have no variable for it."""
+    named = ((entry.source, entry.name) for entry in app.account.entries if MAIL.fullmatch(entry.name))
+    mentioned = ((source, "SMTP") for source, text in (texts.guides | texts.templates).items() if SMTP.search(text))
+    for source, name in islice(chain(named, mentioned), 0 if app.egress else 1):
+        question = f"the firewall blocks it. Does the app use {name}? Then add the port to [firewall] egress"
+        app.account.declare("port", "for mail", source).ask(question, Risk.FAILURE)

@@ -68,7 +68,9 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs_once: 
 
 def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None:
     entry = app.account.declare("process", name, source)
-    if not app.image:
+    if not app.image and not command:
+        entry.use("apps.web")
+    elif not app.image:
         entry.use(next(key for key in ("wsgi", "asgi", "command") if key in app.keys))
         if re.search(r"&&|;|\.sh\b", command):
             entry.ask(f"the site starts the app itself, and not with `{command}`. Does the app need its other steps?")

@@ -22,10 +22,9 @@ GUIDE = re.compile(
     r"(?i)README(\.\w+)?|(?=.*(install|deploy|config|docker|host|environment|setup|production|start)).*\.(mdx?|rst|adoc)"
 )
 TEMPLATE = re.compile(
-    r"(?i)(?=.*(env|conf|setting|secret))(?=.*[._-](example|sample|template|dist)\b|\.?(example|sample)[._-])"
-    r"(?!.*\.(mdx?|rst|html|png)$).*"
+    r"(?i)(config/|(.*/)?(?=[^/]*(env|conf|setting|secret|\.ini)))"
+    r"(?=[^/]*[._-](example|sample|template|tmpl|dist)\b|\.?(example|sample)[._-])(?!.*\.(mdx?|rst|html|png)$)[^/]*"
 )
-"""Of a file's name."""
 CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties))")
 DOCKERFILE = re.compile(r"(?i)(docker|container)file")
 CONFIGURATION = re.compile(r"(.*/)?(config/[^/]*|application[^/]*)\.ya?ml")
@@ -56,7 +55,7 @@ class ProjectTexts:
 def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     paths = sorted(_paths(root), key=lambda path: (path.count("/"), path))
     guides = [path for path in paths if GUIDE.fullmatch(path) and not NOT_FOR_OPERATORS.search(path)]
-    templates = [path for path in paths if TEMPLATE.fullmatch(path.rpartition("/")[2])]
+    templates = [path for path in paths if TEMPLATE.fullmatch(path)]
     shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))
     code = [path for path in shipped if CODE.fullmatch(path) or CONFIGURATION.fullmatch(path)]
     # The values of these are secret.

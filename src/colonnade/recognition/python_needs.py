@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from itertools import islice
 from pathlib import Path, PurePosixPath
+from platform import python_version
 from typing import Any
 
 from colonnade.errors import UserError
@@ -14,7 +15,17 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
-from colonnade.recognition.sources import MOST, SKIPPED, Module, argument, name_of, python_files, text_of, texts_in
+from colonnade.recognition.sources import (
+    MOST,
+    SKIPPED,
+    Module,
+    argument,
+    name_of,
+    nearest_files,
+    python_files,
+    text_of,
+    texts_in,
+)
 from colonnade.recognition.uploads import path_of
 from colonnade.recognition.variables import platform_switches
 from colonnade.recognition.volumes import ask_about_sqlite
@@ -81,6 +92,18 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
         if any(name_of(call.func).endswith(("config.from_pyfile", "config.from_envvar")) for call in module.calls):
             question = "the app reads a file of settings. Is it in the release, with the site's database and key?"
             app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
+
+
+def ask_about_unparsed(app: FoundApp, root: Path, modules: Collection[Module]) -> None:
+    """The Python that runs init may be older than the project's."""
+    parsed = {module.path for module in modules}
+    for path in (path for path in nearest_files(root) if path not in parsed and path.is_relative_to(root / app.path)):
+        source = path.relative_to(root).as_posix()
+        question = (
+            f"Python {python_version()} cannot parse it, so the spec has nothing from it. "
+            "Does it have settings? Then run init with the project's version of Python"
+        )
+        app.account.declare("file", source, source).ask(question, Risk.FAILURE)
 
 
 def ask_about_migrations(app: FoundApp, root: Path) -> None:

@@ -26,6 +26,7 @@ from colonnade.recognition.python_needs import (
     add_outside_settings,
     add_sqlite,
     ask_about_migrations,
+    ask_about_unparsed,
     ask_about_writes,
 )
 from colonnade.recognition.services import add_queue
@@ -99,7 +100,8 @@ def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
 
 
 def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
-    modules = tuple(module for module in read_modules(root) if module.path.stem not in DEVELOPERS)
+    parsed = read_modules(root)
+    modules = tuple(module for module in parsed if module.path.stem not in DEVELOPERS)
     if app := django.recognise(root, modules):
         modules = tuple(named_from(root / app.path, m) for m in modules if m.path.is_relative_to(root / app.path))
         add_workers(app, modules, django.installed(root, app))
@@ -125,6 +127,7 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     ask_about_writes(app, root, modules)
     ask_about_commands(app, modules)
     ask_about_migrations(app, root)
+    ask_about_unparsed(app, root, parsed)
     # A variable of compose may be for the image's entry point, which does not run.
     read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
     if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):

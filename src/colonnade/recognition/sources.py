@@ -80,10 +80,13 @@ class Module:
 
 def read_modules(root: Path) -> tuple[Module, ...]:
     """Those of a project, without tests, virtual environments and packages of others; nearest to the root first."""
-    paths = sorted(python_files(root), key=lambda path: (len(path.parts), path))[:MOST]
-    modules = tuple(module for path in paths if (module := read_module(root, path)))
+    modules = tuple(module for path in nearest_files(root) if (module := read_module(root, path)))
     packages = {module.folder for module in modules if module.folder != root and module.imports_own_folder}
     return tuple(named_from(m.folder.parent, m) if m.folder in packages else m for m in modules)
+
+
+def nearest_files(root: Path) -> list[Path]:
+    return sorted(python_files(root), key=lambda path: (len(path.parts), path))[:MOST]
 
 
 def read_module(root: Path, path: Path) -> Module | None:

@@ -51,11 +51,15 @@ def first_words(command: str) -> str:
 
 def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tuple[str, str]]:
     words = (word for word in re.findall(r"[\w./-]+", text) if re.search(r"\.sh$|entrypoint|/", word))
-    names = dict.fromkeys(PurePosixPath(word).name for word in words)
+    names = {PurePosixPath(word).name: word for word in words}
     # Within a script, other paths are programs of the system.
     wanted = [name for name in names if name.strip(".") and name not in seen and (not seen or name.endswith(".sh"))]
     for name in wanted[:MOST_SCRIPTS]:
-        paths = (path for folder in folders for depth in range(4) for path in folder.glob("*/" * depth + escape(name)))
+        patterns = ["*/" * depth + escape(name) for depth in range(4)]
+        if names[name].startswith("/"):
+            # A folder that is copied to the image's root.
+            patterns += [f"{above}{escape(names[name])}" for above in ("*", "*/*")]
+        paths = (path for folder in folders for pattern in patterns for path in folder.glob(pattern))
         if path := next(filter(_is_script, paths), None):
             yield name, read_text(path)
     for name in (name for name in dict.fromkeys(PACKAGE_SCRIPT.findall(text)) if name not in seen):

@@ -21,6 +21,8 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
     """`mounts` are `origin:folder:options` as docker takes them, or folders alone. A proxy mounts those in `served`."""
     for mount in sorted(mounts, key=lambda mount: not UPLOADS.search(mount)):
         origin, folder, *options = mount.split(":") if ":" in mount else ("", mount)
+        if any((asked.kind, asked.name) == ("volume", folder) and asked.is_dangerous for asked in app.account.entries):
+            continue
         entry = app.account.declare("volume", folder, source)
         name = PurePosixPath(folder).name
         is_of_host = origin.startswith((".", "/", "~", "$"))
