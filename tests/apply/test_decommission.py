@@ -159,6 +159,18 @@ def test_a_vote_that_moves_is_a_leave_of_that_role_alone() -> None:
     assert [change.step["op"] for change in removal.deletions] == ["archive-data"]
 
 
+def test_what_an_interrupted_removal_has_stopped_is_not_started_again() -> None:
+    """etcd refuses to start once its member is removed."""
+    world, _ = applied("guestbook")
+    site = example("guestbook")
+    servers = tuple(replace(s, roles=s.roles - {Role.ETCD}) if s.name == "db1" else s for s in site.servers)
+    wide, final, _ = part(replace(site, servers=servers), world)
+    actual = read(world)
+    actual["db1"] = replace(actual["db1"], units={**actual["db1"].units, "etcd.service": ("failed", "enabled")})
+    changes = plan_additions(wide, final, actual).changes
+    assert ("db1", "etcd.service") not in {(change.server, change.target) for change in changes}
+
+
 def test_a_server_under_another_name_is_not_taken_for_one_that_left() -> None:
     world, _ = applied("guestbook")
     site = example("guestbook")

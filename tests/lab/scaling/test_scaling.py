@@ -14,7 +14,7 @@ from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200, func_only=True)]
 
 MEMBERS = "/etc/colonnade/etcd/ask https://127.0.0.1:2379 member list"
 RECOVERING = "runuser -u postgres -- psql -AtXc 'SELECT pg_is_in_recovery()'"

@@ -90,12 +90,15 @@ def plan_additions(transition: Design, target: Design, actual: Mapping[str, Actu
     or be the primary. Nothing else is done there: on a rerun some of it has been stopped for good."""
     plan = make_plan(transition, {name: state for name, state in actual.items() if name in transition.servers})
     admitting = {component.name for component in discover().values() if component.admits_members}
+    leaving = {(s.name, name) for s in transition.layout.site.servers for name in _components(target.layout.site, s)}
 
-    def admits(change: Change) -> bool:
-        return change.component in admitting and not (change.stops or change.first or change.action == "start")
+    def is_wanted(change: Change) -> bool:
+        starts = change.first or change.stops or change.action == "start"
+        if starts and (change.server, change.component) in leaving:
+            return False
+        return change.server in target.servers or (change.component in admitting and not change.stops)
 
-    changes = (change for change in plan.changes if change.server in target.servers or admits(change))
-    return replace(plan, changes=tuple(changes))
+    return replace(plan, changes=tuple(filter(is_wanted, plan.changes)))
 
 
 def plan_removals(transition: Design, target: Design, actual: Mapping[str, Actual]) -> tuple[Removal, ...]:
