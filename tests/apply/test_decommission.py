@@ -166,7 +166,7 @@ def test_what_an_interrupted_removal_has_stopped_is_not_started_again() -> None:
     servers = tuple(replace(s, roles=s.roles - {Role.ETCD}) if s.name == "db1" else s for s in site.servers)
     wide, final, _ = part(replace(site, servers=servers), world)
     actual = read(world)
-    actual["db1"] = replace(actual["db1"], units={**actual["db1"].units, "etcd.service": ("failed", "enabled")})
+    actual["db1"] = replace(actual["db1"], units={**actual["db1"].units, "etcd.service": ("failed", "enabled", "yes")})
     changes = plan_additions(wide, final, actual).changes
     assert ("db1", "etcd.service") not in {(change.server, change.target) for change in changes}
 
