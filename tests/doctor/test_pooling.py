@@ -40,10 +40,15 @@ def test_session_state_is_shown_without_its_values(statement, words):
         "SET SESSION timezone TO 'UTC'",
         "SET SESSION TIME ZONE 'UTC'",
         "SET LOCAL work_mem = '8MB'",
-        "SELECT set_config($1, $2, $3)",
         "CREATE TEMP TABLE t (n int) ON COMMIT DROP",
         "DECLARE c CURSOR FOR SELECT 1",
     ],
 )
 def test_what_a_pool_can_do_is_not(statement):
     assert shown(statement) == []
+
+
+def test_a_setting_whose_scope_is_hidden_is_named_without_a_date():
+    answer = Answer(0, json.dumps({"app": "web", "statement": "SELECT pg_catalog.set_config($1, $2::text, $3)"}))
+    (problem,) = read_session_state(("web",), answer)
+    assert "third argument" in problem.text and problem.days is None

@@ -17,14 +17,14 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 SESSION_STATE = """
 for statement in (
     "SELECT pg_advisory_lock(8), pg_advisory_unlock(8)", "LISTEN jobs", "SET app.tenant = 'secret'",
-    "CREATE TEMP TABLE mine (n int); DROP TABLE mine",
+    "SELECT set_config('app.tenant', 'secret', false)", "CREATE TEMP TABLE mine (n int); DROP TABLE mine",
 ):
     assert not isinstance(ask(new(), statement), str)
 """
 HARMLESS = """
 for statement in (
     "SELECT pg_advisory_xact_lock(8)", "BEGIN; SET LOCAL work_mem = '8MB'; COMMIT", "SET TIME ZONE 'UTC'",
-    "BEGIN; CREATE TEMP TABLE mine (n int) ON COMMIT DROP; COMMIT", "SELECT set_config('app.tenant', 'a', true)",
+    "BEGIN; CREATE TEMP TABLE mine (n int) ON COMMIT DROP; COMMIT",
 ):
     assert not isinstance(ask(new(), statement), str)
 """
@@ -62,6 +62,7 @@ def test_doctor_names_session_state_on_the_pool_and_nowhere_else(site):
     for statement in ("pg_advisory_lock", "LISTEN jobs", "SET app.tenant", "CREATE TEMP TABLE mine"):
         (finding,) = [finding for finding in findings if statement in finding]
         assert "[apps.web.database]" in finding
+    assert any("set_config" in finding for finding in findings)
     assert "secret" not in "".join(findings)
 
 

@@ -26,6 +26,8 @@ KINDS = {
         r"|declare\s.*?\swith\s+hold|prepare\s+(?!transaction\s+')[^\s(]+"
     ),
 }
+# pg_stat_statements hides the argument that says whether the setting ends with the transaction.
+UNKNOWN_SCOPE = r"\bset_config\s*\(.*,\s*\$\d+\s*\)"
 
 
 def read_session_state(pooled_apps: tuple[str, ...], answer: Answer) -> Iterable[Problem]:
@@ -41,6 +43,12 @@ def read_session_state(pooled_apps: tuple[str, ...], answer: Answer) -> Iterable
                     "colonnade psql --admin -- -c 'SELECT pg_stat_statements_reset()'",
                     0,
                 )
+        if any(re.search(UNKNOWN_SCOPE, statement, re.IGNORECASE) for statement in statements):
+            yield Problem(
+                f"{app} calls set_config, and its connections are pooled by transaction: if the third argument is "
+                "false, other clients get the setting",
+                f'look for set_config in the code; with false there, pool = "session" in [apps.{app}.database]',
+            )
 
 
 def _plain(statement: str) -> str:
