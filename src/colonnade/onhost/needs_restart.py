@@ -14,6 +14,7 @@ from colonnade.onhost.shared import reply, shown_by_systemd
 KERNEL = "/vmlinuz"
 """Debian's link to the newest one that is installed."""
 MODULES = "/lib/modules"
+SSH = "ssh.service"
 PACKAGES = "/var/lib/dpkg/info"
 # Executable parts of files; what programs make and delete themselves is elsewhere.
 DELETED = re.compile(r"^\S+ ..x. .* (?:/usr|/lib|/bin|/sbin)\S* \(deleted\)$", re.MULTILINE)
@@ -39,6 +40,8 @@ def reboot_reason() -> str:
 
 def units_with_deleted_files() -> Iterator[str]:
     """Services of which a process still has a program or library that was replaced."""
+    # Without pam_systemd logins are in this unit too. They outlive its restart, and would call for one after the other.
+    listener = shown_by_systemd([SSH], "MainPID").get(SSH, {}).get("MainPID")
     for process in filter(str.isdigit, os.listdir("/proc")):
         try:
             with open(f"/proc/{process}/maps", errors="replace") as file:
@@ -46,7 +49,7 @@ def units_with_deleted_files() -> Iterator[str]:
         except OSError:
             # It has ended.
             continue
-        if is_outdated and (unit := unit_of(int(process))):
+        if is_outdated and (unit := unit_of(int(process))) and (unit != SSH or process == listener):
             yield unit
 
 
