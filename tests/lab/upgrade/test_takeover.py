@@ -51,6 +51,8 @@ def take_over(old: LabSite, resets: float) -> None:
     apply_under_load(site, resets)
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
+    # A name and its value.
+    assert ask_cache(site, "web", "CONFIG GET maxmemory-policy") == "*2"
     if not has_uploads:
         assert ask_cache(site, "uploads", "INCR counter") == ":2"
         assert asked(site, "files.example.com", "/")[2] == "second app\n"
