@@ -220,7 +220,12 @@ def is_ipv6(address: str) -> bool:
 
 def host_port(address: str, port: int | str) -> str:
     """`10.0.0.1:80`, or `[fd00::1]:80`."""
-    return f"[{address}]:{port}" if is_ipv6(address) else f"{address}:{port}"
+    return f"{url_host(address)}:{port}"
+
+
+def url_host(address: str) -> str:
+    """As a URL or a Host header has it."""
+    return f"[{address}]" if is_ipv6(address) else address
 
 
 def addresses(servers: Iterable[Server]) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ from colonnade.components.app.ending import WEBSOCKETS, closing
 from colonnade.model.app import App
 from colonnade.model.container_image import RUN, SHELL
 from colonnade.model.layout import Certificate
-from colonnade.model.site import Server, is_ipv6
+from colonnade.model.site import Server, url_host
 
 PYTHON = "/usr/bin/python3"
 RUN_UVICORN = "/etc/colonnade/apps/run-uvicorn"
@@ -86,7 +86,7 @@ def _granian(interface: str, address: str, tls: Certificate) -> str:
 
 
 def _gunicorn(interface: str, address: str, tls: Certificate) -> str:
-    host = f"[{address}]" if is_ipv6(address) else address
+    host = url_host(address)
     worker = "-k uvicorn_worker.UvicornWorker" if interface == "asgi" else "-k gthread --threads 8"
     return (
         f"{worker} --workers 1 --bind {host}:${{PORT}} --keep-alive {IDLE} "

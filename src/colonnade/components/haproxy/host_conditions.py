@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from colonnade.model.site import Site, covers, is_ipv6, is_wildcard
+from colonnade.model.site import Site, covers, is_wildcard, url_host
 
 HOST = "req.hdr(Host),host_only"
 WORDS = 40
@@ -24,7 +24,7 @@ def known_hosts(site: Site) -> str:
     """The list `known`: the site has the name, or the address."""
     plain = [name for name in (*site.names, *site.private_hosts) if not is_wildcard(name)]
     wildcards = [host_pattern(name) for name in site.names if is_wildcard(name)]
-    addresses = [f"[{address}]" if is_ipv6(address) else address for address in site.addresses]
+    addresses = map(url_host, site.addresses)
     return acl("known", f"{HOST} -i", (*plain, *addresses)) + acl("known", f"{HOST} -m reg -i", wildcards)
 
 
