@@ -90,11 +90,11 @@ def plan_additions(transition: Design, target: Design, actual: Mapping[str, Actu
     or be the primary. Nothing else is done there: on a rerun some of it has been stopped for good."""
     plan = make_plan(transition, {name: state for name, state in actual.items() if name in transition.servers})
     admitting = {component.name for component in discover().values() if component.admits_members}
-    leaving = {(s.name, name) for s in transition.layout.site.servers for name in _components(target.layout.site, s)}
+    removed = {(s.name, name) for s in transition.layout.site.servers for name in _components(target.layout.site, s)}
 
     def is_wanted(change: Change) -> bool:
         starts = change.first or change.stops or change.action == "start"
-        if starts and (change.server, change.component) in leaving:
+        if starts and (change.server, change.component) in removed:
             return False
         return change.server in target.servers or (change.component in admitting and not change.stops)
 
