@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.components.shared.programs import program
+
 SOURCE = Path(__file__).parent.parent / "src/colonnade"
 CHANGE_SITES = ("operations", "apply", "release", "patch", "restore", "recover", "backups", "uploads")
 # How many sleeps a file has that wait for nothing.
@@ -24,7 +26,7 @@ OWN_SCRIPTS = {
     "components/deploy_keys/grant.py": "joins two generated scripts",
     "components/exporters/patched.py": "one command, whose text has lines",
     "components/patroni/diagnostics/query.py": "one line before a generated command",
-    "release/build/image_start.py": "generates the start scripts of a release, for busybox",
+    "release/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
 }
 
 
@@ -66,18 +68,17 @@ def test_a_script_is_shell_or_sql_with_a_second_line(source: str, is_script: boo
 
 
 def test_scripts_are_files_that_a_linter_reads() -> None:
-    """A program for servers is one file, with its SQL. `recognition` has other projects' texts."""
+    """`recognition` has other projects' texts."""
     files = {path.relative_to(SOURCE): path for path in SOURCE.rglob("*.py")}
-    own = {name: path for name, path in files.items() if not {"programs", "recognition"} & set(name.parts)}
+    own = {name: path for name, path in files.items() if "recognition" not in name.parts}
     assert {str(name) for name, path in own.items() if has_script(path.read_text())} == set(OWN_SCRIPTS)
 
 
-@pytest.mark.slow
-def test_the_linter_reads_the_sql_of_programs_too() -> None:
-    import sqlfluff
-
-    texts = (text for path in SOURCE.rglob("programs/*.py") for text in strings(ast.parse(path.read_text())))
-    statements = [text for text in texts if "\n" in text.strip() and SCRIPT.search(text)]
-    assert statements
-    for text in statements:
-        sqlfluff.parse(re.sub(r"%(\(\w+\))?s|\{+\w*\}+", "NULL", text), dialect="postgres")
+def test_a_server_gets_the_sql_of_a_program_inside_it() -> None:
+    programs = SOURCE.glob("components/*/programs/*.py")
+    reads = [(path, name) for path in programs for name in re.findall(r"[\w-]+\.sql(?=[\"'])", path.read_text())]
+    assert reads
+    for path, name in reads:
+        installed = program(path.parts[-3], path.name)
+        assert f"\n{path.with_name(name).read_text()}" in strings(ast.parse(installed))
+        assert name not in installed

@@ -6,12 +6,18 @@ import re
 import shlex
 from functools import cache
 from pathlib import Path
+from string import Template
 
 
 def shell_script(package: str, name: str, /, **variables: str | int) -> str:
     """`PACKAGE/scripts/NAME.sh` with these variables, in a subshell: it is one command wherever it is used."""
     assignments = "".join(f"{variable}={shlex.quote(str(value))}\n" for variable, value in variables.items())
     return f"(\n{assignments}{_read(package, f'{name}.sh')})"
+
+
+def shell_lines(package: str, name: str, /, **constants: str) -> str:
+    """As part of a script whose shell must get no new variables: these are written in, and need no quoting."""
+    return Template(_read(package, f"{name}.sh")).safe_substitute(constants)
 
 
 def sql_script(package: str, name: str) -> str:

@@ -1,8 +1,9 @@
-"""Programs that run on servers: files in a component's `programs/`, installed byte for byte, and their settings."""
+"""Programs that run on servers: files in a component's `programs/`, and their settings."""
 
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from collections.abc import Iterable
 from functools import cache
@@ -12,11 +13,17 @@ from typing import Any
 from colonnade.components.shared.managed import MANAGED
 from colonnade.model.resources import File
 
+READS_SQL = re.compile(r'Path\(__file__\)\.with_name\("([\w-]+\.sql)"\)\.read_text\(\)')
+
 
 @cache
 def program(component: str, name: str) -> str:
-    """The text of `components/COMPONENT/programs/NAME`."""
-    return (Path(__file__).parent.parent / component / "programs" / name).read_text()
+    """The text of `components/COMPONENT/programs/NAME`, with the SQL that it reads from beside it.
+
+    A server gets one file, so a program that starts during an apply never has the SQL of another version.
+    """
+    path = Path(__file__).parent.parent / component / "programs" / name
+    return READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
 
 
 def shell_programs(component: str, folder: str, *names: str, **settings: str | int) -> Iterable[File]:

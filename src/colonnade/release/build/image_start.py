@@ -10,6 +10,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from colonnade.model.container_image import BUSYBOX, ENTER, SHELL
+from colonnade.model.scripts import shell_lines
 from colonnade.release.build.archive import Member
 from colonnade.release.build.image_tree import ImageTree
 
@@ -20,33 +21,8 @@ INITIAL = "/.colonnade/writable"
 WRITABLE = "/var/tmp/writable"  # noqa: S108 - each unit has its own /var/tmp
 """What the program changes. The release has links to there, and the initial content in INITIAL."""
 
-ENTER_TEXT = f"""\
-if [ -d {INITIAL} ]; then
-    {BUSYBOX} rm -rf {WRITABLE} && {BUSYBOX} cp -RP {INITIAL} {WRITABLE} || exit 1
-fi
-"""
-# journald's socket cannot be opened as /dev/stdout, a pipe can. It has no name any more once both ends are open. If the
-# program crashes, systemd may end cat before the last line: so other programs keep the socket.
-PIPE_TEXT = f"""\
-if [ -S /proc/self/fd/1 ]; then
-    {BUSYBOX} mkfifo "$HOME/.output" && ({BUSYBOX} cat <"$HOME/.output" &)
-    exec >"$HOME/.output" 2>&1
-    {BUSYBOX} rm "$HOME/.output"
-fi
-"""
-RELEASE_TEXT = """\
 # For the next deploy to read.
-echo "$COLONNADE_RELEASE" >"$HOME/.release"
-"""
-# For busybox. The shell stays, and turns systemd's SIGTERM into the signal. A pipe brings it the program's PID and exit
-# status: after `&` the program would ignore SIGINT and SIGQUIT.
-STOP_TEXT = """\
-exec 3<&0 4>&1
-exec < <( (read -r program rest </proc/self/stat; echo $program; exec "$@" <&3 >&4 3<&- 4>&-); echo $? )
-read -r program
-trap 'kill -{signal} $program; read -r status; exit 0' TERM
-read -r status
-exit ${{status:-1}}"""
+RELEASE_TEXT = 'echo "$COLONNADE_RELEASE" >"$HOME/.release"\n'
 OUTPUT = re.compile(rb"/dev/std(?:out|err)\b|/proc/self/fd/[12]\b")
 SETTINGS = ("etc/", "usr/local/etc/", "usr/local/bin/")
 """Where images have settings and entry points, besides the root folder."""
@@ -87,13 +63,13 @@ class ImageConfig:
 
     def run_script(self, tree: ImageTree) -> str:
         """Through the ENTRYPOINT; CMD where there are no arguments."""
-        output = PIPE_TEXT if self.opens_output(tree) else ""
+        output = _lines("pipe-output") if self.opens_output(tree) else ""
         default = f"[ $# -gt 0 ] || set -- {shlex.join(self.command)}\n" if self.command else ""
         start = shlex.join((ENTER, *self.entrypoint))
         if not self.stop_signal:
             return f'#!{SHELL}\n{default}{RELEASE_TEXT}{output}exec {start} "$@"\n'
         # Other programs get SIGTERM: a queue's worker would ignore Apache's SIGWINCH.
-        stopper = (BUSYBOX, "sh", "-c", STOP_TEXT.format(signal=self.stop_signal), "stop-signal")
+        stopper = (BUSYBOX, "sh", "-c", _lines("stop-signal", SIGNAL=self.stop_signal), "stop-signal")
         own = f"[ $# -gt 0 ] || exec {shlex.join((*stopper, ENTER, *self.entrypoint, *self.command))}\n"
         return f'#!{SHELL}\n{RELEASE_TEXT}{output}{own}exec {start} "$@"\n'
 
@@ -112,7 +88,8 @@ class ImageConfig:
         odd = [f"{name}={value}" for name, value in self.env if not VARIABLE.fullmatch(name)]
         start = f"exec {BUSYBOX} env {shlex.join(odd)}" if odd else "exec"
         exports = "".join(f"{line}\n" for line in self._exports())
-        return f'#!{SHELL}\n{exports}{ENTER_TEXT}cd {shlex.quote(self.folder)} || exit 1\n{start} "$@"\n'
+        copy = _lines("copy-writable", INITIAL=INITIAL, WRITABLE=WRITABLE)
+        return f'#!{SHELL}\n{exports}{copy}cd {shlex.quote(self.folder)} || exit 1\n{start} "$@"\n'
 
     def _exports(self) -> Iterator[str]:
         variables = {"PATH": PATH, **dict(self.env)}
@@ -121,6 +98,10 @@ class ImageConfig:
                 yield f"export PATH={shlex.quote(value)}"
             elif VARIABLE.fullmatch(name):
                 yield f'[ -n "${{{name}+x}}" ] || export {name}={shlex.quote(value)}'
+
+
+def _lines(name: str, **constants: str) -> str:
+    return shell_lines("release/build", name, BUSYBOX=BUSYBOX, **constants)
 
 
 def small_text(member: Member) -> bytes:

@@ -12,6 +12,7 @@ import json
 import sys
 import time
 from contextlib import closing
+from pathlib import Path
 from typing import Any
 
 POLL_SECONDS = 0.2
@@ -20,26 +21,9 @@ PATIENCE = 1.5
 # Ordinary transactions release their locks sooner.
 SHORT = 0.5
 
-WAITS = """
-SELECT a.pid, a.query, a.xact_start < a.query_start AS is_in_block,
-    extract(epoch FROM clock_timestamp() - l.waitstart)::float AS waited,
-    (SELECT max(extract(epoch FROM clock_timestamp() - w.waitstart))::float FROM pg_locks w
-        WHERE NOT w.granted AND w.mode <> 'ShareUpdateExclusiveLock' AND w.locktype NOT IN ('advisory', 'virtualxid')
-        AND a.pid = ANY (pg_blocking_pids(w.pid))) AS others_waited,
-    EXISTS (SELECT FROM pg_locks h WHERE h.pid = a.pid AND h.granted AND h.locktype = 'relation'
-        AND h.mode = 'AccessExclusiveLock') AS blocks_replicas,
-    (SELECT json_agg(json_build_object('pid', b.pid, 'user', coalesce(b.usename::text, b.backend_type),
-            'state', b.state, 'since', extract(epoch FROM coalesce(b.xact_start, b.backend_start)),
-            'statement', left(b.query, 200)) ORDER BY b.xact_start)
-        FROM pg_stat_activity b WHERE b.pid = ANY (pg_blocking_pids(a.pid))) AS blockers
-FROM pg_stat_activity a JOIN pg_locks l ON l.pid = a.pid AND NOT l.granted
-WHERE a.pid = ANY (%s) AND l.waitstart IS NOT NULL
-"""
+WAITS = Path(__file__).with_name("lock-waits.sql").read_text()
 # Without pg_locks, which briefly stops all who take a lock.
-WAITING = """
-SELECT pid FROM pg_stat_activity JOIN pg_stat_ssl USING (pid)
-WHERE usename = %s AND client_dn LIKE '%%CN=migrations@%%' AND wait_event_type = 'Lock'
-"""
+WAITING = Path(__file__).with_name("waiting-migrations.sql").read_text()
 
 
 def holds_others_up(wait: dict[str, Any]) -> bool:
@@ -69,9 +53,9 @@ def cancel(cursor: Any, wait: dict[str, Any]) -> None:
 def watch(cursor: Any, app: str) -> None:
     named: set[tuple[int, float]] = set()
     while True:
-        cursor.execute(WAITING, (app,))
+        cursor.execute(WAITING, {"app": app})
         if waiting := [row["pid"] for row in cursor.fetchall()]:
-            cursor.execute(WAITS, (waiting,))
+            cursor.execute(WAITS, {"pids": waiting})
         for wait in cursor.fetchall():
             blockers = {(blocker["pid"], blocker["since"]) for blocker in wait["blockers"] or ()}
             if holds_others_up(wait):

@@ -19,6 +19,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 # Seconds. Without a primary no server can claim the run. A failover takes at most half a minute, so this is an outage.
 DATABASE_TIMEOUT = 900
@@ -30,32 +31,14 @@ SPANS = (90, 3600, 86400, 32 * 86400, 367 * 86400, 5 * 366 * 86400)
 # Exit status of a run by hand while another run is active (EX_TEMPFAIL).
 ALREADY_RUNS = 75
 
-SCHEMA = """
-CREATE SCHEMA IF NOT EXISTS colonnade;
-CREATE TABLE IF NOT EXISTS colonnade.runs (
-    job text NOT NULL, point timestamptz NOT NULL, server text NOT NULL, token text NOT NULL,
-    began timestamptz NOT NULL DEFAULT now(), alive timestamptz NOT NULL DEFAULT now(),
-    ended timestamptz, status integer, PRIMARY KEY (job, point))
-"""
+SCHEMA = Path(__file__).with_name("create-runs.sql").read_text()
 # `colonnade db copy` makes this table, and `colonnade db start-jobs` drops it.
 IS_OFF = "SELECT to_regclass('colonnade.jobs_off') IS NOT NULL"
 # One server at a time.
 LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
-CLAIM = """
-INSERT INTO colonnade.runs (job, point, server, token)
-SELECT %(job)s, to_timestamp(%(point)s), %(server)s, %(token)s
-WHERE NOT EXISTS (SELECT FROM colonnade.runs WHERE job = %(job)s AND point >= to_timestamp(%(point)s))
-AND NOT EXISTS (SELECT FROM colonnade.runs WHERE job = %(job)s AND ended IS NULL
-                AND alive > now() - make_interval(secs => %(silence)s))
-"""
-LATEST = """
-SELECT token, server, ended IS NULL, to_char(point AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS') FROM colonnade.runs
-WHERE job = %(job)s ORDER BY point DESC LIMIT 1
-"""
-DELETE_OLD = """
-DELETE FROM colonnade.runs WHERE job = %(job)s
-AND point < (SELECT point FROM colonnade.runs WHERE job = %(job)s ORDER BY point DESC LIMIT 1 OFFSET 99)
-"""
+CLAIM = Path(__file__).with_name("claim-run.sql").read_text()
+LATEST = Path(__file__).with_name("latest-run.sql").read_text()
+DELETE_OLD = Path(__file__).with_name("delete-old-runs.sql").read_text()
 ALIVE = "UPDATE colonnade.runs SET alive = now() WHERE token = %(token)s"
 ENDED = "UPDATE colonnade.runs SET alive = now(), ended = now(), status = %(status)s WHERE token = %(token)s"
 

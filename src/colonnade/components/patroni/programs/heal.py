@@ -19,6 +19,7 @@ import subprocess
 import time
 from binascii import a2b_base64, b2a_base64
 from contextlib import suppress
+from pathlib import Path
 
 SETTINGS = f"{__file__}.json"
 # Seconds between two checks.
@@ -33,9 +34,7 @@ COPYING = ("stopping", "stopped", "creating replica")
 FAILED = ("crashed", "start failed", "restart failed")
 WITHOUT_REPLICA = "colonnade_without_replica"
 # One statement: a replica connects to its slot again after 100 ms.
-DROP_LOST_SLOTS = """SELECT slot_name, pg_terminate_backend(active_pid), pg_sleep(0.05),
-pg_drop_replication_slot(slot_name) FROM pg_replication_slots
-WHERE slot_type = 'physical' AND invalidation_reason IS NOT NULL"""
+DROP_LOST_SLOTS = Path(__file__).with_name("drop-lost-slots.sql").read_text()
 # A copy that is being made streams WAL too, under another name.
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
 

@@ -17,10 +17,7 @@ from pathlib import Path
 HOUR, WEEK = 3600, 7 * 86400
 MOST = 100
 # An entry that was reset or evicted begins anew, with another stats_since.
-COUNTERS = """SELECT coalesce(json_object_agg(concat_ws(' ', dbid, userid, queryid, stats_since),
-    json_build_array(calls, round(total_exec_time), datname, left(query, 1000))), '{{}}')
-FROM pg_stat_statements({with_texts}) JOIN pg_database ON pg_database.oid = dbid
-WHERE toplevel AND userid = datdba AND datname <> 'postgres'"""
+COUNTERS = Path(__file__).with_name("counters.sql").read_text()
 
 
 def main(folder: str, since: str = "") -> None:
@@ -40,8 +37,8 @@ def main(folder: str, since: str = "") -> None:
 
 
 def read_counters(*, with_texts: bool) -> dict[str, list]:
-    command = ["psql", "-AtqX", "-d", "postgres", "-c", COUNTERS.format(with_texts=with_texts)]
-    done = subprocess.run(command, stdout=subprocess.PIPE)
+    command = ["psql", "-AtqX", "-d", "postgres", "-v", "ON_ERROR_STOP=1", "-v", f"with_texts={with_texts}"]
+    done = subprocess.run(command, input=COUNTERS.encode(), stdout=subprocess.PIPE)
     if done.returncode:
         sys.exit(done.returncode)
     return dict(json.loads(done.stdout))
