@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 import pytest
 
 from colonnade.apply import execute, steps
+from colonnade.apply.decommission import execute as decommission
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.decommission.plan import plan_removals, stopped_apps
 from colonnade.apply.drain import out_of_service
@@ -142,6 +143,18 @@ def test_a_removal_closes_open_connections_before_the_workers_stop(servers):
     target, removal = removal_of("app2")
     asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress)._remove(removal))
     assert servers.events == ["may it stop?", "drain", "may it stop?", "close", "idle?", "closed?", "steps"]
+
+
+def test_a_removed_server_is_undrained_once_the_others_have_forgotten_it(servers, monkeypatch):
+    """A new server may get its name."""
+    target, removal = removal_of("db3")
+    actual = read(machines(DESIGN))
+    monkeypatch.setattr(decommission, "read", servers.noting("read", (actual, {})))
+    monkeypatch.setattr(decommission, "undrain_servers", servers.noting("undrain"))
+    monkeypatch.setattr(Decommission, "_execute", servers.noting("apply", {}))
+    monkeypatch.setattr(Decommission, "_remove", servers.noting("remove"))
+    assert asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress).run(actual)) == {}
+    assert servers.events == ["apply", "remove", "read", "apply", "undrain", "steps", "apply"]
 
 
 def test_a_resumed_removal_restarts_no_worker():

@@ -176,6 +176,14 @@ def test_back_leaves_others_out(shell: Shell, backend: Backend) -> None:
     assert len(Path(backend.file).read_text().splitlines()) == 2
 
 
+def test_leases_that_end_together_undrain_their_own_servers_and_no_other(shell: Shell, backend: Backend) -> None:
+    """A daemon-reload starts their timers anew, all at once."""
+    others = [replace(backend, members=(Member(f"app{n}-1", 8001, 100, tls=True),)) for n in range(2, 14)]
+    assert shell(" && ".join(each.drain for each in (backend, *others))) == 0
+    shell("".join(f"{other.undrain} &\n" for other in others) + "wait")
+    assert re.findall(r"app\d+-\d", Path(backend.file).read_text()) == ["app1-1", "app1-2"]
+
+
 def test_one_that_does_not_run_finds_it_in_the_file(shell: Shell, backend: Backend, tmp_path: Path) -> None:
     (tmp_path / "code").write_text("1")
     assert shell(backend.drain) == 0

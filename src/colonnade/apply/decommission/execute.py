@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from colonnade.apply.decommission.plan import Removal, plan_additions, stopped_apps
+from colonnade.apply.drain.execute import undrain_servers
 from colonnade.apply.drain.out_of_service import LEASE_SECONDS, OutOfService
 from colonnade.apply.execute import Execution
 from colonnade.apply.members import MEMBERS_STEP
@@ -43,6 +44,8 @@ class Decommission:
         if failures := await self._execute(self.target, updates):
             return failures
         for removal in self.removals:
+            # Nothing sends it work any more. Until the lease ends, a new server of that name would get none either.
+            await undrain_servers(self.fleet, removal.drains)
             await apply_changes(self.transition.layout.site, self.fleet, removal.deletions, self.progress)
         return await self._execute(self.target, members)
 
