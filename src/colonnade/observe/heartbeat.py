@@ -88,15 +88,15 @@ class LiveServer:
                 try:
                     async with connect(self.server, access) as remote:
                         failures = 0
-                        await self._listen(remote)
+                        await self._listen(remote, PROBE_SECONDS * access.patience)
                 except UserError as error:
                     self.problem = error.problem
             self._remote, self._agent, self._probing = None, None, False
             await asyncio.sleep(PAUSES[min(failures, len(PAUSES) - 1)])
             failures += 1
 
-    async def _listen(self, remote: Remote) -> None:
-        request = {"commands": [p.command for p in self.probes], "sockets": self.sockets, "timeout": PROBE_SECONDS}
+    async def _listen(self, remote: Remote, probe_seconds: float) -> None:
+        request = {"commands": [p.command for p in self.probes], "sockets": self.sockets, "timeout": probe_seconds}
         async with open_agent(remote, "watch", **request) as agent:
             try:
                 while line := await asyncio.wait_for(agent.line(), RECONNECT_SECONDS):
