@@ -520,7 +520,9 @@ groups:
 
         - Bring back one other server, or the network between them. The addresses return within 2 s.
 
-        - If that takes long and the site may serve without database writes, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
         on the last server. The next `colonnade apply` reverts this.
 
         - Meanwhile, point the DNS records to the other virtual address only.'
@@ -551,7 +553,9 @@ groups:
 
         - Bring back one other server, or the network between them. The addresses return within 2 s.
 
-        - If that takes long and the site may serve without database writes, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
         on the last server. The next `colonnade apply` reverts this.
 
         - Meanwhile, point the DNS records to the other virtual address only.'
@@ -739,7 +743,8 @@ groups:
 
         - Is its disk or processor slower than the primary''s?
 
-        - Does a long query delay it? `SELECT pid, now() - xact_start, query FROM pg_stat_activity ORDER BY 2 DESC LIMIT 5;`
+        - Does a long query delay it? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start, query
+        FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
 
         Do:
 
@@ -855,8 +860,15 @@ groups:
       summary: the disk of {{ $labels.server }} is slow for etcd
       description: One write in a hundred takes more than {{ $value | humanizeDuration }}; leaders change for no reason.
       runbook_url: docs/runbooks/EtcdDiskSlow.md
-      steps: "Look at:\n- What else writes to that disk? Run `iotop -o`, or look at the graph of disk use.\nDo:\n- Move the
-        other program to another disk.\n- Or give etcd its own servers: `etcd = { \u2026 }` in `[servers]`."
+      steps: 'Look at:
+
+        - What else writes to that disk? Run `apt-get install iotop`, then `iotop -o`.
+
+        Do:
+
+        - Move the other program to another disk.
+
+        - Or give etcd its own servers in `[servers.etcd]`.'
   - alert: EtcdFull
     expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
     for: 4m
@@ -889,8 +901,6 @@ groups:
       steps: 'Look at:
 
         - What grows? Run `du -xh --max-depth=3 /var | sort -h | tail` now and in ten minutes.
-
-        - Does the graph show one large file or a steady increase?
 
         Do:
 
@@ -947,7 +957,8 @@ groups:
 
         - Compare `cat /proc/sys/net/netfilter/nf_conntrack_count /proc/sys/net/netfilter/nf_conntrack_max`.
 
-        - Which clients have most connections? `ss -tan | awk ''{print $5}'' | sort | uniq -c | sort -n | tail`
+        - Which clients have most connections? `ss -Htn | awk ''{print $5}'' | sed ''s/:[0-9]*$//'' | sort | uniq -c | sort
+        -n | tail`
 
         Do:
 
@@ -986,7 +997,7 @@ groups:
       steps: 'Look at:
 
         - Which clients have most connections? `echo ''show table per_address'' | socat stdio /run/haproxy/admin.sock | sort
-        -t= -k4 -n | tail`
+        -t= -k6 -n | tail`
 
         - Which packets does the firewall drop? `nft list chain inet colonnade limit_80`
 
@@ -1140,7 +1151,7 @@ groups:
 
         - Has the database grown? `colonnade backup list` shows the sizes.
 
-        - Was the server busy during the test? Look at its graphs for that night.
+        - Was the server busy during the test? Repeat it: `colonnade backup verify`.
 
         Do:
 
