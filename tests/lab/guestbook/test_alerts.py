@@ -1,6 +1,6 @@
 """Each alert is made to fire by the fault it is for, as the monitor sees it, and is over once the fault is undone.
 
-What cannot be made to fire, and why, is in docs/monitoring.md.
+The other alerts are tested with promtool, in tests/rules.
 """
 
 from __future__ import annotations
