@@ -56,7 +56,7 @@ def patterns(node: object) -> Iterator[str]:
         (
             "balance.algorithm",
             [
-                "  how the balancers choose a web server",
+                "  how the load balancers choose a web server",
                 '  type     one of "roundrobin", "leastconn", "random", "source", "uri", "first"',
                 '  default  "roundrobin"',
             ],

@@ -28,7 +28,7 @@ from colonnade.spec.secrets.store import doubtful_certificates
 from colonnade.spec.sqlite_files import local_database_note
 
 ConnectOption = Annotated[bool, typer.Option("--connect", help="also check whether the servers are ready, over SSH")]
-LiveOption = Annotated[bool, typer.Option("--live", help="also check whether the running site is ready for users")]
+LiveOption = Annotated[bool, typer.Option("--live", help="also check whether the running site is ready for visitors")]
 
 
 def check(

@@ -35,7 +35,7 @@ def build(verbs: dict[str, str], *, list_only: bool = False) -> typer.Typer:
     app = typer.Typer(
         name="colonnade",
         cls=CommandList,
-        help="High availability for a web application on a few plain Debian servers, from one file.",
+        help="High availability for a web app on a few plain Debian servers, from one file.",
         epilog="Begin with `colonnade init`. `colonnade COMMAND --help` has the options of a command.",
         no_args_is_help=True,
         add_completion=len(verbs) > 1,
@@ -66,7 +66,7 @@ def _version(show_version: bool) -> None:
 def _before(
     _: Annotated[bool, typer.Option("--version", help="Print the version.", is_eager=True, callback=_version)] = False,
 ) -> None:
-    """High availability for a web application on a few plain Debian servers, from one file."""
+    """High availability for a web app on a few plain Debian servers, from one file."""
 
 
 def main() -> None:

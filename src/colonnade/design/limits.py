@@ -29,8 +29,8 @@ def limits(layout: Layout, server: Server) -> Iterator[Row]:
         yield _count("open files of each proxy", sizing.open_files(layout, server))
     if server.has(Role.LB):
         files = sizing.balancer_files(layout)
-        reason = f"2/5 of the smallest balancer's {files:,} open files"
-        yield _count("visitors' connections", Derived(int(files * sizing.VISITORS), reason))
+        reason = f"2/5 of the smallest load balancer's {files:,} open files"
+        yield _count("client connections", Derived(int(files * sizing.VISITORS), reason))
     if server.has(Role.WEB):
         yield _count("nginx worker_processes", Derived(layout.size(server).cpus, "one for each core"))
         yield _count("nginx worker_connections", sizing.nginx_connections(layout, server))

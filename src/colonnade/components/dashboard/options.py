@@ -20,7 +20,7 @@ class DashboardOptions(Table):
         pattern=HOST,
         max_length=253,
         examples=["status.example.com"],
-        description="host name of the dashboard, served by the monitors behind the balancers; nowhere when not set",
+        description="host name at which the monitors serve the dashboard; nowhere when not set",
     )
     users: dict[User, SecretName] = Field(
         default_factory=dict,

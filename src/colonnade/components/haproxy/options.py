@@ -13,13 +13,13 @@ Algorithm = Literal["roundrobin", "leastconn", "random", "source", "uri", "first
 
 
 class HaproxyOptions(Table):
-    algorithm: Algorithm = Field("roundrobin", description="how the balancers choose a web server")
-    sticky: bool = Field(False, description="keep a visitor on one web server, by a cookie")
+    algorithm: Algorithm = Field("roundrobin", description="how the load balancers choose a web server")
+    sticky: bool = Field(False, description="keep a client on one web server, by a cookie")
     rate: int = Field(1000, ge=0, description="requests from one address in 10 s before it gets 429; 0: no limit")
     connections: int = Field(
         1000, ge=0, description="open connections from one address before it gets 429; 0: no limit"
     )
-    trusted: tuple[Network, ...] = Field((), description="networks of visitors that the limits do not count")
+    trusted: tuple[Network, ...] = Field((), description="networks of clients that the limits do not count")
     front: tuple[Network, ...] = Field(
         (), description="networks of a load balancer or CDN in front, which alone may open ports 80 and 443"
     )
@@ -27,5 +27,5 @@ class HaproxyOptions(Table):
         None,
         pattern=r"^[A-Za-z][A-Za-z0-9-]*$",
         examples=["proxy"],
-        description="how `front` names the visitor: `proxy` (the PROXY protocol), or a header like `X-Forwarded-For`",
+        description="how `front` names the client: `proxy` (the PROXY protocol), or a header like `X-Forwarded-For`",
     )

@@ -1,4 +1,4 @@
-"""`[firewall]`: what servers and applications may reach outside the site."""
+"""`[firewall]`: what servers and apps may reach outside the site."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ class NftablesOptions(Table):
     )
     nat: bool = Field(
         default=False,
-        description="servers without a public address reach the internet through the balancers, at the ports above",
+        description="servers without a public address reach the internet through a load balancer, at the ports above",
     )
     routed: bool = Field(
         default=False,
-        description="a router connects the public network of the balancers with the private one of the web servers",
+        description="a router connects the load balancers' public network with the web servers' private one",
     )
     hosts: tuple[Network, ...] | None = Field(
         default=None,
         examples=[["198.51.100.7", "203.0.113.0/24"]],
-        description="addresses and networks outside the site that applications may reach, at the ports above; "
+        description="addresses and networks outside the site that apps may reach, at the ports above; "
         "all but the cloud's metadata service when not set",
     )

@@ -1,4 +1,4 @@
-"""`[certificates]`: who signs what visitors see."""
+"""`[certificates]`: who signs the certificates that clients get."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An application's database and cache in a spec."""
+"""An app's database and cache in a spec."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from colonnade.spec.tables.values import EVENTS, EXTENSION, LOCALE
 
 
 class CacheTable(Table):
-    """Where the application's Valkey differs from `[cache]`."""
+    """Where the app's Valkey differs from `[cache]`."""
 
     max_memory: str | None = Field(
         default=None, pattern=MEMORY, examples=["256mb"], description="an equal share of the site's when not set"
@@ -21,7 +21,7 @@ class CacheTable(Table):
         default=None, description="what is dropped when memory is full; as in [cache] when not set"
     )
     queue: bool = Field(
-        default=False, description="it keeps jobs there: no key is ever dropped, and writes fail when memory is full"
+        default=False, description="it keeps tasks there: no key is ever dropped, and writes fail when memory is full"
     )
     notifications: str | None = Field(
         default=None,
@@ -32,7 +32,7 @@ class CacheTable(Table):
 
 
 class DatabaseTable(Table):
-    """The application's database in PostgreSQL."""
+    """The app's database in PostgreSQL."""
 
     pool: Literal["session", "transaction"] = Field(
         default="transaction",

@@ -1,4 +1,4 @@
-"""An application in a spec, what runs beside it, and what a drill asks it for."""
+"""An app in a spec, what runs beside it, and what a drill asks it for."""
 
 from __future__ import annotations
 
@@ -79,14 +79,12 @@ class JobTable(Table):
 class UploadsTable(Table):
     """A folder for files that visitors upload: its path in quotes, or a table."""
 
-    path: str = Field(
-        pattern=IMAGE_PATH, examples=["media"], description="folder of the application, on all app servers"
-    )
+    path: str = Field(pattern=IMAGE_PATH, examples=["media"], description="folder of the app, on all app servers")
     url: str | None = Field(
         default=None,
         pattern=URL_FOLDER,
         examples=["/media/"],
-        description="where nginx serves the files to everybody; when not set the application decides who gets which",
+        description="where nginx serves the files to everybody; when not set the app decides who gets which",
     )
     size: str = Field(
         default="10GB",
@@ -142,18 +140,18 @@ ProcessEntry = Annotated[ProcessTable, BeforeValidator(command_or_table, json_sc
 
 
 class AppTable(Table):
-    """One application. Exactly one of asgi, wsgi and command starts it, or an image does."""
+    """One app. Exactly one of asgi, wsgi and command starts it, or an image does."""
 
-    path: Line = Field(examples=["."], description="folder of the application, relative to the spec")
-    asgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.main:app"], description="ASGI application")
-    wsgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.wsgi:app"], description="WSGI application")
+    path: Line = Field(examples=["."], description="folder of the app, relative to the spec")
+    asgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.main:app"], description="ASGI app")
+    wsgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.wsgi:app"], description="WSGI app")
     command: Line | None = Field(
         default=None, description="any command that serves HTTP on $PORT; in an image it replaces CMD"
     )
     dockerfile: Line | None = Field(
         default=None,
         examples=["Dockerfile"],
-        description="podman or docker builds it on this computer, and the application runs in its files",
+        description="podman or docker builds it on this computer, and the app runs in its files",
     )
     image: Line | None = Field(
         default=None,
@@ -220,12 +218,12 @@ class AppTable(Table):
     ) = Field(
         default=None,
         examples=["/metrics"],
-        description="path with Prometheus metrics, which monitors scrape from each worker; visitors get 403 there",
+        description="path with Prometheus metrics, which monitors scrape from each worker; clients get 403 there",
     )
     warm: Annotated[tuple[Page, ...], BeforeValidator(one_or_more, json_schema_input_type=str | list[str])] = Field(
         default=(),
         examples=["/", "/search?q=a"],
-        description="warm-up pages, requested from each new instance before it gets traffic; its prefix when not set",
+        description="warm-up pages, requested from each new worker before it gets traffic; its prefix when not set",
     )
     migrate: Line | None = Field(default=None, description="command that runs once for each release, before it serves")
     maintenance: str | None = Field(
@@ -251,7 +249,7 @@ class AppTable(Table):
         description="memory limit of each worker, process, job and command; 80 % of the server when not set",
     )
     drain: int = Field(
-        default=30, ge=1, le=600, description="seconds a stopping instance has to finish in-flight requests"
+        default=30, ge=1, le=600, description="seconds a stopping worker has to finish in-flight requests"
     )
     start: int = Field(default=30, ge=1, le=600, description="seconds until the first healthy answer of a release")
     canary: int = Field(

@@ -15,7 +15,7 @@ class ServerTable(Table):
 
     address: Address | None = Field(default=None, description="IP address by which the other servers reach it")
     public: Addresses | None = Field(
-        default=None, description="addresses by which visitors and the operator reach it, where that is not `address`"
+        default=None, description="addresses by which clients and the operator reach it, where that is not `address`"
     )
     ssh: Line | None = Field(default=None, description="host name or alias for ssh; an address when not set")
     zone: Line | None = Field(
@@ -46,7 +46,7 @@ class ServersTable(Table):
     )
     lb: RoleTable | None = Field(default=None, description="load balancers: HAProxy, keepalived, the virtual addresses")
     web: RoleTable | None = Field(default=None, description="web servers: nginx, static files")
-    app: RoleTable | None = Field(default=None, description="the applications, PgBouncer")
+    app: RoleTable | None = Field(default=None, description="the apps, PgBouncer")
     db: RoleTable | None = Field(default=None, description="PostgreSQL under Patroni")
     etcd: RoleTable | None = Field(
         default=None, description="leader election for the database; three of the db servers when left out"

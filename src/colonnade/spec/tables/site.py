@@ -23,7 +23,7 @@ class SshTable(Table):
     key: Line | None = Field(default=None, description="private key file, relative to the spec")
     known_hosts: Line | None = Field(default=None, description="file of host keys, relative to the spec")
     via: Literal["lb"] | None = Field(
-        default=None, description="reach servers with a private address alone through a balancer, any that answers"
+        default=None, description="reach servers with a private address alone through a load balancer, any that answers"
     )
     allow: Annotated[tuple[Network, ...], Field(min_length=1)] | None = Field(
         default=None, description="networks that may open SSH; everybody when not set"
@@ -56,7 +56,7 @@ class SecretTable(Table):
 
 
 class SpecTable(Table):
-    """A site: its name, its servers, its applications."""
+    """A site: its name, its servers, its apps."""
 
     name: str = Field(
         pattern=NAME,
@@ -72,8 +72,8 @@ class SpecTable(Table):
     vip: Addresses | None = Field(
         default=None,
         examples=["203.0.113.10"],
-        description="addresses that some balancer always holds: one for active-passive, more for active-active; "
-        "without any, DNS names every balancer",
+        description="addresses that a load balancer always holds: one for active-passive, more for active-active; "
+        "without any, DNS names every load balancer",
     )
     servers: ServersTable = Field(description="servers by role and name")
     ssh: SshTable = Field(default_factory=SshTable, description="how the operator logs in, and who may")
@@ -82,10 +82,10 @@ class SpecTable(Table):
     )
     lab: LabTable = Field(default_factory=LabTable, description="machines of the lab")
     apps: Annotated[dict[Annotated[str, Field(pattern=APP_NAME)], AppTable], Field(min_length=1)] = Field(
-        description="applications by name"
+        description="apps by name"
     )
     redirects: dict[str, RedirectEntry] = Field(
-        default_factory=dict, description="where the load balancers send visitors, by the old host name or path"
+        default_factory=dict, description="where the load balancers send clients, by the old host name or path"
     )
     access: dict[Annotated[str, Field(pattern=NAME)], AccessTable] = Field(
         default_factory=dict, description="passwords and lists of addresses for hosts or paths, by name"

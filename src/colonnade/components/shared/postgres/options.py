@@ -20,7 +20,7 @@ UNCONFIRMED_COMMITS = ("local", "off", "false", "no", "0")
 class PatroniOptions(Table):
     durability: Durability = Field(
         default="quorum",
-        description="none: a commit may be lost with its primary; sync: one named standby has it; quorum: any one",
+        description="none: a commit may be lost with its primary; sync: one named replica has it; quorum: any one",
     )
     fast_failover: bool | None = Field(
         default=None,
