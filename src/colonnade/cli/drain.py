@@ -11,8 +11,10 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import open_session
 from colonnade.operations import drain as operation
 
-NameArgument = Annotated[str, typer.Argument(help="The server's name in the spec.", show_default=False)]
-WithinOption = Annotated[int, typer.Option("--within", min=0, help="seconds to wait for requests in flight")]
+NameArgument = Annotated[str, typer.Argument(metavar="SERVER", show_default=False)]
+WithinOption = Annotated[
+    int, typer.Option("--within", metavar="SECONDS", min=0, help="how long to wait for in-flight requests")
+]
 
 
 def drain(

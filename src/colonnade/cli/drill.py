@@ -51,15 +51,18 @@ ProductionOption = Annotated[
 ]
 HoldOption = Annotated[
     float | None,
-    typer.Option("--hold", min=1, max=600, help="seconds until the fault is reverted; each drill's own when not set"),
+    typer.Option(
+        "--hold", metavar="SECONDS", min=1, max=600, help="how long the fault lasts; default: the drill's own"
+    ),
 ]
 BudgetOption = Annotated[
     float | None,
     typer.Option(
         "--error-budget",
+        metavar="PERCENT",
         min=0,
         max=100,
-        help=f"percent of requests that may fail within seconds before the drill ends; {USUAL:g} in production",
+        help=f"share of requests that may fail within seconds before the drill ends; {USUAL:g} in production",
     ),
 ]
 DataOption = Annotated[
@@ -67,7 +70,8 @@ DataOption = Annotated[
     typer.Option("--data", metavar="SIZE", help="in the lab: fill the database, like 2GB, and add a bulk writer"),
 ]
 ReportOption = Annotated[
-    Path | None, typer.Option("--report", help="folder for report.html and report.json; beside the spec when not set")
+    Path | None,
+    typer.Option("--report", metavar="FOLDER", help="for report.html and report.json; default: beside the spec"),
 ]
 
 app = typer.Typer(help="Inject faults under load, and check the outcome.", no_args_is_help=True)

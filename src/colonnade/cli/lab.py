@@ -29,7 +29,7 @@ from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers, lab_network
 from colonnade.spec.lab_site import INTERNET_CAS
 
-NameArgument = Annotated[str, typer.Argument(help="The server's name in the spec.", show_default=False)]
+NameArgument = Annotated[str, typer.Argument(metavar="SERVER", show_default=False)]
 
 BareOption = Annotated[
     bool, typer.Option("--bare", help="create servers with nothing but sshd and Python, and leave the rest to `apply`")

@@ -30,7 +30,9 @@ ServersOption = Annotated[list[str] | None, typer.Option("--on", metavar="SERVER
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only units of this role")]
 AppOption = Annotated[str | None, typer.Option("--app", metavar="NAME", help="only this app's processes")]
 UnitOption = Annotated[str | None, typer.Option("--unit", "-u", help="only this systemd unit; may contain *")]
-SinceOption = Annotated[str | None, typer.Option("--since", help="10min, 2h, 1d or a time, like 2026-11-26 06:30")]
+SinceOption = Annotated[
+    str | None, typer.Option("--since", metavar="TIME", help="10min, 2h, 1d or a time, like 2026-11-26 06:30")
+]
 LinesOption = Annotated[int | None, typer.Option("-n", "--lines", min=0, help="only the last lines")]
 FollowOption = Annotated[bool, typer.Option("--follow", help="print new lines until Ctrl-C")]
 RequestOption = Annotated[

@@ -22,7 +22,10 @@ ExceptOption = Annotated[
     list[str] | None, typer.Option("--except", metavar="ROLE|SERVER", help="without these servers; repeatable")
 ]
 WatchOption = Annotated[
-    int, typer.Option("--watch", min=0, help="seconds to watch the site after the first server of each tier")
+    int,
+    typer.Option(
+        "--watch", metavar="SECONDS", min=0, help="how long to watch the site after the first server of each tier"
+    ),
 ]
 
 

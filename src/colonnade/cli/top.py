@@ -25,7 +25,8 @@ REFRESH_SECONDS = 5
 HOME, NO_WRAP, WRAP, CLEAR_LINE, CLEAR_REST = "\x1b[H", "\x1b[?7l", "\x1b[?7h", "\x1b[2K", "\x1b[J"
 
 SinceOption = Annotated[
-    str | None, typer.Option("--since", help="look back once: 10min, 2h, 1d or a time, like 2026-11-26 06:30")
+    str | None,
+    typer.Option("--since", metavar="TIME", help="look back once: 10min, 2h, 1d or a time, like 2026-11-26 06:30"),
 ]
 
 
