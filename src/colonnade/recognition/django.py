@@ -91,7 +91,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     spatial = any("postgis" in text or "spatialite" in text for text in texts)
     if spatial:
         add_extension(app, "postgis", app.framework)
-    url = add_media(app, own, modules) if "MEDIA_ROOT" in values and not _stores_elsewhere(values) else None
+    url = None if _stores_elsewhere(values) else add_media(app, own, modules)
     text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
     if "node_modules" in texts:
         app.remarks.append(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterator
+from itertools import islice
 from pathlib import Path
 
 from colonnade.recognition.account import Risk
@@ -23,6 +24,7 @@ SUBDOMAINS = re.compile(r"\.(?!localhost|heroku|onrender|fly\.|vercel)[\w.-]*")
 """Django's `.example.com`. Providers' names, such as `.herokuapp.com`, have the same form."""
 GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
 SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
+UNSHARED = re.compile(r"\.(FileBasedCache|InMemoryChannelLayer|sessions\.backends\.file)$")
 
 
 class Settings:
@@ -48,6 +50,14 @@ class Settings:
 
 def add_media(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> str | None:
     """Returns MEDIA_URL. nginx serves the folder there only if the project leaves that to a web server."""
+    if "MEDIA_ROOT" not in settings.values:
+        for module in islice(filter(_has_file_field, modules), 1):
+            question = (
+                "a model has files, and the settings have no MEDIA_ROOT. Are they kept outside of the site? "
+                "If not, set it in colonnade_settings.py, and name that folder in uploads"
+            )
+            app.account.declare("volume", "MEDIA_ROOT", _source(settings, module)).ask(question, Risk.DATA_LOSS)
+        return None
     app.uploads = uploads_folder(settings.chain) or "media"
     app.account.declare("volume", "MEDIA_ROOT", settings.source("MEDIA_ROOT")).use("uploads")
     if "MEDIA_URL" not in settings.values:
@@ -85,10 +95,12 @@ def _has_route_below(module: Module, url: str) -> bool:
 
 def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
     """In an app with logins, a file may be a contract, and an image a private photo."""
-    fields = ("models.FileField", "models.ImageField")
-    has_documents = any(name_of(call.func).endswith(fields) for module in modules for call in module.calls)
     names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
-    return has_documents and any(LOGIN.fullmatch(name) for name in names)
+    return any(map(_has_file_field, modules)) and any(LOGIN.fullmatch(name) for name in names)
+
+
+def _has_file_field(module: Module) -> bool:
+    return any(name_of(call.func).endswith(("models.FileField", "models.ImageField")) for call in module.calls)
 
 
 def _guards_files(module: Module) -> bool:
@@ -113,6 +125,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = "it looks like an example. What is its value on the site?"
         elif name != "DATABASES" and isinstance(value, ast.Dict) and any(map(SQLITE_FILE.search, texts_in(value))):
             question = "it names a database in a file, which servers do not share. Can it use PostgreSQL or Valkey?"
+        elif name in ("CACHES", "CHANNEL_LAYERS", "SESSION_ENGINE") and any(map(UNSHARED.search, texts_in(value))):
+            question = "it keeps its data on one server, and the others miss each change. Can it use Valkey?"
         if question:
             entry = app.account.declare("setting", name, settings.source(name))
             entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)

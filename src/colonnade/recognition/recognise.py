@@ -30,6 +30,7 @@ from colonnade.recognition.python_needs import (
     ask_about_writes,
 )
 from colonnade.recognition.services import add_queue
+from colonnade.recognition.several_workers import ask_about_state
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
 from colonnade.recognition.spec_text import app_table
@@ -69,6 +70,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     list_unread(app, files)
     if app.image:
         ask_about_database(app, texts, root)
+    ask_about_state(app, root)
     ask_about_assumptions(app, root, texts)
     ask_about_variables(app, texts)
     ask_about_folders(app, texts)

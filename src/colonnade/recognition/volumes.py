@@ -15,6 +15,7 @@ ASSETS = re.compile(r"static(files)?|assets")
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
 UPLOADS = re.compile(r"upload|media|storage|attachment|photo|picture|image|document|files")
 DATABASE = re.compile(r"sqlite|\.db$|(^|/)(db|database)$")
+IN_FILE = "a database in a file loses changes on several servers. Does the app use DATABASE_URL instead"
 
 
 def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Collection[str] = ()) -> None:
@@ -78,5 +79,4 @@ def _add_scratch(app: FoundApp, entry: Entry) -> None:
 
 
 def ask_about_sqlite(entry: Entry) -> None:
-    question = "a database in a file loses changes on several servers. Does the app use DATABASE_URL instead?"
-    entry.ask(question, Risk.DATA_LOSS)
+    entry.ask(IN_FILE + (", and keep no other files there?" if entry.kind == "volume" else "?"), Risk.DATA_LOSS)
