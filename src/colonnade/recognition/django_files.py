@@ -12,7 +12,7 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.environment import PLACEHOLDER, open_mail_port
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.mounts import absolute
-from colonnade.recognition.site_values import LOCAL
+from colonnade.recognition.site_values import DEBUG, LOCAL
 from colonnade.recognition.sources import DEVELOPERS, Module, argument, name_of, text_of, texts_in
 from colonnade.recognition.uploads import uploads_folder
 from colonnade.recognition.variables import literal
@@ -112,6 +112,7 @@ def _guards_files(module: Module) -> bool:
 
 
 def review_settings(app: FoundApp, settings: Settings) -> None:
+    domains = {host.lstrip(".") for host in _allowed_hosts(settings) if "." in host.lstrip(".")}
     for name, value in settings.values.items():
         used = {node.id for node in ast.walk(value) if isinstance(node, ast.Name)} - {name}
         question = None
@@ -121,6 +122,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = f"it is computed from your {old[0]}, which the site replaces later. Is it right on the site?"
         elif LOCAL.search(text_of(value) or "") or (name == "CACHES" and _names_localhost(value)):
             question = "it names localhost. What is its value on the site?"
+        elif domains & {host := re.sub(r"^\w+://|/.*", "", text_of(value) or ""), host.partition(".")[2]}:
+            question = "it names a host of your ALLOWED_HOSTS, which the site replaces. Is it right on the site?"
         elif name.endswith("HOST") and PLACEHOLDER.search(text_of(value) or ""):
             question = "it looks like an example. What is its value on the site?"
         elif name != "DATABASES" and isinstance(value, ast.Dict) and any(map(SQLITE_FILE.search, texts_in(value))):
@@ -132,6 +135,7 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)
     if "EMAIL_PORT" in settings.values:
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
+    _review_debug(app, settings)
     _review_static_folders(app, settings)
     _review_static_root(app, settings)
     for module in settings.chain:
@@ -145,10 +149,14 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
 
 def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
     """The settings for the site allow one host name."""
-    hosts = texts_in(settings.values["ALLOWED_HOSTS"]) if "ALLOWED_HOSTS" in settings.values else ()
+    hosts = _allowed_hosts(settings)
     if any(map(SUBDOMAINS.fullmatch, hosts)) or ("*" in hosts and any(map(_reads_subdomain, modules))):
         question = "it has subdomains, and the site one name. Does the app need them? Allow them, and add them to host"
         app.account.declare("setting", "ALLOWED_HOSTS", settings.source("ALLOWED_HOSTS")).ask(question, Risk.FAILURE)
+
+
+def _allowed_hosts(settings: Settings) -> list[str]:
+    return list(texts_in(settings.values["ALLOWED_HOSTS"])) if "ALLOWED_HOSTS" in settings.values else []
 
 
 def _reads_subdomain(module: Module) -> bool:
@@ -161,8 +169,20 @@ def _source(settings: Settings, module: Module) -> str:
 
 
 def _is_off(settings: Settings) -> bool:
-    """DEBUG is off already, or comes from a variable that the spec turns off."""
-    return literal(settings.values.get("DEBUG")) != "True"
+    """DEBUG is off already, or comes from a variable that the spec turns off. Others may have to be set for that."""
+    value = settings.values.get("DEBUG")
+    if value is None or any(map(DEBUG.fullmatch, texts_in(value))):
+        return True
+    return not re.search(r"^True$|^not | is None\b| not in |!=", ast.unparse(value))
+
+
+def _review_debug(app: FoundApp, settings: Settings) -> None:
+    tests = (node.test for module in settings.chain for node in module.tree.body if isinstance(node, ast.If))
+    if not _is_off(settings) and any(re.search(r"\bDEBUG\b", ast.unparse(test)) for test in tests):
+        question = (
+            "it is on while your settings branch on it, and the site turns it off later. What turns it off there?"
+        )
+        app.account.declare("setting", "DEBUG", settings.source("DEBUG")).ask(question, Risk.FAILURE)
 
 
 def _names_localhost(value: ast.expr) -> bool:

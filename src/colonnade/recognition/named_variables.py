@@ -49,7 +49,9 @@ TOPICS = {
     r"(UR[LI]|DSN|HOST(NAME)?|PORT|USER\w*|PASS\w*|NAME|SSL\w*|CONNECTION)": (
         "Does the app need it to reach PostgreSQL or Valkey?"
     ),
-    r"SECRET|(KEY|SALT|PEPPER|PASSWORD|PASS)$": "A default may be public, or differ between workers. Is it a secret?",
+    r"SECRET|([A-Z]*KEY|SALT|PEPPER|PASSWORD|PASS)$": (
+        "A default may be public, or differ between workers. Is it a secret?"
+    ),
     r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
         'The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
     ),

@@ -113,6 +113,8 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
             ask_about_unused_start(app, project.root, "Dockerfile")
     if "dockerfile" in app.image and image_values(app, project.root).get("RAILS_ENV") != "production":
         project.suggest("variable", "env.RAILS_ENV", "production", file)
+    if "RAILS_SERVE_STATIC_FILES" in project.text(production := "config/environments/production.rb"):
+        project.suggest("variable", "env.RAILS_SERVE_STATIC_FILES", "true", production)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
     has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
     if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:

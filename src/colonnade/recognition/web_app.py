@@ -6,7 +6,7 @@ import ast
 import re
 import shlex
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 from posixpath import normpath
 
@@ -16,6 +16,7 @@ from colonnade.recognition.deployment_files import FOR_DEVELOPERS, deployment_fi
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
+from colonnade.recognition.mounts import MOUNTING, origin
 from colonnade.recognition.sources import Module, argument, name_of, text_of
 from colonnade.recognition.uploads import uploads_folder
 
@@ -63,7 +64,7 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
     if not entries:
         return None
-    entry = entries[0]
+    entry = _with_routes(entries[0], modules)
     kind = KINDS[entry.kind]
     app = FoundApp(entry.kind, _path(root, entry.module))
     web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
@@ -83,6 +84,19 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     if others:
         app.remarks.append(f"there are other applications, which may be meant: {', '.join(others[:3])}")
     return app
+
+
+def _with_routes(entry: Entry, modules: Iterable[Module]) -> Entry:
+    """A module outside of the application's package may import it, and only then add its routes."""
+    methods = {name_of(call.func).rpartition(".")[2] for call in entry.home.calls}
+    if methods & {*MOUNTING, "route"} or any(health.routes((entry.home,))):
+        return entry
+    package = f"{entry.module.name.partition('.')[0]}."
+    for module in (m for m in modules if m.folder == entry.module.folder and not f"{m.name}.".startswith(package)):
+        for name, _, method in (name_of(call.func).rpartition(".") for call in module.calls):
+            if method in MOUNTING and "." not in name and origin(module, name) == (entry.module.name, entry.name):
+                return replace(entry, module=module, name=name)
+    return entry
 
 
 def _importable(app: FoundApp, root: Path, entry: Entry, source: str) -> tuple[str, str]:
