@@ -12,6 +12,7 @@ from colonnade.recognition.compose_file import ComposeFile, Service
 from colonnade.recognition.dockerfile import add_health_check, add_ports, read_stages
 from colonnade.recognition.documents import as_command, as_table, as_text, read_text
 from colonnade.recognition.environment import NOT_SET, add_variables
+from colonnade.recognition.example_variables import has_example
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.interpolation import Unresolved, assignments, malformed_lines
 from colonnade.recognition.processes import DEVELOPMENT, add_process, add_web_command
@@ -204,6 +205,8 @@ def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list
         entry = app.account.declare("file", file, source)
         if (root / file).is_file():
             entry.use("apps.web")
+        elif has_example(root, file):
+            entry.leave_out("it is not here; each variable of its example that the spec lacks is a question")
         else:
             entry.ask("it is not here. Which variables does it have? Add them to env and secrets", Risk.FAILURE)
         text = read_text(root / file)

@@ -186,7 +186,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
             entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
         elif PLACEHOLDER.search(value):
-            entry.ask(f'"{value}" is in env, and looks like an example. What is its value on the site?')
+            entry.ask("its value in env looks like an example. What is it on the site?")
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Collection
 from pathlib import Path
@@ -14,6 +15,11 @@ from colonnade.recognition.variables import Variable
 
 EXAMPLE = r"(?:example|sample|template|dist)"
 FILE = re.compile(rf"(?i)(?:[\w-]*\.)?env(?:\.prod\w*)?[.-]{EXAMPLE}|\.?{EXAMPLE}\.env")
+
+
+def has_example(root: Path, file: str) -> bool:
+    """Whether `read_examples` reads one of this file of variables."""
+    return any(FILE.fullmatch(path.name) and path.stem == os.path.normpath(file) for path in root.iterdir())
 
 
 def read_examples(app: FoundApp, root: Path, texts: Collection[str] = ()) -> None:

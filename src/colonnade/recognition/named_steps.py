@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import PurePosixPath
 
 from colonnade.recognition.account import Kind, Risk
+from colonnade.recognition.dockerfile import read_stages
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import WEB_SERVER
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
@@ -102,6 +103,9 @@ def _ask_about_services(app: FoundApp, instructions: Texts) -> None:
 def _ask_about_packages(app: FoundApp, instructions: Texts) -> None:
     known = set[str]()
     for source, text in instructions.items():
+        if DOCKERFILE.search(source):
+            # Earlier stages only build; what is copied from them is asked by itself.
+            text = "\n".join(argument for _, argument in next(reversed(read_stages(text).values()), ()))
         words = (word.partition("=")[0] for listed in INSTALL.findall(text) for word in listed.split())
         for name in words:
             if re.fullmatch(r"[a-z][\w.+-]+", name) and name not in known and not NOT_AT_RUN_TIME.search(name):

@@ -12,6 +12,7 @@ from colonnade.recognition.environment import NOT_SET
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts
 from colonnade.recognition.site_values import SECOND_DATABASE
+from colonnade.recognition.variables import is_secret
 
 NAME = r"[A-Z][A-Z0-9_]{1,60}[A-Z0-9]"
 WITH_PARTS = re.compile(r"\b[A-Z][A-Z0-9]*(?:_+[A-Z0-9]+)+\b(?![*_]|\.\w)")
@@ -74,6 +75,10 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
         topic = next((text for word, text in TOPICS.items() if re.search(rf"(^|_)({word})(_|$)", name)), None)
         if OF_TOOLS.fullmatch(name):
             entry.leave_out("it belongs to the system or a tool, or stands for a value")
+        elif name.endswith("_FILE") and is_secret(name, None) and name.removesuffix("_FILE") in sources:
+            entry.leave_out("secrets are variables on the site, and the name without _FILE is listed")
+        elif app.framework == "Django" and name in ("ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS"):
+            entry.leave_out("colonnade_settings.py sets it")
         elif ENGINE.fullmatch(name) and not has_engine and not SECOND_DATABASE.match(name):
             question = "without it the app may keep its data in a file. Does it need a value in env to use PostgreSQL?"
             entry.ask(question, Risk.DATA_LOSS)
@@ -115,7 +120,7 @@ def _named(app: FoundApp, texts: ProjectTexts) -> Iterator[tuple[str, str]]:
 
 def _required(texts: ProjectTexts) -> Iterator[str]:
     for text in (texts.code | texts.deployment).values():
-        yield from _matches(STOPS, text)
+        yield from _matches(STOPS, re.sub(r"(?m)^[ \t]*#.*", "", text))
     for text in (texts.guides | texts.templates).values():
         for line in filter(SAYS_REQUIRED.search, text.split("\n")):
             yield from WITH_PARTS.findall(line)[:1]

@@ -13,7 +13,9 @@ from pathlib import Path
 
 from colonnade.release.build.ignore import is_environment
 
-SKIPPED = frozenset({"node_modules", "site-packages", "tests", "test", "docs", "examples", "migrations", "__pycache__"})
+SKIPPED = frozenset(
+    {"node_modules", "site-packages", "tests", "test", "e2e", "docs", "examples", "migrations", "__pycache__"}
+)
 DEVELOPERS = frozenset({"local", "dev", "develop", "development", "test", "testing", "ci", "fabfile", "tasks_local"})
 """Modules that no server loads."""
 MOST = 3000

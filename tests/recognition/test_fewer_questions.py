@@ -1,0 +1,39 @@
+"""Questions whose answer is in the project."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.recognition.projects import FLASK, NODE, compose, django, initialised
+
+STAGES = "FROM node AS front\nRUN apt install -y zip\nFROM python\nRUN apt install -y ffmpeg"
+
+
+@pytest.mark.parametrize(
+    ("name", "files"),
+    [
+        (".env", compose({"env_file": ".env"}) | {".env.example": "THEME=dark"}),
+        ("SIGN_KEY_FILE", NODE | {"README.md": "SIGN_KEY or SIGN_KEY_FILE"}),
+        ("CSRF_TRUSTED_ORIGINS", django() | {"README.md": "It sets CSRF_TRUSTED_ORIGINS"}),
+        ("zip", django() | {"Dockerfile": STAGES}),
+        ("BROWSER_URL", {"app.py": FLASK, "e2e/pages.py": "import os\nos.getenv('BROWSER_URL')"}),
+    ],
+)
+def test_it_is_not_asked(tmp_path: Path, name: str, files: dict[str, str]) -> None:
+    assert name not in initialised(tmp_path, files).risks
+
+
+def test_a_package_of_the_stage_that_runs_is_asked(tmp_path: Path) -> None:
+    assert "ffmpeg" in initialised(tmp_path, django() | {"Dockerfile": STAGES}).risks
+
+
+def test_a_comment_requires_nothing(tmp_path: Path) -> None:
+    text = "services:\n  web:\n    build: .\n    # - THEME=${THEME:?set it}\n"
+    assert initialised(tmp_path, NODE | {"compose.yaml": text}).risks["THEME"] == "review"
+
+
+def test_values_that_look_like_examples_share_a_question(tmp_path: Path) -> None:
+    files = compose({"environment": {"SENDER": "a@example.org", "IMAP": "imap.example.org"}})
+    assert initialised(tmp_path, files).text.count("like an example") == 1
