@@ -42,6 +42,7 @@ def test_an_app_that_imports_its_routes_is_served_itself(tmp_path: Path) -> None
     ("settings", "is_asked"),
     [
         ("MAIN_HOST = 'wiki.org'\nALLOWED_HOSTS = ['.wiki.org']", True),
+        ("MAIN_HOST = 'wiki.org:8000'\nALLOWED_HOSTS = ['wiki.org']", True),
         ("MAIN_HOST = 'https://www.wiki.org/'\nALLOWED_HOSTS = ['wiki.org']", True),
         ("MAIN_HOST = 'maps.org'\nALLOWED_HOSTS = ['wiki.org', '*', '']", False),
     ],

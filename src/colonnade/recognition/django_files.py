@@ -122,7 +122,7 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = f"it is computed from your {old[0]}, which the site replaces later. Is it right on the site?"
         elif LOCAL.search(text_of(value) or "") or (name == "CACHES" and _names_localhost(value)):
             question = "it names localhost. What is its value on the site?"
-        elif domains & {host := re.sub(r"^\w+://|/.*", "", text_of(value) or ""), host.partition(".")[2]}:
+        elif domains & {host := re.sub(r"^\w+://|[:/].*", "", text_of(value) or ""), host.partition(".")[2]}:
             question = "it names a host of your ALLOWED_HOSTS, which the site replaces. Is it right on the site?"
         elif name.endswith("HOST") and PLACEHOLDER.search(text_of(value) or ""):
             question = "it looks like an example. What is its value on the site?"
