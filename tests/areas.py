@@ -95,6 +95,7 @@ AREAS = {
         _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
     ),
+    "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members"),
     "model": Area(
         _in("failover_model", "every_order reads") + _in("components", "mover"),
         "components/patroni/programs/failover.py",
@@ -130,7 +131,7 @@ AREAS = {
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
-        "lab/scaling " + _in("lab", "two_debians"),
+        _in("lab/scaling", "scaling") + _in("lab", "two_debians"),
         "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance",
     ),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),

@@ -10,7 +10,7 @@ class Severity(StrEnum):
     """Who is notified, and when."""
 
     CRITICAL = "critical"
-    """Visitors notice, or the next loss would end a tier: sent at once."""
+    """A server is lost, visitors notice, or data is at risk: sent at once."""
     WARNING = "warning"
     """Needs attention within a day; a notification is sent."""
     INFO = "info"

@@ -3,41 +3,19 @@
 from __future__ import annotations
 
 import json
-import re
 import time
 
 import pytest
 
-from tests.lab.bench import bench, done
-from tests.lab.database import PATRONICTL, PROGRESS, journal, slow_copies
+from tests.lab.database import PATRONICTL
+from tests.lab.scaling.steps import MEMBERS, SLOTS, make_primary, on, scaled
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200, func_only=True)]
 
-MEMBERS = "/etc/colonnade/etcd/ask https://127.0.0.1:2379 member list"
 RECOVERING = "runuser -u postgres -- psql -AtXc 'SELECT pg_is_in_recovery()'"
-SLOTS = "runuser -u postgres -- psql -AtXc 'SELECT count(*) FROM pg_replication_slots'"
-
-
-def scaled(site: LabSite, *words: str) -> str:
-    return site.run("scale", *words, "-e", "lab", "--yes").stderr
-
-
-def on(site: LabSite, server: str, command: str) -> str:
-    async def asked() -> str:
-        async with bench(site) as own:
-            return await own.run(server, command)
-
-    return done(asked())
-
-
-def make_primary(site: LabSite, server: str) -> None:
-    primary = site.await_verdict()["primary"]["patroni"]
-    if primary != server:
-        on(site, primary, f"{PATRONICTL} switchover --force --leader {primary} --candidate {server}")
-    until(lambda: site.await_verdict()["primary"]["patroni"] == server, f"{server} did not become the primary")
 
 
 def test_an_app_server_comes_and_goes_and_nobody_notices(scaling: LabSite) -> None:
@@ -53,31 +31,6 @@ def test_an_app_server_comes_and_goes_and_nobody_notices(scaling: LabSite) -> No
     assert running.seen.failures == []
     assert scaling.spec.read_text() == before
     assert scaling.run("plan", "-e", "lab", "--exit-code").returncode == 0
-
-
-def test_five_databases_and_three_again(scaling: LabSite) -> None:
-    with traffic(scaling):
-        scaled(scaling, "db=5")
-        seen = scaling.await_verdict()
-        assert (seen["tiers"]["database"]["alive"], seen["tiers"]["etcd"]["total"]) == (5, 3)
-        scaled(scaling, "db=3")
-    primary = scaling.await_verdict()["primary"]["patroni"]
-    # One slot for each of the other two.
-    assert on(scaling, primary, SLOTS) == "2"
-
-
-def test_a_vote_moves_with_its_server_and_there_are_never_more_than_four(scaling: LabSite) -> None:
-    """s3, the primary, leaves. Another database takes its place in etcd and among the Sentinels, after a slow copy."""
-    make_primary(scaling, "s3")
-    started = time.time()
-    with slow_copies(scaling, "s3", ("s1", "s2"), 120):
-        assert re.search(PROGRESS, scaled(scaling, "db", "--add", "s4", "--remove", "s3"))
-    assert journal(scaling, "s4", "patroni", started).count("waiting for checkpoint") == 1
-    members = on(scaling, "s1", MEMBERS)
-    assert sorted(line.split(", ")[2] for line in members.splitlines()) == ["s1", "s2", "s4"]
-    assert all(line.endswith("false") for line in members.splitlines())
-    scaling.await_verdict()
-    scaled(scaling, "db", "--add", "s3", "--remove", "s4")
 
 
 def test_a_third_balancer(scaling: LabSite) -> None:
