@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import os
+import signal
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -22,3 +23,6 @@ settings.load_profile("any computer")
 # Output is compared as it is in a pipe, whatever terminal the tests are started from.
 for name in ("FORCE_COLOR", "CLICOLOR_FORCE", "TTY_COMPATIBLE", "TTY_INTERACTIVE", "COLUMNS", "LINES"):
     os.environ.pop(name, None)
+
+# A shell starts a background job with SIGINT ignored. Commands would inherit that, and tests end some with Ctrl-C.
+signal.signal(signal.SIGINT, signal.default_int_handler)
