@@ -34,7 +34,7 @@ timeout = 300
 def test_an_app_has_its_own_timeout_or_that_of_the_web_servers(tmp_path: Path) -> None:
     spec = tmp_path / "colonnade.toml"
     spec.write_text(SPEC)
-    text = config(design_of(load(spec).site).layout, True, True)
+    text = config(design_of(load(spec).site).layout, True, True, 1)
     waits = {
         app: text.partition(f"\nbackend app-{app}\n")[2].partition("timeout server ")[2].split()[0]
         for app in ("one", "two")

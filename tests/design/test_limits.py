@@ -151,3 +151,9 @@ def test_plan_mentions_unused_cores_only_where_the_spec_has_no_number():
     large = on(TRIO, machine(32, 16))
     assert ["room for 8" in note.text for note in worker_notes(large, {})] == [True]
     assert not [*worker_notes(large, {"apps.web.workers": "2"}), *worker_notes(on(TRIO, machine(4)), {})]
+
+
+@pytest.mark.parametrize(("cores", "threads"), [(1, 1), (2, 1), (8, 4), (192, 64)])
+def test_the_local_proxy_has_a_thread_for_every_second_core(cores, threads):
+    designed = design(TRIO, VAULT, dict.fromkeys(TRIO.by_name, machine(8, cores)))
+    assert f"    nbthread {threads}\n" in file_of(designed, "a", "/etc/colonnade/endpoints/haproxy.cfg")

@@ -34,6 +34,8 @@ def limits(layout: Layout, server: Server) -> Iterator[Row]:
     if server.has(Role.WEB):
         yield _count("nginx worker_processes", Derived(layout.size(server).cpus, "one for each core"))
         yield _count("nginx worker_connections", sizing.nginx_connections(layout, server))
+    if server.has(Role.WEB) or server.has(Role.APP):
+        yield _count("threads of the local proxy", sizing.local_proxy_threads(layout, server))
     if server.has(Role.APP):
         yield from _apps(layout)
     if server.has(Role.DB):

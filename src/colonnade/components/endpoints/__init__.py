@@ -23,7 +23,7 @@ from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.postgres.clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.rendering import render
-from colonnade.components.shared.sizing import open_files
+from colonnade.components.shared.sizing import local_proxy_threads, open_files
 from colonnade.components.uploads.api import file_server_name, mount_port
 from colonnade.components.valkey.api import HEALTH, purpose
 from colonnade.model.app import App
@@ -116,13 +116,14 @@ def gate_password(layout: Layout) -> str:
 
 
 @lru_cache(maxsize=64)
-def config(layout: Layout, app_role: bool, web_role: bool, number: int = 0) -> str:
-    """The same on all servers that agree in these two roles, and in the subset of app servers that they use."""
+def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0) -> str:
+    """The same on all servers that agree in these two roles, in their threads, and in the subset of app servers that they use."""
     site = layout.site
     return render(
         "endpoints",
         CONFIG,
         site=site,
+        threads=threads,
         databases=layout.with_role(Role.DB) if app_role else (),
         caches=layout.with_role(Role.CACHE) if app_role else (),
         cached=[(app, layout.vault.password(purpose(app, HEALTH))) for app in site.apps],
@@ -179,7 +180,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
     logins = session_logins(layout) if server.has(Role.APP) else ()
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
-    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), number)
+    threads = local_proxy_threads(layout, server).value
+    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number)
     barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
     files = open_files(layout, server).value
     return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier, files)

@@ -83,6 +83,11 @@ def nginx_connections(layout: Layout, server: Server) -> Derived:
     return Derived(min(every, max(8192, 2 * every // cores)), reason)
 
 
+def local_proxy_threads(layout: Layout, server: Server) -> Derived:
+    """nginx or PgBouncer costs as much as the proxy, so more would idle. Idle threads cost time to wake."""
+    return Derived(min(64, max(1, layout.size(server).cpus // 2)), "one for every second core, 1 to 64")
+
+
 def pool_clients(layout: Layout) -> Derived:
     """Of each PgBouncer, within its 20,000 open files."""
     cores = min(layout.size(server).cpus for server in layout.with_role(Role.APP))
