@@ -5,18 +5,24 @@ from __future__ import annotations
 import asyncio
 import os
 import subprocess
+from dataclasses import replace
 from grp import getgrgid
 from pathlib import Path
 
 import pytest
 
+from colonnade.apply import steps
 from colonnade.apply.new_servers.execute import make_current, pack_script, unpack_script
 from colonnade.components.app.image_sandbox import adopt_image
 from colonnade.components.app.sandbox import restrict_code
 from colonnade.errors import UserError
+from colonnade.model.plan import RELEASE, Change
+from colonnade.model.progress import Progress
+from colonnade.model.site import Role, Server
+from tests.apply.fleet import fleet_of
 from tests.own_account import own_account
 from tests.release.fleet import world
-from tests.sites import example
+from tests.sites import design_of, example
 
 
 def copied(source: Path, target: Path, *parts: str) -> None:
@@ -81,3 +87,24 @@ def test_one_that_cannot_be_made_current_is_a_failure(tmp_path: Path, monkeypatc
     with pytest.raises(UserError, match="Is a directory") as caught:
         asyncio.run(make_current(made.fleet.remotes["app2"], "web", "r1"))
     assert caught.value.where == "app2"
+
+
+def test_twenty_new_servers_stay_within_the_sessions_that_their_source_allows(monkeypatch: pytest.MonkeyPatch) -> None:
+    running, most, copied = set(), [], []
+
+    async def copy(fleet, change):
+        running.add(change.server)
+        most.append(len(running))
+        await asyncio.sleep(0.01)
+        running.remove(change.server)
+        copied.append(change.server)
+
+    monkeypatch.setattr(steps, "copy_app_state", copy)
+    guestbook = example("guestbook")
+    new = tuple(Server(f"new{n}", f"10.0.1.{n}", frozenset({Role.WEB})) for n in range(1, 21))
+    site = replace(guestbook, servers=(*guestbook.servers, *new))
+    changes = [Change(server.name, RELEASE, "ship", "release", step={"source": "web1"}) for server in new]
+    asyncio.run(steps.apply_changes(site, fleet_of(design_of(site)), changes, Progress(lambda *_: None)))
+    assert len(copied) == 20
+    # Of sshd's ten, the lock and the agents have some.
+    assert 1 < max(most) <= 5

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any
 
@@ -15,6 +17,9 @@ from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
+# sshd allows ten commands on one connection (MaxSessions).
+COPIES_FROM_ONE_SERVER = 4
+
 
 async def apply_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progress: Progress) -> None:
     """On all their servers at once. Once all have ended, the first error is raised."""
@@ -27,6 +32,7 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
     changes_on: dict[str, list[Change]] = {}
     for change in changes:
         changes_on.setdefault(change.server, []).append(change)
+    turns: dict[str, asyncio.Semaphore] = defaultdict(lambda: asyncio.Semaphore(COPIES_FROM_ONE_SERVER))
 
     async def apply_on_server(remote: Remote) -> None:
         server_changes = changes_on[remote.server.name]
@@ -37,7 +43,8 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
                 _report(progress, change)
         elif server_changes[0].component == RELEASE:
             for change in server_changes:
-                await copy_app_state(fleet, change)
+                async with turns[change.step["source"]]:
+                    await copy_app_state(fleet, change)
                 _report(progress, change)
         else:
             await _run_in_agent(site, remote, server_changes, progress)
