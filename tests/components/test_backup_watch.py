@@ -6,7 +6,7 @@ from typing import Any, cast
 
 import pytest
 
-from colonnade.components.pgbackrest.programs.watch import (
+from colonnade.components.pgbackrest.programs.watch_and_prune import (
     KEEP_ONE,
     NEWEST_WAL,
     Backups,
@@ -14,7 +14,7 @@ from colonnade.components.pgbackrest.programs.watch import (
     is_missing,
     make_room,
 )
-from colonnade.components.pgbackrest.programs.watch import segment_number as number
+from colonnade.components.pgbackrest.programs.watch_and_prune import segment_number as number
 
 FIRST = "0000000100000000000000FE"
 

@@ -20,9 +20,9 @@ from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
 from colonnade.operations import patch
 from colonnade.operations.patch import PatchOutcome, take_turns
 from colonnade.patch import drain, health, read
-from colonnade.patch.connections import Connections
 from colonnade.patch.health import Health
 from colonnade.patch.marks import BEGUN
+from colonnade.patch.reboots import Connections
 from colonnade.patch.server_updates import ServerUpdates, Update
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet

@@ -49,7 +49,7 @@ def environment() -> Environment:
 
 def parts(snapshot: Snapshot) -> Parts:
     """HTML by the id of the element that it fills."""
-    template = environment().get_template("parts.html.j2")
+    template = environment().get_template("panels.html.j2")
     module: Any = template.make_module({"snap": snapshot, "view": _view(snapshot)})
     return {name: clean(str(getattr(module, name)())) for name in PARTS}
 
@@ -57,7 +57,7 @@ def parts(snapshot: Snapshot) -> Parts:
 def render_page(snapshot: Snapshot | None, name: str, user: str = "") -> str:
     """The document, filled already: it can be read before the first event, and without any script."""
     filled = parts(snapshot) if snapshot else {}
-    return clean(environment().get_template("page.html.j2").render(name=name, parts=filled, ids=PARTS, user=user))
+    return clean(environment().get_template("frame.html.j2").render(name=name, parts=filled, ids=PARTS, user=user))
 
 
 def title(snapshot: Snapshot) -> str:

@@ -18,7 +18,6 @@ from colonnade.operations.database_servers import find_primary
 from colonnade.operations.session import Session
 from colonnade.operations.status import read_site_status
 from colonnade.patch.alerts import critical_alerts
-from colonnade.patch.connections import Connections
 from colonnade.patch.extensions import update_extensions
 from colonnade.patch.health import Health
 from colonnade.patch.marks import mark_patched
@@ -26,6 +25,7 @@ from colonnade.patch.order import next_server, tier_of
 from colonnade.patch.plan import PlannedTurn, plan_turns
 from colonnade.patch.preconditions import require_healthy_site, require_upgradable
 from colonnade.patch.read import read_updates
+from colonnade.patch.reboots import Connections
 from colonnade.patch.report import STOPPED, SUCCEEDED, send_report
 from colonnade.patch.server_updates import ServerUpdates
 from colonnade.patch.turn import StoppedAt, Turn

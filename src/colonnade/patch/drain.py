@@ -19,7 +19,7 @@ from colonnade.model.drain import Drain
 from colonnade.model.progress import Progress
 from colonnade.model.site import Role, Server
 from colonnade.observe.run_probes import run_probes
-from colonnade.patch.connections import BOOT_SECONDS
+from colonnade.patch.reboots import BOOT_SECONDS
 from colonnade.remote.fleet import Fleet
 
 # Should the operator's computer die, the server is back after a slow upgrade and the slowest boot.

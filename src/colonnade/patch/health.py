@@ -15,7 +15,7 @@ from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SERVING, SiteStatus
 from colonnade.patch.alerts import critical_alerts
-from colonnade.patch.connections import Connections
+from colonnade.patch.reboots import Connections
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 

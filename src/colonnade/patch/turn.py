@@ -11,11 +11,11 @@ from colonnade.model.design import Design
 from colonnade.model.plan import Change
 from colonnade.model.progress import Progress, Report
 from colonnade.model.site import Server
-from colonnade.patch.connections import Connections
 from colonnade.patch.drain import ServerDrain
 from colonnade.patch.health import Health
 from colonnade.patch.marks import mark_begun, mark_patched, unmark_begun
 from colonnade.patch.read import read_restarts
+from colonnade.patch.reboots import Connections
 from colonnade.patch.restarts import restart_changes, upgrade_changes
 from colonnade.patch.server_updates import ServerUpdates
 

@@ -107,7 +107,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         folder = None if options.bucket else REPOSITORY
         settings = json_settings(config=BACKUP_CONFIG, stanza=STANZA, state=STATE, folder=folder, data=DATA)
         yield File(f"{ROOT}/watch.json", settings)
-        yield File(f"{ROOT}/watch", program("pgbackrest", "watch.py"), mode=0o755)
+        yield File(f"{ROOT}/watch", program("pgbackrest", "watch_and_prune.py"), mode=0o755)
         yield from _timer("watch")
         # A storage that does not answer stops no apply: `status` says that there is no backup. A long one goes on.
         first = f"timeout 300 systemd-run --quiet --wait --collect --unit=colonnade-first-backup {ROOT}/backup first"

@@ -1,4 +1,4 @@
-"""Connections to all servers with the site's lock, which outlive the reboot of each of them."""
+"""Reboots a server and waits for it. The site's lock and the connections to the others outlive that."""
 
 from __future__ import annotations
 

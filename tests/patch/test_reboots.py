@@ -12,8 +12,8 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Role, Server, Site
-from colonnade.patch import connections
-from colonnade.patch.connections import REBOOT, Connections
+from colonnade.patch import reboots
+from colonnade.patch.reboots import REBOOT, Connections
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import VAULT, example, without
@@ -65,8 +65,8 @@ class FakeRemote:
 def rebooted(monkeypatch: pytest.MonkeyPatch, site: Site, name: str, *boots: str) -> Servers:
     servers = Servers(list(boots))
     for function in ("open_fleet", "site_lock", "connect"):
-        monkeypatch.setattr(connections, function, getattr(servers, function))
-    monkeypatch.setattr(connections, "POLL_SECONDS", 0)
+        monkeypatch.setattr(reboots, function, getattr(servers, function))
+    monkeypatch.setattr(reboots, "POLL_SECONDS", 0)
 
     async def reboot() -> None:
         async with Connections(site, VAULT) as own:
@@ -95,6 +95,6 @@ def test_the_only_voter_takes_the_lock_with_it(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_a_server_that_does_not_come_back_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(connections, "BOOT_SECONDS", -1)
+    monkeypatch.setattr(reboots, "BOOT_SECONDS", -1)
     with pytest.raises(UserError, match="db1: has not booted"):
         rebooted(monkeypatch, example("guestbook"), "db1", "one", "")
