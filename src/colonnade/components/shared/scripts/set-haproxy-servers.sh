@@ -1,8 +1,8 @@
 #!/bin/sh
 # Replaces the lines of the state FILE that match PATTERN by STATES, then sends COMMANDS to the admin SOCKET.
 mkdir -p "$FOLDER" || exit
-# The timers of several leases can run this at the same time.
-exec 9<"$FOLDER" && flock 9 || exit
+# The timers of several leases can run this at the same time. Only root may open the lock: an app could keep it.
+(umask 077 && touch "$FILE.lock") && exec 9<"$FILE.lock" && flock 9 || exit
 if [ -n "$STATES" ] && [ -e "$CONFIG" ]; then
     # A server that CONFIG has in BACKEND gets its port from there: field 19.
     STATES=$(echo "$STATES" | awk -v backend="$BACKEND" '
