@@ -117,7 +117,7 @@ def gate_password(layout: Layout) -> str:
 
 @lru_cache(maxsize=64)
 def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0) -> str:
-    """The same on all servers that agree in these two roles, in their threads, and in the subset of app servers that they use."""
+    """The same on all servers that agree in these two roles, their threads, and the subset of app servers they use."""
     site = layout.site
     return render(
         "endpoints",
