@@ -180,7 +180,7 @@ def test_commands_by_hand_see_the_image(site: LabSite) -> None:
         return site.run("exec", *words).stdout.strip()
 
     assert run("pwd; echo $GREETING; cat spool/first") == "/www\nfrom the image\n1"
-    assert "127.0.0.1:6432" in run("echo $DATABASE_URL")
+    assert "127.0.0.1:6433" in run("echo $DATABASE_URL")
     assert run("busybox id -un") == "app-shop"
     assert run("for f in /www/x /etc/x /root/x; do (: >$f) 2>/dev/null && echo $f; done; : >spool/x && echo ok") == "ok"
     run("echo seen >media/note")
