@@ -9,6 +9,7 @@ from colonnade.apply.drain.execute import drain_servers
 from colonnade.apply.drain.plan import drains_of
 from colonnade.cli.common.session import open_session
 from colonnade.cli.lab import spec_of
+from colonnade.components.haproxy import DRAINED
 from colonnade.model.drain import LEASES
 from colonnade.model.site import Role
 from tests.lab.bench import bench, done
@@ -28,6 +29,8 @@ def test_the_drains_of_a_killed_deploy_end(guestbook: LabSite) -> None:
         async with bench(guestbook) as own:
             await drain_servers(own.breaker.fleet, (drain,), 600)
             await own.until(balancer.name, f"{drain.is_drained}; echo $?", "0")
+            # The worst case: the drain has reached the disk, and nothing else that was not flushed.
+            await own.run(balancer.name, f"sync {DRAINED}")
 
     async def undrained() -> None:
         async with bench(guestbook) as own:
