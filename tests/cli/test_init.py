@@ -45,7 +45,7 @@ def test_django_gets_a_file_of_settings_which_is_never_overwritten(tmp_path: Pat
 def test_a_folder_without_an_app_gets_the_starter(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     init(tmp_path / "colonnade.toml")
     assert (tmp_path / "colonnade.toml").read_text() == starter()
-    assert "no Django, Flask, FastAPI or other web application was found" in capsys.readouterr().err
+    assert "no Django, Flask, FastAPI or other web app was found" in capsys.readouterr().err
 
 
 LIST = "lb1 203.0.113.2\nweb1 203.0.113.3\napp1 203.0.113.4\ndb1 203.0.113.5\n"

@@ -127,7 +127,7 @@ def test_it_is_started_again_when_any_of_its_files_changed() -> None:
         ('host = "status.example.com"', "host is set, but no user may log in: expected users"),
         (
             'host = "guestbook.example.com"\nusers = { ada = "A" }',
-            "guestbook.example.com leads to an application already",
+            "guestbook.example.com leads to an app already",
         ),
         ('host = "not a name"\nusers = { ada = "A" }', "host"),
         ('hots = "status.example.com"', "unknown key"),

@@ -26,8 +26,8 @@ from colonnade.spec.template import with_servers, without_vip
 
 SPEC = Path("colonnade.toml")
 NO_APP = (
-    "no Django, Flask, FastAPI or other web application was found in {folder}, and no Dockerfile\n"
-    "  try: run init in the application's folder, or edit [apps.web]: path, and wsgi, asgi, command or dockerfile"
+    "no Django, Flask, FastAPI or other web app was found in {folder}, and no Dockerfile\n"
+    "  try: run init in the app's folder, or edit [apps.web]: path, and wsgi, asgi, command or dockerfile"
 )
 
 

@@ -95,7 +95,7 @@ CATALOGUE = (
         in_turn=True,
         needs_consistent_reads=True,
     ),
-    Drill("worker-killed", "one process of the application is killed", (kill("app"),), "process-killed"),
+    Drill("worker-killed", "one process of the app is killed", (kill("app"),), "process-killed"),
     Drill("app-lost", "an app server is lost", (lose("app", TargetRule.ONE),), "server-lost"),
     Drill(
         "app-cut-from-databases",

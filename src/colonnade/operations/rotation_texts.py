@@ -33,7 +33,7 @@ WORKERS = "The workers of {} restart, one server after the other."
 ONCE = "Running programs, such as jobs, may finish first; --now does not wait for them."
 LEAKED = "Running programs, such as jobs, lose their connections."
 FALLBACKS = (
-    "The former key is in SECRET_KEY_FALLBACKS for two weeks. An application that does not read this variable logs its "
+    "The former key is in SECRET_KEY_FALLBACKS for two weeks. An app that does not read this variable logs its "
     "visitors out."
 )
 LOGGED_OUT = "The former key is revoked immediately: visitors of {} are logged out."

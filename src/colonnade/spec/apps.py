@@ -62,7 +62,7 @@ def _start(app: AppTable, keys: Keys) -> Iterator[Problem]:
         yield Problem(keys, "nothing starts it: expected asgi, wsgi, command or dockerfile", hint, at_key=True)
     elif len(ways) > 1:
         text = f"both {ways[0]} and {ways[1]}: expected only one of {', '.join(WAYS)}"
-        yield Problem((*keys, ways[1]), text, "keep the one that starts the application", at_key=True)
+        yield Problem((*keys, ways[1]), text, "keep the one that starts the app", at_key=True)
     elif ways == ["command"]:
         if "server" in app.model_fields_set:
             yield Problem((*keys, "server"), "has no effect with command", "remove one of the two", at_key=True)
@@ -77,7 +77,7 @@ def _folders(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         yield Problem((*keys, "path"), f'there is no folder "{app.path}"', hint)
     yield from _page(app, (*keys, "maintenance"), folder)
     if app.static and ".." in app.static.split("/"):
-        yield Problem((*keys, "static"), "leads out of the application", 'name a folder inside it, like "static"')
+        yield Problem((*keys, "static"), "leads out of the app", 'name a folder inside it, like "static"')
     if app.static_url and not app.static:
         yield Problem((*keys, "static_url"), "the folder to serve is not set", 'add static = "…", that folder')
     prefix = f"{app.prefix.rstrip('/')}/"
@@ -97,7 +97,7 @@ def _page(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         yield Problem(keys, f"{error.where}: {error.problem}", error.hint)
         return
     except (OSError, ValueError):
-        yield Problem(keys, f'there is no page "{app.maintenance}"', "the path is relative to the application's folder")
+        yield Problem(keys, f'there is no page "{app.maintenance}"', "the path is relative to the app's folder")
         return
     if size > LARGEST_PAGE:
         hint = "embed no images other than a small SVG"

@@ -81,5 +81,5 @@ def judged(plan: Held, tally: Tally) -> Finding:
     whole = (tally.sockets, tally.streams) == expected and has_stayed
     verdict = Verdict.PASS if whole and not refused and not tally.lost else Verdict.FAIL
     if verdict is Verdict.PASS and plan.socket and not tally.acknowledged:
-        verdict, text = Verdict.UNKNOWN, "the application acknowledged no message"
+        verdict, text = Verdict.UNKNOWN, "the app acknowledged no message"
     return Finding(CHECKER, verdict, text, counts, (*tally.refused, *tally.lost)[:5])

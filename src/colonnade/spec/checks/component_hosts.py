@@ -15,4 +15,4 @@ def problems(site: Site) -> Iterator[Problem]:
         for name in getattr(options, "host_names", ()):
             if name in site.hosts:
                 hint = f"choose another, like {section}.{site.domain}"
-                yield Problem((section, "host"), f"{name} leads to an application already", hint)
+                yield Problem((section, "host"), f"{name} leads to an app already", hint)

@@ -50,7 +50,7 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
                 text = "has no effect with image, which is built already"
                 yield Problem((*keys, key), text, "remove it, or set dockerfile instead of image", at_key=True)
     elif not (resolve(app.path, folder) / app.dockerfile).is_file():
-        hint = "the path is relative to the application's folder"
+        hint = "the path is relative to the app's folder"
         yield Problem((*keys, "dockerfile"), f'there is no file "{app.dockerfile}"', hint)
     for i, path in enumerate(app.writable):
         if ".." in path.split("/"):
@@ -58,9 +58,9 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
 
 
 def _absolute_folders(app: AppTable, keys: Keys) -> Iterator[Problem]:
-    """Only an image has folders outside of the application's."""
+    """Only an image has folders outside of the app's."""
     folders = {"static": app.static, "uploads": app.uploads.path if app.uploads else None}
     for key, path in folders.items():
         if path and PurePosixPath(path).is_absolute():
-            hint = f'write it as it is inside the application, like "{PurePosixPath(path).name}"'
-            yield Problem((*keys, key), f"{path} is outside of the application", hint)
+            hint = f'write it as it is inside the app, like "{PurePosixPath(path).name}"'
+            yield Problem((*keys, key), f"{path} is outside of the app", hint)

@@ -69,7 +69,7 @@ def _beginning(path: Path) -> bytes:
 
 def _folder(app: AppTable, uploads: UploadsTable, root: Path) -> Iterator[tuple[str, str]]:
     if ".." in uploads.path.split("/"):
-        yield "leads out of the application", 'name a folder inside it, like "media"'
+        yield "leads out of the app", 'name a folder inside it, like "media"'
     elif app.static and f"{uploads.path}/".startswith(f"{app.static}/"):
         yield f"{uploads.path} belongs to the static files of a release", 'choose another folder, like "media"'
     elif not uploads.path.startswith("/") and (database := sqlite_file(root / uploads.path)):
