@@ -32,6 +32,7 @@ CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         (200, "app2-1", "worker app1-1 is not in rotation yet"),
         (404, "app2-1", "worker app1-1 is not in rotation yet, and worker app2-1 answers 404 on /healthz"),
         (404, "", "no response for worker app1-1: 404"),
+        (424, "", "worker app1-1 accepts no connections"),
         (503, "", "no response for worker app1-1: 503"),
     ],
 )

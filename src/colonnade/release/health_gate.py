@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from time import monotonic
 
-from colonnade.components.endpoints.api import GATE_HEADER, gate_password
+from colonnade.components.endpoints.api import GATE_HEADER, NO_WORKER, gate_password
 from colonnade.components.haproxy.api import own_headers
 from colonnade.components.shared.generations import PLAIN, line_name
 from colonnade.model.app import App
@@ -173,4 +173,6 @@ def verdict(name: str, path: str, status: int, by: str) -> str:
         return f"worker {name} answers {status} on {path}"
     if by and CLIENT_ERROR <= status < SERVER_ERROR:
         return f"worker {name} is not in rotation yet, and worker {by} answers {status} on {path}"
+    if not by and status == NO_WORKER:
+        return f"worker {name} accepts no connections"
     return f"worker {name} is not in rotation yet" if by else f"no response for worker {name}: {status}"

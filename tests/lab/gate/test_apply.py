@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import csv
 import json
 
 import pytest
@@ -11,6 +12,12 @@ from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+
+
+def test_the_first_deploy_counts_as_no_errors_of_visitors(guestbook: LabSite) -> None:
+    for balancer in ("lb1", "lb2"):
+        table = on(guestbook, balancer, "echo show stat https 1 -1 | socat stdio /run/haproxy/admin.sock")
+        assert [row["hrsp_5xx"] for row in csv.DictReader(table.splitlines())] == ["0"]
 
 
 def test_applying_again_changes_nothing_and_says_so_in_one_line(guestbook: LabSite) -> None:

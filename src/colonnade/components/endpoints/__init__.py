@@ -58,6 +58,8 @@ SOCKET = "/run/colonnade-endpoints/admin.sock"
 DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
 GATE_HEADER = "X-Colonnade-Worker"
+NO_WORKER = 424
+"""The status that the health gate gets while no worker accepts connections."""
 CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
 POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
 # PgBouncer has the third.
@@ -166,7 +168,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number:
         web=site.option(NginxOptions),
         socket=SOCKET,
         drained=DRAINED,
-        gate={"header": GATE_HEADER, "password": gate_password(layout)},
+        gate={"header": GATE_HEADER, "password": gate_password(layout), "no_worker": NO_WORKER},
     )
 
 
