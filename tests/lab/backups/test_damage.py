@@ -84,6 +84,16 @@ def test_while_one_storage_is_away_the_other_one_gets_all_wal(site: LabSite) -> 
         on(site, away, f"chmod 750 {ARCHIVE}")
 
 
+def test_a_missing_repository_is_created_while_the_other_keeper_makes_a_backup(site: LabSite) -> None:
+    emptied, other = KEEPERS
+    on(site, emptied, "rm -r /var/lib/pgbackrest/*")
+    on(site, other, "systemctl start --no-block colonnade-backup")
+    on(site, emptied, WATCH)
+    site.await_verdict(within=300)
+    on(site, other, "systemctl start colonnade-backup")
+    site.run("backup", "verify", "-e", "lab")
+
+
 def can_go_back(site: LabSite, moment: str) -> bool:
     return site.run("restore", "--beside", "-e", "lab", "--to", moment, check=False).returncode == 0
 

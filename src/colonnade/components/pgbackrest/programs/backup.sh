@@ -8,14 +8,17 @@ set -eu
 ask() { pgbackrest --config="$CONFIG" --stanza="$STANZA" "$@"; }
 # A bucket has one backup for all: the primary's server makes it.
 [ "$SHARED" = 0 ] || [ ! -e "$DATA/standby.signal" ] || exit 0
-[ "$SHARED" = 1 ] || "${0%/*}/watch" room
 type=${1:-diff}
 [ $# != 0 ] || [ "$(date +%u)" != 7 ] || type=full
+# No repository: the storage did not answer at the first apply, or was emptied.
+! ask --output=json info | grep -q '"status":{"code":1,' || type=first
+[ "$SHARED" = 1 ] || "${0%/*}/watch" room
 if [ "$type" = first ]; then
     # The primary may have started a moment ago.
     for _ in $(seq 30); do
         status=0
-        ask stanza-create || status=$?
+        # With a lock of its own: the other keeper's backup holds the usual one, and waits for WAL that waits for this repository.
+        ask --lock-path=/var/spool/pgbackrest/creation stanza-create || status=$?
         case $status in
         0) break ;;
         28)

@@ -38,6 +38,10 @@ HELP = {
 }
 
 
+class NoRepository(ValueError):
+    """The storage answers, and is empty. A backup creates the repository."""
+
+
 def main() -> None:
     with open(SETTINGS) as file:
         settings = json.load(file)
@@ -55,11 +59,13 @@ def main() -> None:
     except (subprocess.SubprocessError, ValueError, KeyError, IndexError) as error:
         report(settings["state"], {"colonnade_backup_storage_up": 0})
         print(f"<4>the backups cannot be read: {error}")
+        if isinstance(error, NoRepository):
+            request_backup(settings["state"])
         return
     gap = bool(backups) and is_missing(archived, backups[-1]["archive"]["stop"])
     report(settings["state"], numbers(backups, archived, gap))
     if gap or not backups or time.time() - ended(backups[-1]) > OVERDUE:
-        open(f"{settings['state']}/{DUE}", "w").close()
+        request_backup(settings["state"])
     if settings["folder"]:
         make_room(pgbackrest, free_share(settings["folder"]))
 
@@ -155,7 +161,9 @@ class Backups:
     def backups(self) -> list:
         """The oldest first."""
         (stanza,) = json.loads(self.ask("info", "--output=json"))
-        # 0: well; 2: no backup yet.
+        # 0: healthy; 1: no repository; 2: no backup yet.
+        if stanza["status"]["code"] == 1:
+            raise NoRepository(stanza["status"]["message"])
         if stanza["status"]["code"] not in (0, 2):
             raise ValueError(stanza["status"]["message"])
         return [backup for backup in stanza["backup"] if not backup["error"]]
@@ -172,6 +180,10 @@ class Backups:
     def ask(self, command: str, *options: str) -> str:
         words = ("pgbackrest", *self.options, command, *options)
         return subprocess.run(words, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
+
+
+def request_backup(folder: str) -> None:
+    open(f"{folder}/{DUE}", "w").close()
 
 
 def report(folder: str, values: dict) -> None:
