@@ -129,6 +129,7 @@ AREAS = {
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "release/build recognition",
     ),
+    "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "release/build/static_files onhost/collect"),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
         _in("lab/scaling", "scaling") + _in("lab", "two_debians"),

@@ -25,7 +25,8 @@ def site(name: str) -> Site:
 
 def test_each_of_them_has_a_lab_test() -> None:
     """Also those without a folder, because `init` writes their spec."""
-    tests, pages = (ROOT / "tests/lab/test_recipes.py").read_text(), {page.stem for page in RECIPES.glob("*.md")}
+    tests = "".join(file.read_text() for file in ROOT.glob("tests/lab/test_recipes*.py"))
+    pages = {page.stem for page in RECIPES.glob("*.md")}
     assert pages > set(NAMES)
     assert [name for name in pages if f"def test_{name}_" not in tests] == []
 
