@@ -106,7 +106,7 @@ def test_lists_of_processes(tmp_path: Path) -> None:
         "python index.py",
         "python manage.py run_huey",
     }
-    assert list(result.risks) == ["cron -5 -1 -1 -1 -1 ./tidy", "processes.queue"]
+    assert list(result.risks) == ["cron -5 -1 -1 -1 -1 ./tidy"]
 
 
 KAMAL = """

@@ -29,6 +29,22 @@ def test_a_package_of_the_stage_that_runs_is_asked(tmp_path: Path) -> None:
     assert "ffmpeg" in initialised(tmp_path, django() | {"Dockerfile": STAGES}).risks
 
 
+def test_what_the_image_of_a_python_app_adds_is_one_question(tmp_path: Path) -> None:
+    result = initialised(tmp_path, django() | {"Dockerfile": f"{STAGES}\nRUN make build\nCMD warm up"})
+    assert (len(result.risks), result.text.count("# open:")) == (3, 1)
+
+
+def test_a_usual_command_has_a_comment(tmp_path: Path) -> None:
+    result = initialised(tmp_path, django("INSTALLED_APPS = ['django_q']"))
+    assert ("qcluster\"  # the framework's usual command" in result.text, result.risks) == (True, {})
+
+
+@pytest.mark.parametrize("file", ["docker/shop.dockerfile", "compose.dokku.yaml"])
+def test_a_file_that_the_spec_is_not_made_from_is_compared(tmp_path: Path, file: str) -> None:
+    result = initialised(tmp_path, django() | {file: "x: bin/console warm:up"})
+    assert (result.state(file), list(result.risks)) == ("left out", ["`bin/console warm:up`"])
+
+
 def test_a_comment_requires_nothing(tmp_path: Path) -> None:
     text = "services:\n  web:\n    build: .\n    # - THEME=${THEME:?set it}\n"
     assert initialised(tmp_path, NODE | {"compose.yaml": text}).risks["THEME"] == "review"
@@ -36,4 +52,4 @@ def test_a_comment_requires_nothing(tmp_path: Path) -> None:
 
 def test_values_that_look_like_examples_share_a_question(tmp_path: Path) -> None:
     files = compose({"environment": {"SENDER": "a@example.org", "IMAP": "imap.example.org"}})
-    assert initialised(tmp_path, files).text.count("like an example") == 1
+    assert initialised(tmp_path, files).text.count("may be an example") == 1

@@ -93,7 +93,7 @@ def mounting(line: str) -> Files:
         ),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
         (
-            "commands of manage.py",
+            "tidy",
             "review",
             django() | COMMAND,
             django() | COMMAND | {"Procfile": "clock: python manage.py tidy"},

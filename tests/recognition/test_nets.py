@@ -40,7 +40,6 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
         RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh"},
         RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh\nCMD bin/rails server", "start.sh": "exec $@"},
     ),
-    "migrate": ("review", NODE | PRISMA, compose(up={"build": ".", "command": "prisma migrate deploy"}) | PRISMA),
     "ffmpeg": (
         "failure",
         django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc ffmpeg"},

@@ -44,7 +44,8 @@ def test_an_app_that_imports_its_routes_is_served_itself(tmp_path: Path) -> None
         ("MAIN_HOST = 'wiki.org'\nALLOWED_HOSTS = ['.wiki.org']", True),
         ("MAIN_HOST = 'wiki.org:8000'\nALLOWED_HOSTS = ['wiki.org']", True),
         ("MAIN_HOST = 'https://www.wiki.org/'\nALLOWED_HOSTS = ['wiki.org']", True),
-        ("MAIN_HOST = 'maps.org'\nALLOWED_HOSTS = ['wiki.org', '*', '']", False),
+        ("MAIN_HOST = 'wiki.org'\nALLOWED_HOSTS = ['*']", True),
+        ("MAIN_HOST = os.environ['DOMAIN']\nALLOWED_HOSTS = ['wiki.org', '*', '']", False),
     ],
 )
 def test_a_setting_with_the_former_domain_is_asked(tmp_path: Path, settings: str, is_asked: bool) -> None:

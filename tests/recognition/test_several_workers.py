@@ -16,6 +16,15 @@ def go(*modules: str) -> Files:
     return NODE | {"go.mod": "require (\n" + "".join(f"\t{module}\n" for module in modules) + ")"}
 
 
+BOTH_DRIVERS = go("a/go-sqlite3 v1", "github.com/lib/pq v1")
+READS_URL = {"main.go": 'os.Getenv("DATABASE_URL")'}
+HUB = {"hub.go": "var lock sync.Mutex"}
+
+
+def with_packages(requirements: str) -> Files:
+    return {"app.py": f"{FLASK}os.environ['DATABASE_URL']", "requirements.txt": requirements}
+
+
 def symfony(handler: str) -> Files:
     return NODE | {"config/packages/framework.yaml": f"framework:\n  session:\n    handler_id: {handler}\n"}
 
@@ -27,10 +36,16 @@ def cache(backend: str) -> Files:
 @pytest.mark.parametrize(
     ("name", "risk", "faulty", "sound"),
     [
-        ("SQLite", "data loss", go("modernc.org/sqlite v1"), go("modernc.org/sqlite v1 // indirect")),
-        ("SQLite", "data loss", go("github.com/mattn/go-sqlite3 v1"), go("a/go-sqlite3 v1", "github.com/lib/pq v1")),
+        ("in a file", "data loss", go("modernc.org/sqlite v1"), go("modernc.org/sqlite v1 // indirect")),
+        ("in a file", "data loss", go("github.com/mattn/go-sqlite3 v1"), BOTH_DRIVERS | READS_URL),
+        ("in a file", "data loss", BOTH_DRIVERS, BOTH_DRIVERS | READS_URL),
+        ("in a file", "data loss", go("go.etcd.io/bbolt v1"), go()),
+        ("driver", "failure", go("a/mysql v1"), go("a/mysql v1", "github.com/lib/pq v1")),
+        ("driver", "failure", with_packages("flask"), with_packages("flask\npsycopg")),
+        ("app.py", "failure", {"app.py": f"{FLASK}rooms = {{}}"}, {"app.py": f"{FLASK}SIZES = {{}}"}),
+        ("hub.go", "failure", go() | HUB, go() | HUB | {"README.md": "replicas: 3"}),
         (
-            "SQLite",
+            "in a file",
             "data loss",
             NODE | {"package.json": '{"dependencies": {"better-sqlite3": "1"}}'},
             NODE | {"package.json": '{"devDependencies": {"better-sqlite3": "1"}, "dependencies": {}}'},

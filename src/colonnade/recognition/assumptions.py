@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
@@ -40,8 +41,7 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
             question = "its command is written for a buildpack. Does the image have that program, in that folder?"
             app.account.declare("process", key, entries[0].source).ask(question, Risk.FAILURE)
         else:
-            entries[0].name = key
-            entries[0].ask("its command is the framework's usual one, and no file states it. Does it work in this app?")
+            app.conventions.add(key)
     _ask_about_entry_point(app, root, texts)
     _ask_about_values(app, root)
 
@@ -76,7 +76,7 @@ def _ask_about_values(app: FoundApp, root: Path) -> None:
         ):
             question = "by its name it got the site's database or Valkey. Does it mean that one?"
         elif entries and "${" not in value and PLACE.search(value) and name != "DJANGO_SETTINGS_MODULE":
-            question = "its value is copied, and names a place. Is that right on the site?"
+            question = shared_questions.COPIED
         else:
             continue
         app.account.declare("setting", f"env.{name}", entries[0].source).ask(question)

@@ -73,5 +73,9 @@ def list_unread(app: FoundApp, files: Sequence[PurePosixPath]) -> None:
         entry = app.account.declare("file", source, source)
         if FOR_DEVELOPERS.search(source):
             entry.leave_out("its name says that it is for development")
+        elif re.search(COMPOSE, source) or (not app.image and re.search(r"(?i)(docker|container)file", source)):
+            entry.leave_out(
+                "the spec is not made from it; its commands, variables and mounts are compared with the spec"
+            )
         else:
             entry.ask("the spec has nothing from it. Does it have commands, variables or volumes that are needed?")

@@ -23,6 +23,8 @@ LOGIN = re.compile(r"(login|permission|staff_member)_required|(Login|Permission)
 SUBDOMAINS = re.compile(r"\.(?!localhost|heroku|onrender|fly\.|vercel)[\w.-]*")
 """Django's `.example.com`. Providers' names, such as `.herokuapp.com`, have the same form."""
 GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_media")
+OWN_ADDRESS = re.compile(r"(HOST(NAME)?|DOMAIN|ORIGIN|(SITE|BASE|ROOT|APP|PUBLIC|FRONTEND)_UR[LI])$")
+HOST_NAME = re.compile(r"(https?://)?[\w.-]*\w\.[a-z]{2,}([:/]|$)")
 SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
 UNSHARED = re.compile(r"\.(FileBasedCache|InMemoryChannelLayer|sessions\.backends\.file)$")
 
@@ -124,8 +126,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             question = "it names localhost. What is its value on the site?"
         elif domains & {host := re.sub(r"^\w+://|[:/].*", "", text_of(value) or ""), host.partition(".")[2]}:
             question = "it names a host of your ALLOWED_HOSTS, which the site replaces. Is it right on the site?"
-        elif name.endswith("HOST") and PLACEHOLDER.search(text_of(value) or ""):
-            question = "it looks like an example. What is its value on the site?"
+        elif OWN_ADDRESS.search(name) and _is_fixed_host(name, text_of(value) or ""):
+            question = "it names a fixed host, which may be an example or the authors' own. Is it right on the site?"
         elif name != "DATABASES" and isinstance(value, ast.Dict) and any(map(SQLITE_FILE.search, texts_in(value))):
             question = "it names a database in a file, which servers do not share. Can it use PostgreSQL or Valkey?"
         elif name in ("CACHES", "CHANNEL_LAYERS", "SESSION_ENGINE") and any(map(UNSHARED.search, texts_in(value))):
@@ -145,6 +147,11 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
         for name in _missing_imports(module):
             entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
             entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)
+
+
+def _is_fixed_host(name: str, value: str) -> bool:
+    """A mail server is another party's on every site."""
+    return bool(PLACEHOLDER.search(value) or (HOST_NAME.match(value) and name != "EMAIL_HOST"))
 
 
 def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
@@ -154,8 +155,7 @@ def _ask_about_prepared(app: FoundApp, stage: Stage, source: str) -> None:
     filled = " ".join(argument for name, argument in stage if name in ("COPY", "WORKDIR")).split()
     for folder in dict.fromkeys(" ".join(MADE.findall(steps)).split()):
         if folder not in (*known, *filled) and not re.match(r"-|/(tmp|usr|etc)\b", folder):
-            question = "the image makes it, and is read-only. Does the app write there? Name it in writable or uploads"
-            app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
+            app.account.declare("volume", folder, source).ask(shared_questions.FOLDER, Risk.FAILURE)
 
 
 def _review_inherited_start(app: FoundApp, root: Path, stage: Stage, source: str) -> None:
@@ -174,7 +174,7 @@ def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
     commands = [_words(instructions.get(name, "")) for name in ("ENTRYPOINT", "CMD")]
     script = "\n".join(_script(app, root, command) or command for command in commands)
     for step in (step for step in steps_in(script) if not REPLACED_STEP.search(step)):
-        question = "the image runs it at its start, and the site does not. Does it belong in a command of the spec?"
+        question = shared_questions.COMMAND if app.image else shared_questions.OF_IMAGE
         app.account.declare("process", f"`{step}`", source).ask(question, Risk.FAILURE)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, SET
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.interpolation import Unresolved
@@ -186,7 +187,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
             entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
         elif PLACEHOLDER.search(value):
-            entry.ask("its value in env looks like an example. What is it on the site?")
+            entry.ask(shared_questions.COPIED)
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:

@@ -39,6 +39,8 @@ class FoundApp:
     """Of `[firewall]`."""
     hosts: dict[str, str] = field(default_factory=dict)
     """The project's other services: the role of each, by its host name."""
+    conventions: set[str] = field(default_factory=set)
+    """Keys whose command is the framework's usual one."""
     account: Account = field(default_factory=Account)
     remarks: list[str] = field(default_factory=list)
     """Advice that belongs to no entry of the account."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import PurePosixPath
 
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
@@ -36,17 +37,14 @@ def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
             is_kept = app.uploads and folder.endswith(f"/{app.uploads.lstrip('/')}")
             if not (folder in known or is_kept or OF_SERVICE.match(folder) or _is_of_release(folder)):
                 known.add(folder)
-                question = "the project mounts it, and the site does not. Does the app need it? Only uploads is kept"
-                app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
+                app.account.declare("volume", folder, source).ask(shared_questions.FOLDER, Risk.FAILURE)
     for source in (source for source in texts.templates if source not in known and not OF_VARIABLES.search(source)):
         question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"
         app.account.declare("file", source, source).ask(question)
     named = {entry.source for entry in app.account.questions if entry.kind == "volume"}
     for source, text in texts.code.items():
         if source not in named and not TOOL.search(source) and WRITE.search(text):
-            places = f"{app.uploads} is kept" if app.uploads else "the spec has no uploads"
-            question = f"it writes files. The app's folder is read-only, and {places}. Where does it write?"
-            app.account.declare("volume", source, source).ask(question, Risk.REVIEW if app.uploads else Risk.FAILURE)
+            app.account.declare("volume", source, source).ask(shared_questions.FOLDER, Risk.FAILURE)
 
 
 def _is_of_release(folder: str) -> bool:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import PurePosixPath
 
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.dockerfile import read_stages
 from colonnade.recognition.found_app import FoundApp
@@ -68,20 +69,17 @@ def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
                 app.account.declare(kind, f"`{name}`", source).ask(question, risk)
 
     for source, text in instructions.items():
-        question = "cron runs it there, and nothing on the site. Does it belong in jobs?"
-        ask("process", map(first_words, CRON.findall(text)), source, question)
+        ask("process", map(first_words, CRON.findall(text)), source, shared_questions.COMMAND)
         commands = (first_words(re.sub(r"""[]["',]""", "", command)) for command in SERVICE_COMMAND.findall(text))
-        question = "a service has this command, and the spec does not. Does it belong in command or processes?"
-        ask("process", (c for c in commands if not role_of(c) and not WEB_SERVER.search(c)), source, question)
+        workers = (command for command in commands if not role_of(command) and not WEB_SERVER.search(command))
+        ask("process", workers, source, shared_questions.COMMAND)
         if DOCKERFILE.search(source):
             if app.image:
                 continue
-            question = "only the image's build makes it. Does the app need it? Then set build, or use dockerfile"
             copied = (PurePosixPath(path).name for path in COPIED.findall(text) if not OF_PYTHON.search(path))
-            ask("build step", (*BUILD.findall(text), *copied), source, question)
+            ask("build step", (*BUILD.findall(text), *copied), source, shared_questions.OF_IMAGE)
         tasks = (c for c in _commands(text) if c.split()[-1] not in known and not NO_NEED.search(c))
-        question = "the site does not run it. Does it belong in collect, migrate or jobs, or once in exec?"
-        ask("process", tasks, source, question, Risk.REVIEW)
+        ask("process", tasks, source, shared_questions.TASK, Risk.REVIEW)
 
 
 def _commands(text: str) -> Iterator[str]:
@@ -110,5 +108,4 @@ def _ask_about_packages(app: FoundApp, instructions: Texts) -> None:
         for name in words:
             if re.fullmatch(r"[a-z][\w.+-]+", name) and name not in known and not NOT_AT_RUN_TIME.search(name):
                 known.add(name)
-                question = "the servers lack this package. Does the app need it? Then run it with dockerfile"
-                app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
+                app.account.declare("build step", name, source).ask(shared_questions.OF_IMAGE, Risk.FAILURE)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import chain, islice
 
 from colonnade.components.app.api import SET
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.environment import NOT_SET
 from colonnade.recognition.found_app import FoundApp
@@ -45,19 +46,19 @@ ENGINE = re.compile(r"(\w+_)?(DB|DATABASE)_(TYPE|ENGINE|DRIVER|ADAPTER|CLIENT|DI
 MAIL = re.compile(r"\w*(SMTP|MAIL|MAILER)_(HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN|PORT)(?<!MAIL_ADDRESS)")
 SMTP = re.compile(r"(?i)\bsmtp")
 TOPICS = {
-    r"SMTP|E?MAIL(ER)?": "Does the app send mail?",
+    r"SMTP|E?MAIL(ER)?": shared_questions.MAIL,
     r"(DB|DATABASE|POSTGRES(QL)?|REDIS|VALKEY)_(\w+_)?"
     r"(UR[LI]|DSN|HOST(NAME)?|PORT|USER\w*|PASS\w*|NAME|SSL\w*|CONNECTION)": (
-        "Does the app need it to reach PostgreSQL or Valkey?"
+        "the spec lacks it. Does the app need it to reach PostgreSQL or Valkey?"
     ),
     r"SECRET|([A-Z]*KEY|SALT|PEPPER|PASSWORD|PASS)$": (
-        "A default may be public, or differ between workers. Is it a secret?"
+        "the spec lacks it. A default may be public, or differ between workers. Is it a secret?"
     ),
     r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
-        'The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
+        'the spec lacks it. The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
     ),
-    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": "Only uploads is kept. Does the app store files there?",
-    r"PORT$": "Workers on one server cannot share a second port. Does the app open one?",
+    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": shared_questions.FOLDER,
+    r"PORT$": "the spec lacks it. Workers on one server cannot share a second port. Does the app open one?",
 }
 """By a word of the name; the first that fits counts."""
 
@@ -68,7 +69,6 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
     decided = (entry.name for entry in app.account.entries if entry.detail != NOT_SET)
     settled = {*SET, *app.env, *app.secrets, *app.build_args, *decided}
     required = set(_required(texts))
-    assigned = {name for text in texts.instructions.values() for name in ASSIGNED.findall(text)}
     has_engine = app.framework == "Django" or any(map(ENGINE.fullmatch, settled))
     for name in sorted((name for name in sources if name not in settled), key=lambda name: name not in required):
         entry = unset.get(name) or app.account.declare("variable", name, sources[name])
@@ -86,13 +86,11 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
         elif name in required:
             entry.ask("the project calls it required, and the spec lacks it. What is its value?", Risk.FAILURE)
         elif topic and not OPTIONAL_FEATURE.search(name):
-            entry.ask(f"the spec lacks it. {topic}", Risk.FAILURE)
+            entry.ask(topic, Risk.FAILURE)
         elif app.image and DOCKERFILE.search(entry.source):
             entry.leave_out("the image has it")
-        elif name in assigned:
-            entry.ask("a guide or an example sets it, and the spec does not. Does the site need it?")
         else:
-            entry.ask("the app may read it, and the spec does not set it. Is its default right?")
+            entry.ask(shared_questions.DEFAULT)
     _ask_about_mail(app, texts)
     for entry in (
         entry for name, value in app.env.items() if not value for entry in app.account.used_for(f"env.{name}")
@@ -132,8 +130,7 @@ def _matches(pattern: re.Pattern[str], text: str) -> Iterator[str]:
 
 def _ask_about_mail(app: FoundApp, texts: ProjectTexts) -> None:
     """Some apps take their mail server from a page of settings, and have no variable for it."""
-    named = ((entry.source, entry.name) for entry in app.account.entries if MAIL.fullmatch(entry.name))
-    mentioned = ((source, "SMTP") for source, text in (texts.guides | texts.templates).items() if SMTP.search(text))
-    for source, name in islice(chain(named, mentioned), 0 if app.egress else 1):
-        question = f"the firewall blocks it. Does the app use {name}? Then add the port to [firewall] egress"
-        app.account.declare("port", "for mail", source).ask(question, Risk.FAILURE)
+    named = (entry.source for entry in app.account.entries if MAIL.fullmatch(entry.name))
+    mentioned = (source for source, text in (texts.guides | texts.templates).items() if SMTP.search(text))
+    for source in islice(chain(named, mentioned), 0 if app.egress else 1):
+        app.account.declare("port", "for mail", source).ask(shared_questions.MAIL, Risk.FAILURE)

@@ -11,6 +11,7 @@ from platform import python_version
 from typing import Any
 
 from colonnade.errors import UserError
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
@@ -111,8 +112,8 @@ def ask_about_migrations(app: FoundApp, root: Path) -> None:
     folders = (path.parent for path in python_files(root / app.path, SKIPPED - {"migrations"}))
     scripts = (folder for folder in folders if folder.name in ("migrations", "alembic"))
     if "migrate" not in app.keys and (folder := next(scripts, None)):
-        question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
-        app.account.declare("build step", "migrations", folder.relative_to(root).as_posix()).ask(question, Risk.FAILURE)
+        entry = app.account.declare("build step", "migrations", folder.relative_to(root).as_posix())
+        entry.ask(shared_questions.MIGRATIONS, Risk.FAILURE)
 
 
 def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
@@ -124,8 +125,7 @@ def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> No
             path = PurePosixPath(path_of(module.values.get(name_of(place), place)))
             if path.parts and not path.is_absolute() and path.parts[0] not in known:
                 known.add(path.parts[0])
-                question = "the app writes there, and its folder is read-only. Can it do without, or use /tmp?"
-                app.account.declare("volume", path.parts[0], source).ask(question, Risk.FAILURE)
+                app.account.declare("volume", path.parts[0], source).ask(shared_questions.FOLDER, Risk.FAILURE)
 
 
 def _written(module: Module) -> Iterator[ast.expr | None]:

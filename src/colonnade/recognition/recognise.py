@@ -12,11 +12,13 @@ from colonnade.recognition import compose, django, dockerfile, health, web_app
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.assumptions import ask_about_assumptions
 from colonnade.recognition.compose_file import read_compose
+from colonnade.recognition.databases import ask_about_database
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.environment import add_variables, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.manifests import read_manifests
 from colonnade.recognition.named_folders import ask_about_folders
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
@@ -34,7 +36,7 @@ from colonnade.recognition.several_workers import ask_about_state
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
 from colonnade.recognition.spec_text import app_table
-from colonnade.recognition.stacks import add_conventions, ask_about_database
+from colonnade.recognition.stacks import add_conventions
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
 from colonnade.spec import user_text
@@ -68,9 +70,9 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
         comments = re.findall(r"(?m)^[ \t]*#.*", texts.deployment.get(entry.source, ""))
         texts.deployment[entry.source] = "\n".join(comments)
     list_unread(app, files)
-    if app.image:
-        ask_about_database(app, texts, root)
-    ask_about_state(app, root)
+    manifests = read_manifests(app, root)
+    ask_about_database(app, texts, manifests)
+    ask_about_state(app, root, texts, manifests)
     ask_about_assumptions(app, root, texts)
     ask_about_variables(app, texts)
     ask_about_folders(app, texts)

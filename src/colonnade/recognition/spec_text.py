@@ -82,6 +82,8 @@ def _lines(app: FoundApp) -> Iterator[str]:
 
 
 def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
+    if key in app.conventions:
+        return "# the framework's usual command; no file states it"
     if key in sources:
         doubt = "; see the open questions" if key in open_names else ""
         return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}{doubt}")

@@ -7,7 +7,6 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.recognition.account import Entry, Kind, Risk
 from colonnade.recognition.dockerfile import (
-    MANIFESTS,
     ask_about_unused_start,
     image_values,
     manifest_folder,
@@ -16,7 +15,6 @@ from colonnade.recognition.dockerfile import (
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import add_process
-from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.recognition.volumes import add_writable, ask_about_sqlite, keep_folder
 
@@ -26,7 +24,6 @@ RAILS_WORKERS = {
     "good_job": "bundle exec good_job start",
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
-DRIVER = re.compile(r"""(?i)postgre|pgsql|jackc/pgx|lib/pq|["']pg["']|doctrine/(dbal|orm)|ecto_sql|prisma""")
 CREATE_EXTENSION = re.compile(r'(?im)^\s*CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?"?([\w-]+)')
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
@@ -84,21 +81,6 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_prisma(project, schema)
     if re.search(r'"next"\s*:', project.text("package.json")):
         add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
-
-
-def ask_about_database(app: FoundApp, texts: ProjectTexts, root: Path) -> None:
-    """A project that speaks of PostgreSQL needs a way to it, and tables."""
-    manifests = {name: read_text(root / manifest_folder(app, root) / name) for name in MANIFESTS}
-    source = next((name for name, text in (manifests | texts.instructions).items() if DRIVER.search(text)), None)
-    if source is None:
-        return
-    reads_url = any(re.search(r"\bDATABASE_URL\b", text) for text in (texts.code | texts.instructions).values())
-    if "${DATABASE_" not in str(app.env) and not reads_url and not manifests["Gemfile"]:
-        question = "no file names DATABASE_URL. How does the app learn of its database? Add its variables to env"
-        app.account.declare("database", "connection", source).ask(question, Risk.FAILURE)
-    if "migrate" not in app.keys and not any(entry.name.startswith("migration") for entry in app.account.entries):
-        question = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
-        app.account.declare("build step", "migrations", source).ask(question, Risk.FAILURE)
 
 
 def _add_rails(project: _Project, gems: list[str]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
+from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.sources import Module, name_of, text_of, texts_in
@@ -34,9 +35,8 @@ def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[
 def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
     """A provider's scheduler or a crontab runs them, and neither is among the project's files."""
     words = " ".join(app.commands.values()).split()
-    if names := sorted({module.path.stem for module in modules if module.is_command} - set(words)):
-        question = f"nothing runs {', '.join(names)}. Does one run on a schedule today? Add it to jobs"
-        app.account.declare("process", "commands of manage.py", "the source").ask(question)
+    for name in sorted({module.path.stem for module in modules if module.is_command} - set(words)):
+        app.account.declare("process", name, "commands of manage.py").ask(shared_questions.TASK)
 
 
 def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None:

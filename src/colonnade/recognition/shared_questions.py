@@ -1,0 +1,16 @@
+"""Questions that several rules ask. Entries with the same question share a line, and get one answer."""
+
+COMMAND = "the project runs it, and the site does not. Does it belong in processes, jobs, migrate or collect?"
+TASK = "nothing runs it on the site. Does it belong in collect, migrate or jobs, or once in exec?"
+OF_IMAGE = (
+    "the site runs the app without its image, and does not install, build or run this. Does the app need it? "
+    "Then use dockerfile, or set build or migrate"
+)
+FOLDER = (
+    "the app may write files there. The site is read-only and keeps only uploads. "
+    "Do they belong in uploads, in /tmp, or in an image's writable?"
+)
+MAIL = "does the app send mail? Then set its mail server, and open the port in [firewall] egress"
+COPIED = "its value is copied, and may be an example or the authors' own. Is it right on the site?"
+DEFAULT = "the spec does not set it. Is its default right?"
+MIGRATIONS = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
