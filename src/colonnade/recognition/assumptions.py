@@ -8,7 +8,8 @@ from pathlib import Path
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.project_texts import ProjectTexts
+from colonnade.recognition.health import HEALTH
+from colonnade.recognition.project_texts import ProjectTexts, first_source
 from colonnade.recognition.site_values import CACHE, DATABASE, own_prefixes
 from colonnade.recognition.start_scripts import script_of
 from colonnade.recognition.web_app import CALLER
@@ -24,6 +25,7 @@ START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
+UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b")
 PREFIX = re.compile(rf"(\w+?_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY|CELERY)")
 
 
@@ -44,6 +46,17 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
             app.conventions.add(key)
     _ask_about_entry_point(app, root, texts)
     _ask_about_values(app, root)
+    _ask_about_health(app, texts)
+
+
+def _ask_about_health(app: FoundApp, texts: ProjectTexts) -> None:
+    """A page for monitors also fails for what is outside of the worker."""
+    pages = {source: text for source, text in texts.served.items() if "health" in source.lower()}
+    page = app.keys.get("health", "")
+    source = first_source(UNHEALTHY, pages) if HEALTH.match(page) else None
+    if source or re.search(r"\b(db|database)\b", page):
+        question = "the site is down while it fails. Does it answer 200 without the database and without jobs?"
+        app.account.declare("setting", page, source or "health").ask(question, Risk.FAILURE)
 
 
 def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> None:

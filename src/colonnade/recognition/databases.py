@@ -1,4 +1,4 @@
-"""Evidence that an app keeps its data in the site's PostgreSQL: a driver, a way to the server, and tables."""
+"""Evidence that an app can use the site's PostgreSQL and Valkey: a driver, a way to the server, and tables."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.project_texts import ProjectTexts, Texts
+from colonnade.recognition.project_texts import ProjectTexts, Texts, first_source
 from colonnade.recognition.volumes import IN_FILE, ask_about_sqlite
 
 DRIVER = re.compile(
@@ -20,28 +20,33 @@ URL = re.compile(r"\bDATABASE_URL\b")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo")
 
 
+def ask_about_broker(app: FoundApp, manifests: Texts) -> None:
+    is_celery = not app.image and any("celery" in command for command in app.processes.values())
+    if is_celery and manifests and not first_source(re.compile(r"(?i)redis"), manifests):
+        question = "Celery's broker is the site's Valkey, and it names no client. Can you add celery[redis]?"
+        app.account.declare("setting", "broker", next(iter(manifests))).ask(question, Risk.FAILURE)
+
+
 def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     """Django's settings for the site name the database, and bring their driver."""
     if app.framework == "Django":
         return
-    driver = _first(DRIVER, manifests)
+    driver = first_source(DRIVER, manifests)
     # Rails reads the variable themselves.
-    is_connected = "${DATABASE_" in str(app.env) or _first(URL, texts.code) or "Gemfile" in str(driver)
-    in_file = _first(IN_FILES, manifests) or (None if is_connected else _first(OPENS_FILE, texts.code))
+    is_connected = "${DATABASE_" in str(app.env) or first_source(URL, texts.code) or "Gemfile" in str(driver)
+    in_file = first_source(IN_FILES, manifests) or (None if is_connected else first_source(OPENS_FILE, texts.code))
     if in_file and not (driver and is_connected):
         if not any(entry.detail.startswith(IN_FILE) for entry in app.account.questions):
             ask_about_sqlite(app.account.declare("database", "in a file", in_file))
-    elif not driver and (source := _first(OTHER_SERVER, manifests) or (is_connected and next(iter(manifests), None))):
+    elif not driver and (
+        source := first_source(OTHER_SERVER, manifests) or (is_connected and next(iter(manifests), None))
+    ):
         question = "it names no driver for PostgreSQL, the site's only database. Can the app use it? Then add one"
         app.account.declare("database", "driver", source).ask(question, Risk.FAILURE)
-    source = driver or (_first(DRIVER, texts.instructions) if app.image else None)
-    if source and not is_connected:
+    source = driver or (first_source(DRIVER, texts.instructions) if app.image else None)
+    if source and not is_connected and not in_file:
         question = "the code does not name DATABASE_URL. How does the app learn of its database? Add that to env"
         app.account.declare("database", "connection", source).ask(question, Risk.FAILURE)
     is_asked = any(entry.name.startswith("migration") for entry in app.account.entries)
     if source and "migrate" not in app.keys and not is_asked:
         app.account.declare("build step", "migrations", source).ask(shared_questions.MIGRATIONS, Risk.FAILURE)
-
-
-def _first(pattern: re.Pattern[str], texts: Texts) -> str | None:
-    return next((source for source, text in texts.items() if pattern.search(text)), None)

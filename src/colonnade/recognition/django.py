@@ -10,6 +10,7 @@ from pathlib import Path, PurePosixPath
 from colonnade.recognition import health
 from colonnade.recognition.account import Risk
 from colonnade.recognition.django_files import Settings, add_media, ask_about_subdomains, review_settings
+from colonnade.recognition.django_paths import review_static_files, review_written_paths
 from colonnade.recognition.django_settings import DATABASE, site_settings
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension
@@ -19,6 +20,7 @@ from colonnade.recognition.settings_modules import (
     settings_chain,
     settings_for_servers,
     settings_module,
+    source_folder,
 )
 from colonnade.recognition.sources import Module, argument, name_of, named_from, text_of, texts_in
 from colonnade.recognition.workers import installed_apps
@@ -40,6 +42,9 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     settings = stated or (settings_beside(entry, project_modules) if entry and manage else None)
     if entry is None or settings is None:
         return None
+    if (sources := source_folder(folder, settings)) != folder and entry.path.is_relative_to(sources):
+        project_modules = tuple(named_from(sources, m) for m in modules if m.path.is_relative_to(sources))
+        entry = named_from(sources, entry)
     settings = settings_for_servers(settings, project_modules)
     app = FoundApp("Django", folder.relative_to(root).as_posix())
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
@@ -52,6 +57,8 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     own = Settings(root, chain)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
+    review_static_files(app, own, project_modules)
+    review_written_paths(app, own)
     ask_about_subdomains(app, own, project_modules)
     pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
@@ -108,6 +115,12 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
         app.keys["collect"] += f" && {manage} compress --force"
         app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
+    elif "compressor" in texts and own.default("COMPRESS_ENABLED") != "False":
+        question = (
+            "it writes to the static folder for each page, and that is read-only. "
+            "Can colonnade_settings.py set COMPRESS_OFFLINE, with `compress` in collect?"
+        )
+        app.account.declare("setting", "django-compressor", settings).ask(question, Risk.FAILURE)
 
 
 def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:

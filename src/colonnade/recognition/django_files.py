@@ -138,8 +138,6 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
     if "EMAIL_PORT" in settings.values:
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
     _review_debug(app, settings)
-    _review_static_folders(app, settings)
-    _review_static_root(app, settings)
     for module in settings.chain:
         if module.path.stem in DEVELOPERS:
             question = "colonnade_settings.py imports it, and its name says that it is for development. Is that right?"
@@ -178,13 +176,17 @@ def _source(settings: Settings, module: Module) -> str:
 def _is_off(settings: Settings) -> bool:
     """DEBUG is off already, or comes from a variable that the spec turns off. Others may have to be set for that."""
     value = settings.values.get("DEBUG")
-    if value is None or any(map(DEBUG.fullmatch, texts_in(value))):
+    if value is None:
         return True
+    if any(map(DEBUG.fullmatch, texts_in(value))):
+        # The spec's value is "0" or "false", and this takes only one spelling for off.
+        return not re.search(r"!=| not in ", ast.unparse(value))
     return not re.search(r"^True$|^not | is None\b| not in |!=", ast.unparse(value))
 
 
 def _review_debug(app: FoundApp, settings: Settings) -> None:
-    tests = (node.test for module in settings.chain for node in module.tree.body if isinstance(node, ast.If))
+    nodes = (node for module in settings.chain for node in ast.walk(module.tree))
+    tests = (node.test for node in nodes if isinstance(node, ast.If))
     if not _is_off(settings) and any(re.search(r"\bDEBUG\b", ast.unparse(test)) for test in tests):
         question = (
             "it is on while your settings branch on it, and the site turns it off later. What turns it off there?"
@@ -206,47 +208,3 @@ def _missing_imports(module: Module) -> Iterator[str]:
         is_own = node.level or ("." in name and (module.folder / name.partition(".")[0]).is_dir())
         if name and is_own and not path.is_dir() and not path.with_suffix(".py").is_file():
             yield name
-
-
-def _review_static_folders(app: FoundApp, settings: Settings) -> None:
-    folders = settings.values.get("STATICFILES_DIRS")
-    for node in folders.elts if isinstance(folders, ast.List | ast.Tuple) else ():
-        folder = _path(node, settings, settings.module_of("STATICFILES_DIRS"))
-        if folder and not folder.resolve().is_relative_to((settings.root / app.path).resolve()):
-            question = f'it is outside of path = "{app.path}", so it is not shipped. Can it move there?'
-            name = f"STATICFILES_DIRS {folder.name}"
-            app.account.declare("setting", name, settings.source("STATICFILES_DIRS")).ask(question, Risk.FAILURE)
-
-
-def _review_static_root(app: FoundApp, settings: Settings) -> None:
-    """Some projects commit what collectstatic wrote, and not the files that it was built from."""
-    node = settings.values.get("STATIC_ROOT")
-    folder = node and _path(node, settings, settings.module_of("STATIC_ROOT"))
-    if folder and folder.name != app.keys["static"] and any(folder.glob("[!.]*")):
-        question = (
-            f"{folder.name} has files, and the site collects into a new folder. Are some only there? "
-            "Then name it in static, and delete collect and the STATIC_ROOT of colonnade_settings.py"
-        )
-        app.account.declare("setting", "STATIC_ROOT", settings.source("STATIC_ROOT")).ask(question, Risk.FAILURE)
-
-
-def _path(node: ast.expr, settings: Settings, module: Module, depth: int = 0) -> Path | None:
-    """The value of an expression of pathlib or os.path; None for any other."""
-
-    def inner(part: ast.expr, home: Module = module) -> Path | None:
-        return _path(part, settings, home, depth + 1) if depth < 20 else None
-
-    match node:
-        case ast.Name(id="__file__"):
-            return module.path
-        case ast.Name(id=name) if name in settings.values:
-            return inner(settings.values[name], settings.module_of(name))
-        case ast.BinOp(left, ast.Div(), ast.Constant(str(part))):
-            return (base := inner(left)) and base / part
-        case ast.Attribute(value, "parent") | ast.Call(ast.Attribute(attr="dirname"), [value]):
-            return (base := inner(value)) and base.parent
-        case ast.Call(ast.Attribute(value, "resolve" | "absolute")):
-            return inner(value)
-        case ast.Call(function, [first, *parts]) if re.search(r"(Path|str|join|abspath|realpath)$", name_of(function)):
-            return (base := inner(first)) and base.joinpath(*(text_of(part) or "" for part in parts))
-    return None

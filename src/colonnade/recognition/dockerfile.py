@@ -24,10 +24,9 @@ OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
 INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
 """Entry points that run their arguments."""
-LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|REF$|TAG|BRANCH")
-"""Build arguments that the engine sets, or that only describe the image."""
 REPLACED_STEP = re.compile(
     rf"{WEB_SERVER.pattern}|rails s|puma|db:(prepare|migrate)|manage\.py (migrate|collectstatic)|\b(ch(own|mod)|tini)\b"
+    r"|\b(usermod|groupmod|gosu|su-exec|supervisord)\b"
 )
 MADE = re.compile(r"\bmkdir((?:[ \t]+[\w./-]+)+)")
 APACHE = ("/var/run/apache2", "/run/lock/apache2", "/var/log/apache2")
@@ -71,7 +70,6 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         _add_owned(app, folder, source)
     _add_base_image(app, " ".join(arguments("FROM")[:1]), source)
     add_health_check(app, " ".join(arguments("HEALTHCHECK")[-1:]), source)
-    _ask_about_arguments(app, read_text(root / source), source)
     if arguments("FROM") and not _has_source(app, root, stage):
         question = "the image lacks the app's source. Which Dockerfile builds for production? Set path and dockerfile"
         app.account.declare("build step", "COPY", source).ask(question, Risk.FAILURE)
@@ -82,15 +80,6 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
         app.account.declare("port", "of the app", source).ask(
             "the Dockerfile does not name it. Does the app read $PORT? If not, set port"
         )
-
-
-def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:
-    """Those without a default, which the project's own build may pass."""
-    known = {entry.name for entry in app.account.entries} | {f"ARG {n}" for n in re.findall(r"ARG\s+(\w+)=", text)}
-    names = (name for name in re.findall(r"(?m)^\s*ARG\s+(\w+)\s*$", text) if f"ARG {name}" not in known)
-    if needed := [name for name in dict.fromkeys(names) if not LABEL.search(name)]:
-        question = f"the build gets no value for {', '.join(needed)}. Does it need one in build_args?"
-        app.account.declare("build step", "ARG", source).ask(question)
 
 
 def _has_source(app: FoundApp, root: Path, stage: Stage) -> bool:
@@ -170,9 +159,12 @@ def _review_inherited_start(app: FoundApp, root: Path, stage: Stage, source: str
 
 def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
     """The steps of ENTRYPOINT and CMD, for an app that the site starts without them."""
-    instructions = dict(_stage(app, root, source))
-    commands = [_words(instructions.get(name, "")) for name in ("ENTRYPOINT", "CMD")]
-    script = "\n".join(_script(app, root, command) or command for command in commands)
+    stage = _stage(app, root, source)
+    commands = [_words(dict(stage).get(name, "")) for name in ("ENTRYPOINT", "CMD")]
+    # A script may get another name in the image.
+    copies = (argument.split()[-2:] for name, argument in stage if name == "COPY")
+    origins = {PurePosixPath(paths[-1]).name: paths[0] for paths in copies}
+    script = "\n".join(_script(app, root, origins.get(PurePosixPath(c).name, c)) or c for c in commands)
     for step in (step for step in steps_in(script) if not REPLACED_STEP.search(step)):
         question = shared_questions.COMMAND if app.image else shared_questions.OF_IMAGE
         app.account.declare("process", f"`{step}`", source).ask(question, Risk.FAILURE)

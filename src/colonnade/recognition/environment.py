@@ -33,7 +33,7 @@ ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]")
 OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
 WITHOUT_TLS = re.compile(
     r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
-    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS)=(false|0)"
+    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS(_ENABLED)?)=(false|0)"
     r"|(COOKIES?_SECURE|SECURE_COOKIES?)=(false|0)|(PROTOCOL|SCHEME)=http)"
 )
 PLACEHOLDER = re.compile(
@@ -171,7 +171,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     elif re.search(r"^sqlite|\.(sqlite3?|db)$", value):
         ask_about_sqlite(entry)
     elif LOCAL.search(value):
-        _leave_open(app, entry, variable, f'"{value}" names the machine itself. What is its value on the site?')
+        _leave_open(app, entry, variable, "the project's value names localhost. What is its value on the site?")
     elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value.lower() in ("development", "dev", "local", "test"):
         entry.ask(f'"{value}" is left out. Does the app need another value, such as "production"?', Risk.FAILURE)
     elif UNGUARDED.fullmatch(f"{name}={value}"):

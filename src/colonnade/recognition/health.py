@@ -12,7 +12,8 @@ from colonnade.recognition.mounts import Mounts
 from colonnade.recognition.sources import Module, argument, assigned_values, name_of, text_of
 
 HEALTH = re.compile(
-    r"^/(?:-/|_|(?:_/)+|api/(?:v1/)?)?(?:healthz?|health[_-]?checks?|livez|liveness|alive|ping|readyz?|up|heartbeat)/?$"
+    r"^/(?:-/|_|(?:_/)+|api/(?:v1/)?)?(?:healthz?|health[_-]?checks?|livez|liveness|alive|ping|readyz?|up|heartbeat)"
+    r"(?:\.json|/)?$"
 )
 METHODS = ("get", "route", "api_route")
 ADDING = ("Route", "add_url_rule", "add_route", "add_get")

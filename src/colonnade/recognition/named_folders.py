@@ -24,8 +24,6 @@ WRITE = re.compile(
     r"|os\.Create|File(?:\.write!?|\.cp!?|::create)|file_put_contents|move_uploaded_file|write_(?:text|bytes))[( ]"
     r"""|\bopen\([^()\n]+, *["'][wa]b?["']"""
 )
-TOOL = re.compile(r"(^|/)(scripts?|tools|bin|build|cli|commands|tasks|install|setup)[/.]|\.config\.|gulpfile", re.I)
-"""Code that no worker runs."""
 OF_VARIABLES = re.compile(r"(^|[/.])env([.-](example|sample|template|dist))?$")
 """A template whose variables are asked one by one."""
 
@@ -42,8 +40,8 @@ def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
         question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"
         app.account.declare("file", source, source).ask(question)
     named = {entry.source for entry in app.account.questions if entry.kind == "volume"}
-    for source, text in texts.code.items():
-        if source not in named and not TOOL.search(source) and WRITE.search(text):
+    for source, text in texts.served.items():
+        if source not in named and WRITE.search(text):
             app.account.declare("volume", source, source).ask(shared_questions.FOLDER, Risk.FAILURE)
 
 

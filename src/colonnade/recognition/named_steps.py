@@ -20,6 +20,7 @@ CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
 INSTALL = re.compile(r"\b(?:apt-get|apt|apk)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
 NOT_AT_RUN_TIME = re.compile(
     r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
+    r"|wsgi|gunicorn|apache|virtualenv"
     r"|^(gcc|g\+\+|make|cargo|rust|pkg-?conf(ig)?|curl|wget|git|bash|tini|dumb-init|gosu|su-exec|tzdata|gnupg|npm)$"
     r"|docker|certbot"
 )

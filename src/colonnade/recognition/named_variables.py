@@ -21,7 +21,7 @@ ASSIGNED = re.compile(rf"""(?m)(?:^[ \t]*(?:- |export |ENV )?|(?:-e|--env)[ =])[
 SHOWN = re.compile(rf"(?m)^[ \t]*#[ -]*({NAME})[=:]|^\| *`?({NAME})`? *\||`({NAME})=")
 READ = re.compile(rf"""(?i:env)[\w.!:]{{0,20}}(?:[(\[]\s*|:| = )["']({NAME})["',](?!\] = )|\benv\.({NAME})\b""")
 """`getenv("NAME")`, `ENV["NAME"]`, `process.env.NAME`, Go's `env:"NAME"`, and helpers with `env` in their name."""
-SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*(/\w+)?\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml)")
+SETTINGS = re.compile(r"(?i)(.*/)?(config|env|settings)\w*(/\w+)?\.(go|[cm]?[jt]s|rs)|.*\.(properties|ya?ml|toml)")
 """Code that may read variables by a table or a helper of any name."""
 LISTED = re.compile(r"""(?m)(?:["']|\$\{|^[ \t]+(?=\w+: ))([A-Z][A-Z0-9]*_[A-Z0-9_]*[A-Z0-9])["':,}]""")
 STOPS = re.compile(
@@ -101,7 +101,7 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
 def _named(app: FoundApp, texts: ProjectTexts) -> Iterator[tuple[str, str]]:
     """Each name with the first file that has it."""
     read = {entry.name: entry.source for entry in app.account.entries if entry.detail == NOT_SET}
-    for source, text in texts.code.items():
+    for source, text in texts.served.items():
         for name in (*_matches(READ, text), *(LISTED.findall(text) if SETTINGS.fullmatch(source) else ())):
             read.setdefault(name, source)
     stated = dict[str, str]()

@@ -76,7 +76,7 @@ def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None
             entry.ask(f"the site starts the app itself, and not with `{command}`. Does the app need its other steps?")
     elif DESTRUCTIVE.search(command.lower()):
         _ask_destructive(entry, "command", command, lambda: app.put(entry, "command", command))
-    elif DEVELOPMENT.search(command):
+    elif DEVELOPMENT.search(command) or INTERACTIVE.search(command):
         entry.ask(f"`{command}` is for development, so the image's CMD runs. Is that the server?", Risk.FAILURE)
     else:
         app.put(entry, "command", command)

@@ -24,13 +24,19 @@ GUIDE = re.compile(
 TEMPLATE = re.compile(
     r"(?i)(config/|(.*/)?(?=[^/]*(env|conf|setting|secret|\.ini)))"
     r"(?=[^/]*[._-](example|sample|template|tmpl|dist)\b|\.?(example|sample)[._-])(?!.*\.(mdx?|rst|html|png)$)[^/]*"
+    r"|config/\w+\.env"
 )
 CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties))")
 DOCKERFILE = re.compile(r"(?i)(docker|container)file")
-CONFIGURATION = re.compile(r"(.*/)?(config/[^/]*|application[^/]*)\.ya?ml")
-NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public"} - {"docs"}
+CONFIGURATION = re.compile(r"(.*/)?((config/[^/]*|application[^/]*)\.(ya?ml|toml)|appsettings\.json)")
+NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public", "wwwroot"} - {
+    "docs"
+}
 NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen")
 """Of a guide's path."""
+TOOL = re.compile(
+    r"(?i)(^|/)(scripts?|tools|bin|build|cli|commands?|tasks|install|setup|seeds?|generate)[/.]|\.config\.|gulpfile"
+)
 OWN_VARIABLES = (".env", ".env.production", ".env.prod")
 HEADING = re.compile(r"(?m)^(?=#{2,4} )")
 MOST_GUIDES = 100
@@ -45,6 +51,11 @@ class ProjectTexts:
     deployment: Texts
     code: Texts
     """Without lines of comments."""
+
+    @property
+    def served(self) -> Texts:
+        """The code without tools, which no worker runs."""
+        return {source: text for source, text in self.code.items() if not TOOL.search(source)}
 
     @property
     def instructions(self) -> Texts:
@@ -66,6 +77,10 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},
     )
+
+
+def first_source(pattern: re.Pattern[str], texts: Texts) -> str | None:
+    return next((source for source, text in texts.items() if pattern.search(text)), None)
 
 
 def _paths(root: Path) -> Iterator[str]:

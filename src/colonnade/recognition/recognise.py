@@ -9,15 +9,17 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
 from colonnade.recognition import compose, django, dockerfile, health, web_app
+from colonnade.recognition.access import ask_about_login
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.assumptions import ask_about_assumptions
 from colonnade.recognition.compose_file import read_compose
-from colonnade.recognition.databases import ask_about_database
+from colonnade.recognition.databases import ask_about_broker, ask_about_database
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.environment import add_variables, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.image_contents import ask_about_contents
 from colonnade.recognition.manifests import read_manifests
 from colonnade.recognition.named_folders import ask_about_folders
 from colonnade.recognition.named_steps import ask_about_steps
@@ -72,8 +74,12 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     list_unread(app, files)
     manifests = read_manifests(app, root)
     ask_about_database(app, texts, manifests)
+    ask_about_broker(app, manifests)
     ask_about_state(app, root, texts, manifests)
+    ask_about_login(app, texts)
     ask_about_assumptions(app, root, texts)
+    if "dockerfile" in app.image:
+        ask_about_contents(app, root)
     ask_about_variables(app, texts)
     ask_about_folders(app, texts)
     ask_about_steps(app, texts)

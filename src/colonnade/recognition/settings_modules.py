@@ -48,9 +48,15 @@ def settings_for_servers(settings: str, modules: Iterable[Module]) -> str:
     return next((path for path in production if path in by_name), settings)
 
 
+def source_folder(folder: Path, settings: str) -> Path:
+    """A project that is installed has its packages in src."""
+    package = settings.partition(".")[0]
+    return folder / "src" if (folder / "src" / package).is_dir() and not (folder / package).is_dir() else folder
+
+
 def settings_chain(folder: Path, name: str) -> tuple[Module, ...]:
     """The settings module and those that it takes everything from, the innermost first."""
-    chain, names = list[Module](), [name]
+    chain, names, folder = list[Module](), [name], source_folder(folder, name)
     while names:
         path = folder / names.pop().replace(".", "/")
         file = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")

@@ -10,18 +10,18 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.dockerfile import manifest_folder
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.named_folders import TOOL
 from colonnade.recognition.project_texts import ProjectTexts, Texts
 
 LIBRARIES = {
-    "live updates": r"(gorilla|coder|nhooyr\.io)/websocket|socket\.?io\b|\"ws\"|phoenix_live_view|tungstenite|actix-ws",
+    "live updates": r"(gorilla|coder|nhooyr\.io)/websocket|socket\.?io\b|\"ws\"|phoenix_live_view|tungstenite|actix-ws"
+    r"|^websockets\b|flask.sock",
     "scheduler": r"gocron|robfig/cron|node-(cron|schedule)|\"cron(er)?\"|apscheduler|rufus-scheduler|:quantum\b"
     r"|tokio-cron|nestjs/schedule",
 }
 """Packages, by what they keep in the memory of a process."""
 IN_MEMORY = {
     r"py": r"^_*[a-z]\w*(: .*)? = (\{\}|\[\]|set\(\)|(\w+\.)?(defaultdict|deque|TTLCache|R?Lock|Queue)\(.*)$"
-    r"|\b(Thread|Timer|create_task)\(",
+    r"|\b(Thread|Timer)\(|\bScheduler\(",
     r"[cm]?[jt]s": r"^(export )?(const|let) .* = new (Map|Set|EventEmitter|\w*Cache)\b.*\(\)"
     r"|\bsetInterval\(|MemoryStore",
     r"go": r"\bsync\.(RWMutex|Mutex|Map)\b|\btime\.(NewTicker|Tick)\(|\bmemstore\b",
@@ -30,7 +30,7 @@ IN_MEMORY = {
     r"java|kt|cs": r"Concurrent(HashMap|Dictionary)|@Scheduled|BackgroundService",
 }
 """By the file's ending: the language's means to share a value between requests, or to work between them."""
-OF_BROWSER = re.compile(r"(^|/)(assets|client|frontend|web|ui|components|hooks|js|javascript|resources)/.*[jt]s$")
+OF_BROWSER = re.compile(r"(^|/)(assets|client\w*|frontend|web|ui|components|hooks|js|javascript|resources)/.*[jt]s$")
 MOST_FILES = 5
 SEVERAL = re.compile(
     r"(?:corn\b.* (?:-w|--workers)[ =]|\b(?:replicas:|processes *=|WEB_CONCURRENCY[=:]) *)(?:[2-9]|1\d)"
@@ -49,10 +49,10 @@ def ask_about_state(app: FoundApp, root: Path, texts: ProjectTexts, manifests: T
         name: source
         for name, packages in LIBRARIES.items()
         for source, text in reversed(manifests.items())
-        if re.search(packages, text, re.I)
+        if re.search(packages, text, re.I | re.M)
     }
     if not any(map(SEVERAL.search, texts.instructions.values())):
-        sources = (source for source, text in texts.code.items() if _has_state(source, text))
+        sources = (source for source, text in texts.served.items() if _has_state(source, text))
         signs |= {source: source for source in islice(sources, MOST_FILES)}
     for name, source in signs.items():
         app.account.declare("setting", name, source).ask(ONE_PROCESS, Risk.FAILURE)
@@ -64,6 +64,4 @@ def ask_about_state(app: FoundApp, root: Path, texts: ProjectTexts, manifests: T
 
 def _has_state(source: str, text: str) -> bool:
     pattern = next((form for ending, form in IN_MEMORY.items() if re.search(rf"\.({ending})$", source)), None)
-    return bool(
-        pattern and not TOOL.search(source) and not OF_BROWSER.search(source) and re.search(pattern, text, re.M)
-    )
+    return bool(pattern and not OF_BROWSER.search(source) and re.search(pattern, text, re.M))

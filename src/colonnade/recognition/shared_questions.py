@@ -3,7 +3,7 @@
 COMMAND = "the project runs it, and the site does not. Does it belong in processes, jobs, migrate or collect?"
 TASK = "nothing runs it on the site. Does it belong in collect, migrate or jobs, or once in exec?"
 OF_IMAGE = (
-    "the site runs the app without its image, and does not install, build or run this. Does the app need it? "
+    "the project installs, builds or runs it, and the site does not. Does the app need it? "
     "Then use dockerfile, or set build or migrate"
 )
 FOLDER = (

@@ -39,6 +39,9 @@ DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_)?(?:SSL|TLS)(
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 DIALECT = re.compile(r"^postgresql\+\w+(?=://)")
+KEYWORDS = re.compile(r"(?i)(?=.*\bhost=[\w-]+(?:[:; ]|$))(?=.*\b(?:dbname=|username=.*;|;username=))[\w ]+=.*")
+"""With a host that has no dot, which is a service of the project."""
+LIBPQ = ("host", "port", "user", "password", "dbname")
 PLACE = "${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
 LOCAL = re.compile(r"(?:^|[/@,])(?:localhost|127\.0\.0\.1|host\.docker\.internal)\b")
 
@@ -90,11 +93,20 @@ def by_url(value: str) -> str | None:
         return "${REDIS_URL}"
     if value.startswith("jdbc:postgresql://"):
         return f"jdbc:postgresql://{PLACE}"
+    if KEYWORDS.fullmatch(value):
+        return _by_keywords(value)
     if not re.match(r"(?:ecto|postgres(?:ql)?)(?:\+\w+)?://", value):
         return None
     options = re.findall(r"(?<=[?&])(?:sslmode|schema|pgbouncer|connection_limit|pool|charset)=[\w-]+", value)
     query = re.sub(r"sslmode=[\w-]+", "sslmode=disable", "&".join(options))
     return (database_url([value]) or "${DATABASE_URL}") + (f"?{query}" if query else "")
+
+
+def _by_keywords(value: str) -> str:
+    """`host=db user=shop` of libpq, and `Host=db;Username=shop` of Npgsql."""
+    parts = ("HOST", "PORT", "USER", "PASSWORD", "NAME")
+    names = ("Host", "Port", "Username", "Password", "Database") if ";" in value else LIBPQ
+    return (";" if ";" in value else " ").join(f"{n}=${{DATABASE_{p}}}" for n, p in zip(names, parts, strict=True))
 
 
 def database_url(texts: Iterable[str]) -> str | None:

@@ -25,6 +25,7 @@ RAILS_WORKERS = {
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
 CREATE_EXTENSION = re.compile(r'(?im)^\s*CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?"?([\w-]+)')
+OWN_HOST = re.compile(r"""(?:default_url_options|asset_host|config\.hosts)(?!.*ENV).*["'/][\w.-]+\.[a-z]{2,}["']""")
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
 
@@ -97,6 +98,12 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         project.suggest("variable", "env.RAILS_ENV", "production", file)
     if "RAILS_SERVE_STATIC_FILES" in project.text(production := "config/environments/production.rb"):
         project.suggest("variable", "env.RAILS_SERVE_STATIC_FILES", "true", production)
+    if OWN_HOST.search(project.text(production)):
+        question = "it is fixed, and may be the authors' own. Is it the site's domain? If not, links lead elsewhere"
+        project.declare("setting", "host", production).ask(question, Risk.FAILURE)
+    if service := re.search(r"active_storage\.service = :(?!local\b)(\w+)", project.text(production)):
+        question = "files go there, and not to uploads. Does the site have its keys? If not, choose a service Disk"
+        project.declare("setting", f"storage {service[1]}", production).ask(question, Risk.FAILURE)
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
     has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
     if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:

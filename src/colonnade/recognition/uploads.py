@@ -63,6 +63,8 @@ def path_of(node: ast.expr | None) -> str:
         return join(path_of(node.left), path_of(node.right))
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add):
         return path_of(node.left) + (text_of(node.right) or "")
+    if isinstance(node, ast.Call) and name_of(node.func) in ("env", "env.str", "env.path", "config"):
+        return path_of(argument(node, 1, "default"))
     if isinstance(node, ast.Call) and name_of(node.func).rpartition(".")[2] in ("join", "Path", "str", "joinpath"):
         return join(BASE, *(path_of(part) for part in node.args))
     if isinstance(node, ast.Call) and name_of(node.func).rpartition(".")[2] in ("get", "getenv"):

@@ -11,9 +11,11 @@ from pathlib import Path
 from colonnade.recognition.sources import Module, argument, name_of, text_of, texts_in
 
 READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "env.get")
+HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))?$")
+"""The project's own, such as `get_from_env`."""
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
 OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
-WITH_PASSWORD = re.compile(r"://[^/\s]*:[^/\s]*@")
+WITH_PASSWORD = re.compile(r"(?i)://[^/\s]*:[^/\s]*@|[; ](password|pwd)=")
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +146,7 @@ def _of_call(call: ast.Call) -> Iterator[Variable]:
         default = argument(call, 1, "default")
         if function in ("config", "env") or (function.startswith("env.") and function not in READERS):
             yield Variable(name, "", literal(default), required=default is None)
-        elif function in READERS:
+        elif function in READERS or (HELPER.search(function) and name.isupper()):
             yield Variable(name, "", literal(default), required=False)
 
 

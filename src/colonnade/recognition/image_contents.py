@@ -1,0 +1,46 @@
+"""What the spec expects of an image, and what its Dockerfile gives to everybody who reads it."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path, PurePosixPath
+
+from colonnade.recognition.account import Risk
+from colonnade.recognition.dockerfile import image_values
+from colonnade.recognition.documents import read_text
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.start_scripts import script_of
+
+LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|REF$|TAG|BRANCH")
+"""Build arguments that the engine sets, or that only describe the image."""
+PASSWORD = re.compile(r"(^|_)(PASSWORD|PASSWD|PASS|PWD|SECRET|TOKEN)$")
+
+
+def ask_about_contents(app: FoundApp, root: Path) -> None:
+    source = str(PurePosixPath(app.path, str(app.image["dockerfile"])))
+    text = re.sub(r"\\\n", " ", read_text(root / source))
+    _ask_about_arguments(app, text, source)
+    for name, value in image_values(app, root).items():
+        if value and "$" not in value and PASSWORD.search(name) and name not in (*app.env, *app.secrets):
+            question = "the image has a value, which is public. Does it protect something? Then add it to secrets"
+            app.account.declare("variable", name, source).ask(question, Risk.EXPOSURE)
+    for key, command in app.commands.items():
+        program = command.partition(" ")[0]
+        if re.fullmatch(r"/[\w.-]+", program) and program[1:] not in text and not re.search(r"COPY .* /\s", text):
+            question = f"the Dockerfile does not name {program}. Does the image have it? If not, change {key}"
+            app.account.declare("process", key, source).ask(question, Risk.FAILURE)
+    # npx would download it, and a stage for production often lacks both the program and its schema.
+    if "migrate" in app.conventions and app.keys["migrate"].startswith("npx ") and "--from=" in text:
+        question = "no step of the image runs Prisma. Does it have that program and the schema? If not, change migrate"
+        if not re.search(r"prisma\S* migrate", text + script_of(text, [root / app.path, root])):
+            app.account.declare("build step", "migrate", source).ask(question, Risk.FAILURE)
+
+
+def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:
+    """Those without a default, which the project's own build may pass. A version also selects what is downloaded."""
+    known = {entry.name for entry in app.account.entries} | {f"ARG {n}" for n in re.findall(r"ARG\s+(\w+)=", text)}
+    names = (name for name in re.findall(r"(?m)^\s*ARG\s+(\w+)\s*$", text) if f"ARG {name}" not in known)
+    downloads = re.findall(r"\$\{?(?!TARGET|BUILD)(\w+)", " ".join(re.findall(r"(?m)^RUN .*https?://.*", text)))
+    if needed := [name for name in dict.fromkeys(names) if name in downloads or not LABEL.search(name)]:
+        question = f"the build gets no value for {', '.join(needed)}. Does it need one in build_args?"
+        app.account.declare("build step", "ARG", source).ask(question)
