@@ -43,6 +43,12 @@ def test_a_transaction_pool_only_for_a_project_that_has_one(tmp_path: Path, file
         (compose(db={"image": "timescale/timescaledb:latest-pg17"}), ["timescaledb"]),
         (RAILS | {"db/schema.rb": 'enable_extension "pg_stat_statements"\nenable_extension "bloom"'}, ["bloom"]),
         (PRISMA, ["vector"]),
+        (NODE | {"schema.sql": "CREATE EXTENSION hstore;\nCREATE TABLE t (name CITEXT, tags hstore);"}, ["citext"]),
+        (NODE | {"README.md": "First run `CREATE EXTENSION pg_trgm;`"}, ["pg_trgm"]),
+        (
+            NODE | {"docker/init.sql": "CREATE EXTENSION unaccent;", "1.sql": "CREATE EXTENSION bloom;"},
+            ["bloom", "unaccent"],
+        ),
     ],
 )
 def test_extensions_that_the_app_cannot_create(tmp_path: Path, files: dict[str, str], names: list[str]) -> None:

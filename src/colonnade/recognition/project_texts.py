@@ -51,6 +51,7 @@ class ProjectTexts:
     deployment: Texts
     code: Texts
     """Without lines of comments."""
+    sql: Texts
 
     @property
     def served(self) -> Texts:
@@ -76,6 +77,7 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
         {path: _text(root / path) for path in templates[:MOST_GUIDES]},
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},
+        {path: _text(root / path) for path in [path for path in paths if path.endswith(".sql")][:MOST]},
     )
 
 

@@ -18,6 +18,7 @@ from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, depl
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.environment import add_variables, ask_for_missing_parts
 from colonnade.recognition.example_variables import read_examples
+from colonnade.recognition.expected_extensions import add_expected_extensions
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.image_contents import ask_about_contents
 from colonnade.recognition.manifests import read_manifests
@@ -74,6 +75,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     list_unread(app, files)
     manifests = read_manifests(app, root)
     ask_about_database(app, texts, manifests)
+    add_expected_extensions(app, texts)
     ask_about_broker(app, manifests)
     ask_about_state(app, root, texts, manifests)
     ask_about_login(app, texts)

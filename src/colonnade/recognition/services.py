@@ -56,12 +56,13 @@ def add_service(app: FoundApp, name: str, image: str, source: str) -> None:
         add_extension(app, extension[0], source)
 
 
-def add_extension(app: FoundApp, name: str, source: str) -> None:
+def add_extension(app: FoundApp, name: str, source: str, is_created: bool = True) -> None:
+    """`is_created`: by the app itself."""
     name = OTHER_NAMES.get(name, name)
     entry = app.account.declare("extension", name, source)
     if name not in extensions():
         entry.ask("Debian has no package of it for this PostgreSQL. Can the app run without it?", Risk.FAILURE)
-    elif extensions()[name].needs_no_key:
+    elif is_created and extensions()[name].needs_no_key:
         entry.leave_out("PostgreSQL trusts it, so the app's migration can create it")
     elif name == STATISTICS:
         entry.leave_out("every site has it")

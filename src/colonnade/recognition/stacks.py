@@ -24,7 +24,6 @@ RAILS_WORKERS = {
     "good_job": "bundle exec good_job start",
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
-CREATE_EXTENSION = re.compile(r'(?im)^\s*CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?"?([\w-]+)')
 OWN_HOST = re.compile(r"""(?:default_url_options|asset_host|config\.hosts)(?!.*ENV).*["'/][\w.-]+\.[a-z]{2,}["']""")
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
@@ -173,8 +172,5 @@ def _add_phoenix(project: _Project) -> None:
 def _add_prisma(project: _Project, schema: str) -> None:
     file = "prisma/schema.prisma"
     project.add_database(re.findall(r'datasource[^}]*?provider\s*=\s*"(\w+)"', schema), file)
-    for path in sorted(project.folder.glob("prisma/migrations/*/migration.sql")):
-        for name in CREATE_EXTENSION.findall(read_text(path)):
-            add_extension(project.app, name.lower(), project.source(path.relative_to(project.folder).as_posix()))
     if (project.folder / "prisma/migrations").is_dir():
         project.suggest("build step", "migrate", "npx prisma migrate deploy", file)

@@ -1,0 +1,29 @@
+"""Extensions that the app expects in its database, and does not create."""
+
+from __future__ import annotations
+
+import re
+
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.project_texts import ProjectTexts
+from colonnade.recognition.services import add_extension
+
+CREATED = re.compile(r'(?i)CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?\\?"?([\w-]+)')
+COLUMN = re.compile(r"(?i)\w\"? +(citext|hstore|ltree)\b")
+# PostgreSQL's image runs these files as the operator would; the site does not.
+FOR_THE_IMAGE = re.compile(r"(?i)docker|initdb")
+
+
+def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
+    """Those that a guide asks for, or whose type a column has."""
+    setup = {source: text for source, text in texts.sql.items() if FOR_THE_IMAGE.search(source)}
+    own = texts.code | {source: text for source, text in texts.sql.items() if source not in setup}
+    created = _sources(CREATED, own)
+    declared = {entry.name for entry in app.account.entries if entry.kind == "extension"}
+    for name, source in (_sources(COLUMN, texts.sql) | _sources(CREATED, texts.guides | setup) | created).items():
+        if name not in declared:
+            add_extension(app, name, source, is_created=name in created)
+
+
+def _sources(pattern: re.Pattern[str], texts: dict[str, str]) -> dict[str, str]:
+    return {name.lower(): source for source, text in texts.items() for name in pattern.findall(text)}
