@@ -16,11 +16,11 @@ FOR_THE_IMAGE = re.compile(r"(?i)docker|initdb")
 
 def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
     """Those that a guide asks for, or whose type a column has."""
-    setup = {source: text for source, text in texts.sql.items() if FOR_THE_IMAGE.search(source)}
-    own = texts.code | {source: text for source, text in texts.sql.items() if source not in setup}
+    setup = {source: text for source, text in texts.schema.items() if FOR_THE_IMAGE.search(source)}
+    own = texts.code | {source: text for source, text in texts.schema.items() if source not in setup}
     created = _sources(CREATED, own)
     declared = {entry.name for entry in app.account.entries if entry.kind == "extension"}
-    for name, source in (_sources(COLUMN, texts.sql) | _sources(CREATED, texts.guides | setup) | created).items():
+    for name, source in (_sources(COLUMN, texts.schema) | _sources(CREATED, texts.guides | setup) | created).items():
         if name not in declared:
             add_extension(app, name, source, is_created=name in created)
 

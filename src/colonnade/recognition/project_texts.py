@@ -30,8 +30,10 @@ CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]
 DOCKERFILE = re.compile(r"(?i)(docker|container)file")
 CONFIGURATION = re.compile(r"(.*/)?((config/[^/]*|application[^/]*)\.(ya?ml|toml)|appsettings\.json)")
 NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public", "wwwroot"} - {
-    "docs"
+    "docs",
+    "migrations",
 }
+MIGRATION = re.compile(r"(^|/)migrations/")
 NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen")
 """Of a guide's path."""
 TOOL = re.compile(
@@ -51,7 +53,8 @@ class ProjectTexts:
     deployment: Texts
     code: Texts
     """Without lines of comments."""
-    sql: Texts
+    schema: Texts
+    """SQL files and migrations."""
 
     @property
     def served(self) -> Texts:
@@ -66,6 +69,8 @@ class ProjectTexts:
 
 def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     paths = sorted(_paths(root), key=lambda path: (path.count("/"), path))
+    schema = [path for path in paths if path.endswith(".sql") or (MIGRATION.search(path) and CODE.fullmatch(path))]
+    paths = [path for path in paths if not MIGRATION.search(path)]
     guides = [path for path in paths if GUIDE.fullmatch(path) and not NOT_FOR_OPERATORS.search(path)]
     templates = [path for path in paths if TEMPLATE.fullmatch(path)]
     shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))
@@ -77,7 +82,7 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
         {path: _text(root / path) for path in templates[:MOST_GUIDES]},
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},
-        {path: _text(root / path) for path in [path for path in paths if path.endswith(".sql")][:MOST]},
+        {path: _text(root / path) for path in schema[:MOST]},
     )
 
 
