@@ -45,7 +45,8 @@ class LabSite:
         return done
 
     def lab(self, *words: str) -> None:
-        self.run("lab", *words)
+        # A first `up` builds the apps too. The test's own time limit is the one that counts.
+        self.run("lab", *words, timeout=3600)
 
     @property
     def state(self) -> Path:
