@@ -79,11 +79,18 @@ def test_a_lost_server_is_seen_and_told_once_and_so_is_its_return(
         guestbook.lab("start", victim)
         page.wait_for_selector(f"#server-{victim}.ok", timeout=120_000)
     guestbook.await_verdict()
-    received.await_all(lambda received: len(received.mails) > 1 and len(received.posts) > 1, 400)
-    lost, back = received.subjects()
-    assert lost == f"[{guestbook.name}] {victim} is lost"
-    # What came back within the last quarter of an hour may be named with it.
-    assert back.startswith(f"[{guestbook.name}] over: ") and f"{victim} is lost" in back
-    assert received.alerts("firing") == [("ServerDown", victim)]
+    received.await_all(has_ended, 400)
+    *lost, back = received.subjects()
+    assert set(lost) == {f"[{guestbook.name}] {victim} is lost"}
+    assert "The site serves." in received.text_of(lost[0])
+    # Prometheus repeats a return for a quarter of an hour. Only that may cause another message.
+    assert len(received.posts) == len(received.mails)
+    for post in received.posts[1:-1]:
+        assert "resolved" in [alert["status"] for alert in post["alerts"]]
+    assert f"{victim} is lost" in received.text_of(back)
+    assert set(received.alerts("firing")) == {("ServerDown", victim)}
     assert received.alerts("resolved").count(("ServerDown", victim)) == 1
-    assert "The site serves." in received.text_of(f"[{guestbook.name}] {victim} is lost")
+
+
+def has_ended(received: Received) -> bool:
+    return "] over: " in received.subjects()[-1] and received.posts[-1]["status"] == "resolved"
