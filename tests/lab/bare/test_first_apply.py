@@ -22,6 +22,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
 SERVERS = ("a", "b", "c")
 # The second only holds up a shutdown during an upgrade.
 OF_DEBIAN = ("systemd-", "unattended-upgrades.")
+# A socket starts one for each request.
+ON_REQUEST = "colonnade-reconnect@"
 SERVICES = "systemctl list-units --type=service --state=running,failed --plain --no-legend | cut -d' ' -f1"
 
 
@@ -86,7 +88,7 @@ def test_a_reboot_starts_what_apply_started_and_nothing_else(site):
     on(site, "c", "systemctl is-system-running --wait || { systemctl --failed; false; }")
     daemons = on(site, "c", f"{SERVICES} | xargs systemctl show -p Id -p Type").split("\n\n")
     after = {re.search(r"Id=(.*)", daemon)[1] for daemon in daemons if "Type=oneshot" not in daemon}
-    assert {unit for unit in after - before if not unit.startswith(OF_DEBIAN)} == set()
+    assert {unit for unit in after - before if not unit.startswith((*OF_DEBIAN, ON_REQUEST))} == set()
     assert "nothing to do" in site.run("plan", "-e", "lab").stdout
 
 
