@@ -57,4 +57,4 @@ def script(spec: lab.LabSpec, name: str, network: str) -> str:
         lines.append(
             "systemctl mask -q systemd-networkd systemd-networkd-wait-online && systemctl enable -q networking"
         )
-    return "\n".join(lines)
+    return "\n".join([*lines, "sync"])

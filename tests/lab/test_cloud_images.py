@@ -42,7 +42,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 def reboot(site: LabSite, server: str) -> None:
     site.lab("stop", server)
     site.lab("start", server)
-    on(site, server, "sudo cloud-init status --wait", USER)
+    on(site, server, "sudo cloud-init status --wait && sync", USER)
 
 
 def is_serving(site: LabSite) -> bool:
