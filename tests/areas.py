@@ -59,7 +59,7 @@ AREAS = {
         "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
     ),
     "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
-    "certificates": Area(_in("lab", "certificates"), "components/public_certificates"),
+    "certificates": Area(_in("lab/certificates", "orders outages"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),
         "components/deploy_keys onhost/deploy_ operations/deploy_key release/key_servers model/deploy_key",
@@ -130,6 +130,7 @@ AREAS = {
         "release/build recognition",
     ),
     "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "release/build/static_files onhost/collect"),
+    "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
         _in("lab/scaling", "scaling") + _in("lab", "two_debians"),
