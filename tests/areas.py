@@ -64,6 +64,7 @@ AREAS = {
         _in("lab", "deploy_key"),
         "components/deploy_keys onhost/deploy_ operations/deploy_key release/key_servers model/deploy_key",
     ),
+    "dashboard": Area(_in("lab", "dashboard"), "components/dashboard dashboard"),
     "disasters": Area(
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
     ),
@@ -101,10 +102,7 @@ AREAS = {
         "components/patroni/programs/failover.py",
     ),
     "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
-    "notifications": Area(
-        _in("lab/guestbook", "watching") + _in("lab", "dashboard"),
-        "components/alertmanager components/dashboard dashboard",
-    ),
+    "notifications": Area(_in("lab/guestbook", "watching"), "components/alertmanager"),
     "limits": Area(
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
