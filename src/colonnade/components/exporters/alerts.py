@@ -39,7 +39,8 @@ def _there() -> Iterable[Rule]:
     )
     yield AlertRule(
         "TargetDown",
-        "up == 0",
+        # Not left to inhibition: the Alertmanager of a server that returns can learn of this one before ServerDown.
+        'up == 0 unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}',
         WARNING,
         "server",
         "{{ $labels.component }} on {{ $labels.server }} exports no metrics",

@@ -356,7 +356,7 @@ groups:
 
         - Stop no other server of a tier whose `can lose` is 0.'
   - alert: TargetDown
-    expr: up == 0
+    expr: up == 0 unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
