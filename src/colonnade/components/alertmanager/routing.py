@@ -7,6 +7,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions
+from colonnade.components.shared.lost_server import SITE_WARNINGS
 from colonnade.model.layout import Layout
 
 Tree = dict[str, Any]
@@ -77,11 +78,11 @@ def _route(options: AlertsOptions) -> Tree:
 
 def _inhibitions() -> Iterator[Tree]:
     """A lost server is one message: it says what each tier can still lose, so nothing else need say it."""
-    lost = ['alertname="ServerDown"']
+    lost, of_site = ['alertname="ServerDown"'], "|".join(SITE_WARNINGS)
     yield {"source_matchers": lost, "target_matchers": ['alertname!="ServerDown"'], "equal": ["site", "server"]}
     yield {
         "source_matchers": lost,
-        "target_matchers": ['alertname=~"TierAtMinimum|AlertmanagersApart"'],
+        "target_matchers": [f'alertname=~"{of_site}"'],
         "equal": ["site"],
     }
     yield {

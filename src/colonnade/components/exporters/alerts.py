@@ -39,8 +39,7 @@ def _there() -> Iterable[Rule]:
     )
     yield AlertRule(
         "TargetDown",
-        # Not left to inhibition: the Alertmanager of a server that returns can learn of this one before ServerDown.
-        'up == 0 unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}',
+        "up == 0",
         WARNING,
         "server",
         "{{ $labels.component }} on {{ $labels.server }} exports no metrics",

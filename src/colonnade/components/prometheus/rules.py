@@ -7,11 +7,13 @@ from dataclasses import replace
 from typing import Any
 
 from colonnade.components.prometheus.runbooks import runbook_annotations
-from colonnade.model.rules import AlertRule, Recording, Rule
+from colonnade.components.shared.lost_server import SITE_WARNINGS
+from colonnade.model.rules import AlertRule, Recording, Rule, Severity
 
 # An alert that waits so long is evaluated once a minute, not after each scrape.
 SLOW_MINUTES = 5
 SECONDS = {"s": 1, "m": 60, "h": 3600}
+LOST = 'ALERTS{alertname="ServerDown",alertstate="firing"}'
 
 
 def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
@@ -21,11 +23,19 @@ def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
     groups = {"recorded": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]}
     for rule in alerts:
         if not _is_slow(rule):
-            groups.setdefault(rule.tier, []).append(_alert(rule, runbooks))
+            groups.setdefault(rule.tier, []).append(_alert(_unless_lost(rule), runbooks))
     # The first evaluation can come a minute later, so they wait a minute less.
     slow = [_alert(replace(rule, for_=f"{_minutes(rule.for_) - 1}m"), runbooks) for rule in alerts if _is_slow(rule)]
     urgent = [{"name": name, "rules": members} for name, members in groups.items()]
     return [*urgent, {"name": "slow", "interval": "1m", "rules": slow}]
+
+
+def _unless_lost(rule: AlertRule) -> AlertRule:
+    """Inhibition is not enough: the Alertmanager of a server that returns can get a warning before ServerDown."""
+    if rule.severity is not Severity.WARNING:
+        return rule
+    label = "" if rule.name in SITE_WARNINGS else "server"
+    return replace(rule, expr=f"({rule.expr}) unless on ({label}) {LOST}")
 
 
 def _is_slow(rule: AlertRule) -> bool:

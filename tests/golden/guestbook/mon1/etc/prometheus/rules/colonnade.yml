@@ -72,7 +72,7 @@ groups:
 
         - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
   - alert: TierAtMinimum
-    expr: tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0
+    expr: (tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0) unless on () ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -244,9 +244,9 @@ groups:
 - name: app
   rules:
   - alert: WorkerOut
-    expr: label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
+    expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
       "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
-      "$1", "exported_server", "(.+)-[0-9]+")
+      "$1", "exported_server", "(.+)-[0-9]+")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -271,8 +271,8 @@ groups:
 
         - If it started with a deploy: `colonnade rollback`.'
   - alert: QueriesWait
-    expr: sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
-      > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)
+    expr: (sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
+      > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -356,7 +356,7 @@ groups:
 
         - Stop no other server of a tier whose `can lose` is 0.'
   - alert: TargetDown
-    expr: up == 0 unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    expr: (up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -377,8 +377,9 @@ groups:
 
         - If it answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
   - alert: UnitDown
-    expr: label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
-      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)") == 0
+    expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
+      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)") == 0) unless
+      on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -424,7 +425,7 @@ groups:
 
         - Then give the server a larger disk.'
   - alert: ClockSkew
-    expr: abs(node_time_seconds - timestamp(node_time_seconds)) > 1
+    expr: (abs(node_time_seconds - timestamp(node_time_seconds)) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
     labels:
       severity: warning
@@ -445,8 +446,8 @@ groups:
 - name: web
   rules:
   - alert: WebServerOut
-    expr: label_replace(max by (exported_server) (haproxy_server_status{job="haproxy/metrics",proxy="web",state="DOWN"}) ==
-      1, "server", "$1", "exported_server", "(.+)")
+    expr: (label_replace(max by (exported_server) (haproxy_server_status{job="haproxy/metrics",proxy="web",state="DOWN"})
+      == 1, "server", "$1", "exported_server", "(.+)")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -708,7 +709,7 @@ groups:
 
         - If writes must continue on one server meanwhile, run `colonnade recover`.'
   - alert: ReplicaNotStreaming
-    expr: patroni_replica == 1 and on (server) patroni_postgres_streaming == 0
+    expr: (patroni_replica == 1 and on (server) patroni_postgres_streaming == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
     labels:
       severity: warning
@@ -730,7 +731,8 @@ groups:
         - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `patronictl -c /etc/patroni/config.yml
         reinit SITE SERVER`.'
   - alert: ReplicationLag
-    expr: scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216
+    expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
+      unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
     labels:
       severity: warning
@@ -752,7 +754,7 @@ groups:
 
         - If a bulk load causes the lag, slow it down or let it finish.'
   - alert: AppConnectionsFull
-    expr: (sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9
+    expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -797,7 +799,7 @@ groups:
 
         - If they are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
-    expr: sum by (app) (redis_instance_info{role="master"}) > 1
+    expr: (sum by (app) (redis_instance_info{role="master"}) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -831,7 +833,7 @@ groups:
 
         - Nothing.'
   - alert: CacheReplicaAlone
-    expr: redis_master_link_up == 0
+    expr: (redis_master_link_up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
     labels:
       severity: warning
