@@ -112,7 +112,7 @@ AREAS = {
         "components/app_metrics components/events components/forwarding components/statements "
         "components/shared/postgres/slow_queries */top apply/run_metrics dashboard/sources/prometheus_events",
     ),
-    "patch": Area(_in("lab/guestbook", "patch") + _in("lab/trio", "patch"), "patch operations/patch"),
+    "patch": Area(_in("lab/guestbook", "patch"), "patch operations/patch"),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
@@ -123,6 +123,7 @@ AREAS = {
         "lab/reads",
         "components/positions components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
     ),
+    "reboots": Area(_in("lab/guestbook", "patch_interrupted") + _in("lab/trio", "patch"), "patch operations/patch"),
     "recipes": Area(
         _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "release/build recognition",

@@ -19,6 +19,8 @@ from tests.lab.sites import LabSite
 
 PROGRAM = Path(__file__).with_name("repackage.py")
 PATCH = ("patch", "-e", "lab", "--watch", "5")
+# What runs on every kind of server: the balancers, the endpoints beside the app, and all that speaks TLS.
+PACKAGES = ("haproxy", "nginx", "patroni", "libssl3t64")
 CONFIG = "/etc/apt/apt.conf.d/99test-updates"
 
 
