@@ -96,7 +96,7 @@ def test_memory_and_uptime_are_measured(pair: lab.LabSpec) -> None:
 
 
 def test_a_lost_server_keeps_its_disk(pair: lab.LabSpec) -> None:
-    ssh(pair, "one", "echo kept > /var/lib/proof")
+    ssh(pair, "one", "echo kept > /var/lib/proof; sync")
     lab.stop(pair, "one")
     assert states(pair) == ["stopped", "running"]
     assert not network.exists(pair.named("one").link)
