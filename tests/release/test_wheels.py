@@ -23,13 +23,13 @@ def require(write: Write, folder: Path) -> Write:
     return written
 
 
-def test_pure_python_is_built_without_a_word(bundle: Build, require: Write, folder: Path) -> None:
+def test_pure_python_is_built_and_the_wait_has_a_name(bundle: Build, require: Write, folder: Path) -> None:
     source_package(folder / "index", "plain")
     require("plain==1")
     said: list[str] = []
     built = bundle(say=said.append)
     assert built.requirements == ("plain==1",)
-    assert said == ["installing requirements.txt for Python 3.13 on x86_64"]
+    assert said == ["installing requirements.txt for Python 3.13 on x86_64", "trying to build plain from source"]
 
 
 def test_every_package_that_needs_a_compiler_is_named_with_a_way_out(

@@ -57,7 +57,7 @@ class Site:
         if path.is_file():
             return Choice(**{name: tuple(values) for name, values in json.loads(path.read_text()).items()})
         with self._resolver() as resolver:
-            choice = resolver.choose(Choice(added=self.added))
+            choice = resolver.choose(Choice(added=self.added), log)
         for remark in choice.remarks:
             log(f"{self.app.name}: {remark}")
         atomic_files.replace(path, json.dumps(asdict(choice)).encode())

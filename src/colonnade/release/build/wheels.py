@@ -6,6 +6,7 @@ Nothing is compiled, here or on the servers: what a compiler makes on one comput
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -70,7 +71,7 @@ class Resolver:
     """For packages by path."""
     scratch: Path
 
-    def choose(self, choice: Choice) -> Choice:
+    def choose(self, choice: Choice, log: Callable[[str], None]) -> Choice:
         """UserError with every package that needs a compiler, and what there is in its place."""
         refused = dict[str, uv.BuildError]()
         for name in sorted(self.requirements.names & {*REPLACED, *SAME_AS_WHEEL}):
@@ -82,7 +83,9 @@ class Resolver:
             except uv.NoWheelError as error:
                 if error.package in choice.built:
                     raise
-                choice = self._take(choice, normalised(error.package))
+                choice = self._take(choice, error.name)
+                if error.name in choice.built:
+                    log(f"trying to build {error.name} from source")
             except uv.BuildError as error:
                 # Some compile before they say what they require. The others are looked at too: one error names all.
                 if error.name not in choice.built:
