@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from colonnade.apply.plan import NO_OTHER_SERVER, make_plan
-from colonnade.apply.preconditions import require_voters_stay
+from colonnade.apply.preconditions import require_same_addresses, require_voters_stay
 from colonnade.errors import UserError
 from colonnade.model.site import Role
 from tests.apply.machine import Machine
@@ -48,3 +48,15 @@ def test_the_only_member_of_etcd_stays_one():
 def test_three_servers_do_not_shrink_to_one():
     with pytest.raises(UserError, match="a site of 3 servers cannot shrink to one"):
         require_voters_stay(ONE, read(applied("trio")[0]))
+
+
+def test_only_a_lone_member_of_etcd_can_get_another_address():
+    first = ONE.servers[0]
+    moved = replace(first, address="10.0.0.99")
+    require_same_addresses(changed(ONE, "a", moved), read(one_server()))
+    three = read(applied("trio")[0])
+    require_same_addresses(THREE, three)
+    require_same_addresses(changed(THREE, "a", replace(moved, name="d")), three)
+    require_same_addresses(changed(THREE, "a", moved), {**three, "a": read(machines(design_of(THREE)))["a"]})
+    with pytest.raises(UserError, match=f"a: is a member of etcd at {first.address}, and cannot move to 10.0.0.99"):
+        require_same_addresses(changed(THREE, "a", moved), three)

@@ -48,6 +48,16 @@ def require_voters_stay(site: Site, actual: Mapping[str, Actual]) -> None:
             raise UserError(only.name, problem, "grow to three first, and move roles afterwards: colonnade scale all=3")
 
 
+def require_same_addresses(site: Site, actual: Mapping[str, Actual]) -> None:
+    """UserError if one of several members of etcd has moved: its old address would keep a vote that nobody casts."""
+    for server in (server for server in site.servers if server.name in actual):
+        # By its own list: after `recover` a blank server can take the name of a lost one.
+        voters = {member.name: member.address for member in actual[server.name].servers if member.has(Role.ETCD)}
+        if len(voters) > 1 and (old := voters.get(server.name, server.address)) != server.address:
+            problem = f"is a member of etcd at {old}, and cannot move to {server.address}; nothing was changed"
+            raise UserError(server.name, problem, "restore its address, or replace it by a server with a new name")
+
+
 def require_free_ports(design: Design, actual: Mapping[str, Actual]) -> None:
     """UserError if another program listens on a port that the site needs."""
     problems = [p for name in design.servers if name in actual for p in used_ports(design, name, actual[name])]

@@ -12,6 +12,7 @@ from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import (
     require_database_known,
     require_free_ports,
+    require_same_addresses,
     require_supported_debian,
     require_voters_stay,
 )
@@ -50,6 +51,7 @@ async def apply(
         await require_no_restore(site, state.fleet)
         require_database_known(state.design, state.actual)
         require_voters_stay(site, state.actual)
+        require_same_addresses(site, state.actual)
         plan = state.plan()
         if plan.changes:
             _require_current(session, state, overwrite)
