@@ -38,12 +38,16 @@ def settings_beside(entry: Module, modules: Iterable[Module]) -> str | None:
 
 
 def settings_for_servers(settings: str, modules: Iterable[Module]) -> str:
-    """Settings for production, where the project has them beside those for a developer."""
+    """Settings for production, where the project has them beside those that are named."""
     by_name = {module.name: module for module in modules}
     # A package can take everything from one of its modules.
-    inner = _starred(by_name[settings]) if settings in by_name else ()
+    inner = list(_starred(by_name[settings])) if settings in by_name else []
     used = (path.rpartition(".") for path in (settings, *(path for path in inner if path.startswith(f"{settings}."))))
     packages = [package for package, _, name in used if name in DEVELOPERS]
+    if settings in by_name and not inner and not by_name[settings].values:
+        packages.append(settings)
+    elif settings.endswith((".base", ".common")):
+        packages.append(settings.rpartition(".")[0])
     production = (f"{package}.{name}" for package in packages for name in PRODUCTION)
     return next((path for path in production if path in by_name), settings)
 
