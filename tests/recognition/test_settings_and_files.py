@@ -19,3 +19,20 @@ def test_settings_for_production_count_before_a_part_of_them(tmp_path: Path, def
     }
     assert initialised(tmp_path, django() | files).app["uploads"] == {"path": "media"}
     assert "from wiki.conf.production import" in (tmp_path / "colonnade_settings.py").read_text()
+
+
+@pytest.mark.parametrize(
+    ("name", "settings"),
+    [
+        ("DATABASES", "DATABASES = {'default': {}, 'archive': {}}"),
+        ("DATABASES", "DATABASES = {'default': {}}\nif REPORTS:\n    DATABASES[REPORTS] = {}"),
+        ("ALLOWED_HOSTS", "ALLOWED_HOSTS = [f'docs.{HOST}']\nROOT_HOSTCONF = 'wiki.hosts'"),
+    ],
+)
+def test_what_the_settings_for_the_site_drop_is_asked(tmp_path: Path, name: str, settings: str) -> None:
+    assert initialised(tmp_path, django(settings)).risks == {name: "failure"}
+
+
+def test_one_database_is_not_asked(tmp_path: Path) -> None:
+    settings = "DATABASES = {'default': {}}\nDATABASES['default'] = {}\nDATABASES['default']['PORT'] = 1"
+    assert not initialised(tmp_path, django(settings)).risks

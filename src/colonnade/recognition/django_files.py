@@ -138,6 +138,9 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
     if "EMAIL_PORT" in settings.values:
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
     _review_debug(app, settings)
+    for module in islice(filter(_has_second_database, settings.chain), 1):
+        question = "colonnade_settings.py keeps only the default one. Does the app need the others? Then add them there"
+        app.account.declare("setting", "DATABASES", _source(settings, module)).ask(question, Risk.FAILURE)
     for module in settings.chain:
         if module.path.stem in DEVELOPERS:
             question = "colonnade_settings.py imports it, and its name says that it is for development. Is that right?"
@@ -145,6 +148,13 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
         for name in _missing_imports(module):
             entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
             entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)
+
+
+def _has_second_database(module: Module) -> bool:
+    table = module.values.get("DATABASES")
+    stores = (n for n in ast.walk(module.tree) if isinstance(n, ast.Subscript) and isinstance(n.ctx, ast.Store))
+    added = (node.slice for node in stores if name_of(node.value) == "DATABASES")
+    return any(text_of(alias) != "default" for alias in (*(table.keys if isinstance(table, ast.Dict) else ()), *added))
 
 
 def _is_fixed_host(name: str, value: str) -> bool:
@@ -155,7 +165,8 @@ def _is_fixed_host(name: str, value: str) -> bool:
 def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
     """The settings for the site allow one host name."""
     hosts = _allowed_hosts(settings)
-    if any(map(SUBDOMAINS.fullmatch, hosts)) or ("*" in hosts and any(map(_reads_subdomain, modules))):
+    has_several = "*" in hosts or any(host.endswith(".") for host in hosts)
+    if any(map(SUBDOMAINS.fullmatch, hosts)) or (has_several and any(map(_reads_subdomain, modules))):
         question = "it has subdomains, and the site one name. Does the app need them? Allow them, and add them to host"
         app.account.declare("setting", "ALLOWED_HOSTS", settings.source("ALLOWED_HOSTS")).ask(question, Risk.FAILURE)
 
