@@ -36,3 +36,14 @@ def test_what_the_settings_for_the_site_drop_is_asked(tmp_path: Path, name: str,
 def test_one_database_is_not_asked(tmp_path: Path) -> None:
     settings = "DATABASES = {'default': {}}\nDATABASES['default'] = {}\nDATABASES['default']['PORT'] = 1"
     assert not initialised(tmp_path, django(settings)).risks
+
+
+def test_a_second_database_does_not_get_the_url_of_the_first(tmp_path: Path) -> None:
+    code = f"{FLASK}os.getenv('DATABASE_URL')\nos.getenv('SCRATCH_DATABASE_URL')"
+    result = initialised(tmp_path, {"app.py": code})
+    assert ("env" in result.app, result.risks) == (False, {"SCRATCH_DATABASE_URL": "failure"})
+
+
+def test_the_only_database_may_have_any_prefix(tmp_path: Path) -> None:
+    result = initialised(tmp_path, {"app.py": f"{FLASK}os.getenv('ACME_DATABASE_URL')"})
+    assert result.app["env"] == {"ACME_DATABASE_URL": "${DATABASE_URL}"}

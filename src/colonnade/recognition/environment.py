@@ -19,6 +19,7 @@ from colonnade.recognition.site_values import (
     by_name,
     by_url,
     is_external,
+    other_databases,
     own_prefixes,
     part_of,
 )
@@ -58,6 +59,7 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
     project_names = (root.name, re.split(r"[.:]", entry_point)[0])
     prefixes = own_prefixes(project_names, (variable.name for variable in variables))
     connections = _connections(app, variables, prefixes)
+    doubtful = other_databases([variable.name for variable in variables], prefixes)
     asked, secrets = {entry.name for entry in app.account.questions}, set(app.secrets)
     for variable in variables:
         entry = app.account.declare("variable", variable.name, variable.source)
@@ -67,6 +69,9 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
             entry.leave_out("another file declares it too, and that entry is open")
         elif app.env.get(variable.name):
             _keep_value(app, entry, variable)
+        elif variable.name in doubtful and not variable.required:
+            question = "it may name a second database, so it is not set. Does the app need it? Which database is it?"
+            entry.ask(question, Risk.FAILURE)
         else:
             _decide(app, entry, variable, prefixes, connections)
         secrets.update(app.secrets[-1:])

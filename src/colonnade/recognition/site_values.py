@@ -33,7 +33,7 @@ BY_OWN_NAME = (
 OWN_PREFIXES = ("", "APP_", "SITE_", "WEB_", "PUBLIC_", "DJANGO_", "FLASK_")
 OF_APP = re.compile(r"(\w+?_)(?:ALLOWED_HOSTS|CSRF_TRUSTED_ORIGINS)")
 SECOND_DATABASE = re.compile(
-    rf"(?:\w+_)?(?:TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST(?:_|$)"
+    rf"(?:\w+_)?(?:DEV|TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST(?:_|$)"
 )
 DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_)?(?:SSL|TLS)(?:_?MODE|_ENABLED|_REQUIRED?)?")
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
@@ -50,6 +50,13 @@ def own_prefixes(project_names: Iterable[str], variable_names: Iterable[str]) ->
     named = (f"{re.sub(r'[^A-Z0-9]', '_', name.upper())}_" for name in project_names)
     shown = (match[1] for name in variable_names if (match := OF_APP.fullmatch(name)))
     return frozenset((*OWN_PREFIXES, *named, *shown))
+
+
+def other_databases(names: Iterable[str], prefixes: Collection[str]) -> set[str]:
+    """URLs with a prefix that tells nothing, beside one with the app's own."""
+    urls = {name: match[1] or "" for name in names if (match := re.fullmatch(rf"(\w+?_)??{DATABASE}_UR[LI]", name))}
+    foreign = {name for name, prefix in urls.items() if prefix not in (*prefixes, "SQLALCHEMY_")}
+    return {name for name in foreign if not SECOND_DATABASE.match(name)} if len(foreign) < len(urls) else set()
 
 
 def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | None:
