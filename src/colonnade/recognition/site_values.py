@@ -96,13 +96,13 @@ def _is_foreign_url(value: str) -> bool:
 
 def by_url(value: str) -> str | None:
     """With the driver and the options of the project's URL. PgBouncer is on the app's server and offers no TLS."""
-    if re.match(r"(?:redis|valkey)s?://", value):
+    if re.match(r"(?:redis|valkey)s?://.", value):
         return "${REDIS_URL}"
     if value.startswith("jdbc:postgresql://"):
         return f"jdbc:postgresql://{PLACE}"
     if KEYWORDS.fullmatch(value):
         return _by_keywords(value)
-    if not re.match(r"(?:ecto|postgres(?:ql)?)(?:\+\w+)?://", value):
+    if not re.match(r"(?:ecto|postgres(?:ql)?)(?:\+\w+)?://.", value):
         return None
     options = re.findall(r"(?<=[?&])(?:sslmode|schema|pgbouncer|connection_limit|pool|charset)=[\w-]+", value)
     query = re.sub(r"sslmode=[\w-]+", "sslmode=disable", "&".join(options))
