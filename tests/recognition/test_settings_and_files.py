@@ -52,3 +52,28 @@ def test_the_only_database_may_have_any_prefix(tmp_path: Path) -> None:
 def test_a_scheme_is_no_url(tmp_path: Path) -> None:
     code = f"{FLASK}os.getenv('DRIVER_PREFIX', 'postgresql+asyncpg://')"
     assert "env" not in initialised(tmp_path, {"app.py": code}).app
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        django("import json\nKEYS = json.load(open('/etc/wiki/keys.json'))"),
+        {"app.py": FLASK, "config.py": "VALUES = yaml.safe_load(FILE.read_text())"},
+        NODE | {"configuration/base.yaml": "cache: redis://127.0.0.1:6379"},
+        NODE | {"config/default.toml": 'signing_secret = "a-long-public-text"'},
+        NODE | {"src/main/resources/application.properties": "search.url=http://localhost:9200"},
+    ],
+)
+def test_a_file_of_settings_is_asked(tmp_path: Path, files: dict[str, str]) -> None:
+    assert initialised(tmp_path, files).risks["configuration file"] == "failure"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "cache: ${CACHE:redis://localhost}\nsecret: <%= ENV['KEY'] %>\npassword: ''",
+        "development:\n  url: redis://localhost\nproduction:\n  adapter: redis",
+    ],
+)
+def test_a_file_without_fixed_values_for_production_is_not(tmp_path: Path, text: str) -> None:
+    assert "configuration file" not in initialised(tmp_path, NODE | {"config/cache.yml": text}).risks

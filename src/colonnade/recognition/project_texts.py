@@ -28,7 +28,7 @@ TEMPLATE = re.compile(
 )
 CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties))")
 DOCKERFILE = re.compile(r"(?i)(docker|container)file")
-CONFIGURATION = re.compile(r"(.*/)?((config/[^/]*|application[^/]*)\.(ya?ml|toml)|appsettings\.json)")
+CONFIGURATION = re.compile(r"(.*/)?((config(uration)?/|application)[^/]*\.(ya?ml|toml|properties)|appsettings\.json)")
 NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public", "wwwroot"} - {
     "docs",
     "migrations",

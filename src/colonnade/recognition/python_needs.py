@@ -90,9 +90,6 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
         for name in platform_switches(module):
             question = "a provider sets it, and the site does not. Does the app use its production settings anyway?"
             app.account.declare("variable", name, source).ask(question, Risk.FAILURE)
-        if any(name_of(call.func).endswith(("config.from_pyfile", "config.from_envvar")) for call in module.calls):
-            question = "the app reads a file of settings. Is it in the release, with the site's database and key?"
-            app.account.declare("setting", "configuration file", source).ask(question, Risk.FAILURE)
 
 
 def ask_about_unparsed(app: FoundApp, root: Path, modules: Collection[Module]) -> None:

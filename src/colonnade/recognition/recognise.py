@@ -35,6 +35,7 @@ from colonnade.recognition.python_needs import (
     ask_about_writes,
 )
 from colonnade.recognition.services import add_queue
+from colonnade.recognition.settings_files import ask_about_settings_files
 from colonnade.recognition.several_workers import ask_about_state
 from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
@@ -82,6 +83,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     ask_about_assumptions(app, root, texts)
     if "dockerfile" in app.image:
         ask_about_contents(app, root)
+    ask_about_settings_files(app, texts)
     ask_about_variables(app, texts)
     ask_about_folders(app, texts)
     ask_about_steps(app, texts)
