@@ -24,11 +24,11 @@ def test_include_and_extends(tmp_path: Path) -> None:
     services = "services:\n  web: {extends: {file: ../base.yaml, service: base}, environment: [B=3]}\n"
     files = {
         "compose.yaml": "include: [parts/app.yaml]\n",
-        "parts/app.yaml": f"{services}  mail: {{extends: web, command: node mail.js}}\n",
+        "parts/app.yaml": f"{services}  mail: {{extends: web, command: node queue.js}}\n",
         "base.yaml": "services:\n  base: {build: ., environment: {A: 1, B: 2}}\n",
     }
     app = initialised(tmp_path, NODE | files).app
-    assert (app["path"], app["env"], app["processes"]) == (".", {"A": "1", "B": "3"}, {"mail": "node mail.js"})
+    assert (app["path"], app["env"], app["processes"]) == (".", {"A": "1", "B": "3"}, {"mail": "node queue.js"})
 
 
 @pytest.mark.parametrize(
@@ -110,18 +110,21 @@ def test_lists_of_processes(tmp_path: Path) -> None:
 
 
 KAMAL = """
-servers: {web: [192.0.2.1], mail: {cmd: node mail.js}}
+servers: {web: [192.0.2.1], mail: {cmd: node queue.js}}
 proxy: {app_port: 81, healthcheck: {path: /ok}}
 env: {secret: [LICENCE]}
 volumes: ["u:/srv/uploads"]
 """
 FLY = """
-processes = {app = "node web.js", mail = "node mail.js"}
+processes = {app = "node web.js", mail = "node queue.js"}
 deploy.release_command = "node up.js"
 mounts = {destination = "/srv/uploads"}
 http_service = {internal_port = 81, checks = [{path = "/ok"}]}
 """
-HEROKU = {"Procfile": "web: node web.js\nmail: node mail.js\nrelease: node up.js\n", "app.json": '{"env":{"A_KEY":{}}}'}
+HEROKU = {
+    "Procfile": "web: node web.js\nmail: node queue.js\nrelease: node up.js\n",
+    "app.json": '{"env":{"A_KEY":{}}}',
+}
 SERVED = {"port": 81, "health": "/ok", "uploads": {"path": "/srv/uploads"}}
 COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
 
@@ -136,7 +139,7 @@ COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
     ids=["Kamal", "Fly", "Heroku"],
 )
 def test_other_platforms(tmp_path: Path, files: dict[str, str], keys: dict[str, object]) -> None:
-    common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node mail.js"}}
+    common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node queue.js"}}
     assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys | DATABASE
 
 

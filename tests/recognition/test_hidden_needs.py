@@ -45,13 +45,13 @@ def mounting(line: str) -> Files:
         (
             "ENTRYPOINT",
             "failure",
-            {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "mail: send"},
-            {"Dockerfile": "FROM a\nENTRYPOINT tini --", "Procfile": "mail: send"},
+            {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "worker: send"},
+            {"Dockerfile": "FROM a\nENTRYPOINT tini --", "Procfile": "worker: send"},
         ),
         (
             "ENTRYPOINT",
             "failure",
-            PUBLISHED | {"Procfile": "mail: send"},
+            PUBLISHED | {"Procfile": "worker: send"},
             {"compose.yaml": "services: {web: {image: shop, ports: [80]}, mail: {image: shop, command: send}}"},
         ),
         ("/models", "failure", mounting("# - ./models:/models"), mounting("# none")),

@@ -17,7 +17,7 @@ QUESTIONS = {
     "migration of CMD": ("failure", {"Dockerfile": "FROM node\nCMD npm run migrate && npm start"}),
     "migration of ENTRYPOINT": ("failure", {"Dockerfile": "FROM a\nENTRYPOINT /go.sh", "bin/go.sh": "a migrate\n$@"}),
     "migration of web": ("failure", compose({"command": "sh -c 'a --upgrade && a'"})),
-    "ENTRYPOINT": ("failure", {"Dockerfile": 'FROM a\nENTRYPOINT ["/serve"]', "Procfile": "mail: send"}),
+    "ENTRYPOINT": ("failure", {"Dockerfile": 'FROM a\nENTRYPOINT ["/serve"]', "Procfile": "worker: send"}),
     "FROM php:8-fpm": ("failure", {"Dockerfile": "FROM php:8-fpm"}),
     "DB_TYPE": ("data loss", {"Dockerfile": "FROM a\nENV A=1 \\\n DB_TYPE=sqlite3"}),
     "sqlite3": ("data loss", RAILS | {"config/database.yml.sample": "production:\n  adapter: sqlite3"}),

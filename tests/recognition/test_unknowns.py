@@ -78,7 +78,7 @@ def test_a_variable_of_any_name(tmp_path: Path, app: Files, file: str, text: str
         ),
         ("start of the image", {"Dockerfile": "FROM a"}, NODE),
         ("migrate", NODE | {"Procfile": "release: mix ecto.migrate"}, APP | {"Procfile": "release: flask db upgrade"}),
-        ("processes.a", APP | {"Procfile": "a: python a.py"}, APP | {"Procfile": "a: python a.py", "a.py": ""}),
+        ("processes.job", APP | {"Procfile": "job: python a.py"}, APP | {"Procfile": "job: python a.py", "a.py": ""}),
         ("wsgi", APP | {"Procfile": "web: gunicorn live:app"}, APP | {"Procfile": "web: gunicorn -b a:80 app:app"}),
         ("env.ZOO_DB_PORT", NODE | {".env.example": "ZOO_DB_PORT=1"}, NODE | {".env.example": "APP_DB_PORT=1"}),
         ("APP_ENV", compose({"environment": ["APP_ENV=review"]}), compose({"environment": ["APP_ENV=prod"]})),

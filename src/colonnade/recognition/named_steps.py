@@ -61,7 +61,8 @@ def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
 
 
 def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
-    known = {word for command in app.commands.values() for word in (command, first_words(command), *command.split())}
+    asked = (entry.detail.split("`")[1] for entry in app.account.questions if entry.detail.startswith("`"))
+    known = {word for text in (*app.commands.values(), *asked) for word in (text, first_words(text), *text.split())}
 
     def ask(kind: Kind, names: Iterable[str], source: str, question: str, risk: Risk = Risk.FAILURE) -> None:
         for name in names:

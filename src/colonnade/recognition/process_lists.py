@@ -15,12 +15,18 @@ from colonnade.recognition.processes import WEB_SERVER, add_process, add_web_com
 
 UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon2?|exec-.*|hook-.*|env|static-map")
 """Options that do more than serve the app."""
+ENDLESS = re.compile(
+    r"(?i)work|queue|job|consum|listen|daemon|celery|dramatiq|huey|qcluster|sidekiq|horizon|process_tasks|\barq\b"
+)
+"""A platform starts only `web` by itself, so a Procfile also has commands that are run by hand."""
 
 
 def read_procfile(app: FoundApp, root: Path, source: str) -> None:
+    formation = read_text(root / "app.json").partition('"formation"')[2]
     for name, command in re.findall(r"(?m)^([\w-]+):[ \t]*(.*)$", read_text(root / source)):
         if name != "web" and not (app.image and re.search(r"\$\{?PORT\b|rails s(erver)?\b", command)):
-            add_process(app, name, as_command(command), source)
+            is_endless = bool(ENDLESS.search(f"{name} {command}")) or f'"{name}"' in formation
+            add_process(app, name, as_command(command), source, is_endless=is_endless)
         elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
             question = f"the image starts `{default}`. Should it start `{command}`? Then set command"
             app.account.declare("process", name, source).ask(question)

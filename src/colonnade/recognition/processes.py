@@ -24,8 +24,10 @@ WORKER = re.compile(r"celery(?=.* worker)|rq ?worker|dramatiq|qcluster|run_huey|
 IMAGE_PATH = re.compile(r"(?:^|[\s='\"])/(?!tmp/|dev/|bin/(?:ba)?sh\b)\w")
 
 
-def add_process(app: FoundApp, name: str, command: str, source: str, runs_once: bool = False) -> Entry:
-    """`runs_once`: the project does not keep it running."""
+def add_process(
+    app: FoundApp, name: str, command: str, source: str, runs_once: bool = False, is_endless: bool = True
+) -> Entry:
+    """`runs_once`: the project does not keep it running. `is_endless` is false where nothing shows that it does."""
     entry = app.account.declare("process", name, source)
     if not app.image and app.path != "." and source in ("Procfile", "app.json"):
         # Commands start in the app's folder, and those of a Procfile in the project's.
@@ -55,6 +57,8 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs_once: 
         entry.ask(f"`{command}` names a path outside of the app's folder. What is {key} without it?", Risk.FAILURE)
     elif DESTRUCTIVE.search(words) or TESTS.search(words) or (key != "migrate" and ONE_OFF.search(words)):
         _ask_destructive(entry, key, command, use)
+    elif not is_endless and key.startswith("processes."):
+        entry.ask(f"`{command}` may be run only by hand. Does it run all the time? Add it to processes", Risk.FAILURE)
     else:
         use()
     if entry.state == "used" and re.search(r"celery .*beat.* (-s|--schedule)[ =](?!/tmp/)", command) and not app.image:

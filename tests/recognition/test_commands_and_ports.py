@@ -1,0 +1,22 @@
+"""Commands that cannot work on the site, and ports that it closes or that workers share."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.recognition.projects import FLASK, NODE, compose, initialised
+
+PROCFILE = {"app.py": FLASK, "Procfile": "worker: python work.py\nrecount: python recount.py"}
+
+
+def test_an_entry_of_a_procfile_may_run_only_on_request(tmp_path: Path) -> None:
+    result = initialised(tmp_path, PROCFILE | {"work.py": "", "recount.py": ""})
+    assert (list(result.app["processes"]), result.risks) == (["worker"], {"recount": "failure"})
+
+
+def test_a_formation_shows_that_it_always_runs(tmp_path: Path) -> None:
+    formation = {"app.json": json.dumps({"formation": {"recount": {"quantity": 1}}})}
+    assert list(initialised(tmp_path, PROCFILE | formation).app["processes"]) == ["worker", "recount"]
