@@ -20,3 +20,17 @@ def test_an_entry_of_a_procfile_may_run_only_on_request(tmp_path: Path) -> None:
 def test_a_formation_shows_that_it_always_runs(tmp_path: Path) -> None:
     formation = {"app.json": json.dumps({"formation": {"recount": {"quantity": 1}}})}
     assert list(initialised(tmp_path, PROCFILE | formation).app["processes"]) == ["worker", "recount"]
+
+
+@pytest.mark.parametrize(
+    ("script", "is_asked"),
+    [
+        ('if [ "$1" = serve ]; then node index.js; else exit 1; fi', True),
+        ('for word in "$@"; do check $word; done\nnode index.js', True),
+        ('if [ "$1" = serve ]; then node index.js; else exec "$@"; fi', False),
+        ('exec sh -c "$1"', False),
+    ],
+)
+def test_an_entry_point_that_only_reads_its_arguments(tmp_path: Path, script: str, is_asked: bool) -> None:
+    image = {"Dockerfile": 'FROM node\nENTRYPOINT ["/start.sh"]', "start.sh": script, "Procfile": "worker: node w.js"}
+    assert ("ENTRYPOINT" in initialised(tmp_path, image).risks) == is_asked

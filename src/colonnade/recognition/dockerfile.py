@@ -24,6 +24,8 @@ OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
 INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
 """Entry points that run their arguments."""
+RUNS_ARGUMENTS = re.compile(r'(?<! in )(?<! in ")\$\{?[@*]|\b(exec|eval) .*\$\{?1')
+"""A script that only compares them has its own few commands."""
 REPLACED_STEP = re.compile(
     rf"{WEB_SERVER.pattern}|rails s|puma|db:(prepare|migrate)|manage\.py (migrate|collectstatic)|\b(ch(own|mod)|tini)\b"
     r"|\b(usermod|groupmod|gosu|su-exec|supervisord)\b"
@@ -131,7 +133,7 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     script = _script(app, root, entry_point)
     _review_steps(app, "ENTRYPOINT", script, source)
     # Every command of the spec starts through it.
-    takes_commands = re.search(r"\$\{?[@*1]", f"{script} {entry_point}") or INIT.fullmatch(entry_point)
+    takes_commands = RUNS_ARGUMENTS.search(f"{script} {entry_point}") or INIT.fullmatch(entry_point)
     if not takes_commands and (app.processes or app.jobs or app.keys.keys() & {"migrate", "command"}):
         question = f'`{entry_point}` gets each command as arguments. Does it run them? If not, set entrypoint = ""'
         app.account.declare("setting", "ENTRYPOINT", source).ask(question, Risk.FAILURE)
