@@ -34,3 +34,20 @@ def test_a_formation_shows_that_it_always_runs(tmp_path: Path) -> None:
 def test_an_entry_point_that_only_reads_its_arguments(tmp_path: Path, script: str, is_asked: bool) -> None:
     image = {"Dockerfile": 'FROM node\nENTRYPOINT ["/start.sh"]', "start.sh": script, "Procfile": "worker: node w.js"}
     assert ("ENTRYPOINT" in initialised(tmp_path, image).risks) == is_asked
+
+
+@pytest.mark.parametrize(
+    ("name", "files"),
+    [
+        ("for mail", NODE | {"config/production.rb": "mailer.smtp_settings = { address: 'mail.example.net' }"}),
+        ("for LDAP", {"app.py": FLASK, "requirements.txt": "flask\nldap3"}),
+        ("env.STATS_PORT", compose({"environment": {"STATS_PORT": "9100"}})),
+    ],
+)
+def test_a_port_is_asked(tmp_path: Path, name: str, files: dict[str, str]) -> None:
+    assert name in initialised(tmp_path, files).risks
+
+
+def test_the_port_of_the_app_or_of_another_host_is_not(tmp_path: Path) -> None:
+    variables = {"HTTP_PORT": "3000", "FEED_HOST": "feed", "FEED_PORT": "9000"}
+    assert not initialised(tmp_path, compose({"environment": variables, "ports": ["3000"]})).risks

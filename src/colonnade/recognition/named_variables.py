@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from itertools import chain, islice
 
 from colonnade.components.app.api import SET
 from colonnade.recognition import shared_questions
@@ -43,8 +42,6 @@ OPTIONAL_FEATURE = re.compile(
     r"|WEBHOOK|\w*CAPTCHA|TEST|API_KEY|MAILGUN|SENDGRID|POSTMARK|MEMCACHED|SQS|DYNAMODB|OTEL)(_|$)"
 )
 ENGINE = re.compile(r"(\w+_)?(DB|DATABASE)_(TYPE|ENGINE|DRIVER|ADAPTER|CLIENT|DIALECT|BACKEND)")
-MAIL = re.compile(r"\w*(SMTP|MAIL|MAILER)_(HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN|PORT)(?<!MAIL_ADDRESS)")
-SMTP = re.compile(r"(?i)\bsmtp")
 TOPICS = {
     r"SMTP|E?MAIL(ER)?": shared_questions.MAIL,
     r"(DB|DATABASE|POSTGRES(QL)?|REDIS|VALKEY)_(\w+_)?"
@@ -58,7 +55,7 @@ TOPICS = {
         'the spec lacks it. The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
     ),
     r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": shared_questions.FOLDER,
-    r"PORT$": "the spec lacks it. Workers on one server cannot share a second port. Does the app open one?",
+    r"PORT$": shared_questions.PORT,
 }
 """By a word of the name; the first that fits counts."""
 
@@ -91,7 +88,6 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
             entry.leave_out("the image has it")
         else:
             entry.ask(shared_questions.DEFAULT)
-    _ask_about_mail(app, texts)
     for entry in (
         entry for name, value in app.env.items() if not value for entry in app.account.used_for(f"env.{name}")
     ):
@@ -126,11 +122,3 @@ def _required(texts: ProjectTexts) -> Iterator[str]:
 
 def _matches(pattern: re.Pattern[str], text: str) -> Iterator[str]:
     return ("".join(groups) for groups in pattern.findall(text))
-
-
-def _ask_about_mail(app: FoundApp, texts: ProjectTexts) -> None:
-    """Some apps take their mail server from a page of settings, and have no variable for it."""
-    named = (entry.source for entry in app.account.entries if MAIL.fullmatch(entry.name))
-    mentioned = (source for source, text in (texts.guides | texts.templates).items() if SMTP.search(text))
-    for source in islice(chain(named, mentioned), 0 if app.egress else 1):
-        app.account.declare("port", "for mail", source).ask(shared_questions.MAIL, Risk.FAILURE)

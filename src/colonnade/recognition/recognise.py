@@ -23,6 +23,7 @@ from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.image_contents import ask_about_contents
 from colonnade.recognition.manifests import read_manifests
 from colonnade.recognition.named_folders import ask_about_folders
+from colonnade.recognition.named_ports import ask_about_ports
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
 from colonnade.recognition.project_texts import read_project
@@ -85,6 +86,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
         ask_about_contents(app, root)
     ask_about_settings_files(app, texts)
     ask_about_variables(app, texts)
+    ask_about_ports(app, texts, manifests)
     ask_about_folders(app, texts)
     ask_about_steps(app, texts)
 
