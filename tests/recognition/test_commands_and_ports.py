@@ -51,3 +51,18 @@ def test_a_port_is_asked(tmp_path: Path, name: str, files: dict[str, str]) -> No
 def test_the_port_of_the_app_or_of_another_host_is_not(tmp_path: Path) -> None:
     variables = {"HTTP_PORT": "3000", "FEED_HOST": "feed", "FEED_PORT": "9000"}
     assert not initialised(tmp_path, compose({"environment": variables, "ports": ["3000"]})).risks
+
+
+def test_flask_migrates_only_with_scripts(tmp_path: Path) -> None:
+    result = initialised(tmp_path, {"app.py": f"{FLASK}Migrate(app)", "requirements.txt": "psycopg"})
+    assert ("migrate" in result.app, result.risks["migrations"]) == (False, "failure")
+
+
+def test_a_page_of_the_framework_may_be_turned_off(tmp_path: Path) -> None:
+    code = "from fastapi import FastAPI\napp = FastAPI(docs_url=None)\nif OPEN:\n  @app.get('/docs')\n  def docs(): ..."
+    assert initialised(tmp_path, {"main.py": code}).risks["health page"] == "failure"
+
+
+def test_a_health_page_that_queries_is_asked(tmp_path: Path) -> None:
+    files = {"fly.toml": "[checks.up]\npath = '/health'", "routes/health.ts": "await prisma.note.count()"}
+    assert initialised(tmp_path, NODE | files).risks["/health"] == "failure"

@@ -25,7 +25,7 @@ START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
-UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b")
+UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b|\b(prisma|db|repo)\.\w")
 PREFIX = re.compile(rf"(\w+?_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY|CELERY)")
 
 

@@ -76,7 +76,8 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
         folder = entry.module.path.parent.relative_to(root).as_posix()
         question = f"Python finds {neighbour} only from {folder}. Can that be path, with the requirements in it?"
         app.account.declare("setting", "imports", web.source).ask(question, Risk.FAILURE)
-    health.choose(app, health.routes(modules), API_PAGES.get(entry.kind))
+    is_moved = "docs_url" in ast.unparse(entry.home.tree)
+    health.choose(app, health.routes(modules), None if is_moved else API_PAGES.get(entry.kind))
     if entry.kind == "aiohttp" and runs_when_imported(entry.home):
         name = entry.home.path.name
         app.remarks.append(f"{name} starts a server when imported: write `if __name__ == '__main__':` above run_app")
@@ -189,10 +190,10 @@ def _uploads(app: FoundApp, modules: Iterable[Module]) -> None:
 def _migrate(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module]) -> None:
     base = root / app.path
     migrates = any(name_of(call.func).endswith("Migrate") for module in modules for call in module.calls)
-    if migrates and "wsgi" in app.keys:
+    scripts = [*base.glob("migrations/env.py"), *sorted(base.glob("*/migrations/env.py"))]
+    if migrates and scripts and "wsgi" in app.keys:
         app.keys["migrate"] = f"flask --app {app.keys['wsgi'].removesuffix('()')} db upgrade"
-        scripts = sorted(base.glob("*/migrations/env.py"))
-        if scripts and not (base / "migrations").is_dir():
+        if scripts[0].parent != base / "migrations":
             app.keys["migrate"] += f" --directory {shlex.quote(scripts[0].parent.relative_to(base).as_posix())}"
     elif (base / "alembic.ini").is_file():
         app.keys["migrate"] = "alembic upgrade head"
