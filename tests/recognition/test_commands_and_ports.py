@@ -66,3 +66,15 @@ def test_a_page_of_the_framework_may_be_turned_off(tmp_path: Path) -> None:
 def test_a_health_page_that_queries_is_asked(tmp_path: Path) -> None:
     files = {"fly.toml": "[checks.up]\npath = '/health'", "routes/health.ts": "await prisma.note.count()"}
     assert initialised(tmp_path, NODE | files).risks["/health"] == "failure"
+
+
+@pytest.mark.parametrize(
+    ("name", "files"),
+    [
+        ("src/files.ts", NODE | {"src/files.ts": "const storage = diskStorage({ destination: './files' })"}),
+        ("bundles.py", {"app.py": FLASK, "bundles.py": "css = Bundle('a.scss', output='a.css')"}),
+        ("sass", {"app.py": FLASK, "Dockerfile": "FROM python\nRUN gem install sass"}),
+    ],
+)
+def test_what_a_library_writes_or_runs_is_asked(tmp_path: Path, name: str, files: dict[str, str]) -> None:
+    assert initialised(tmp_path, files).risks[name] == "failure"

@@ -22,8 +22,10 @@ OF_SERVICE = re.compile(
 WRITE = re.compile(
     r"\b(?:[mM]kdir(?:Sync|All|_p!?)?|makedirs|create_dir_all|createDirectories|[wW]riteFile(?:Sync)?|createWriteStream"
     r"|os\.Create|File(?:\.write!?|\.cp!?|::create)|file_put_contents|move_uploaded_file|write_(?:text|bytes))[( ]"
+    r"|\b(?:diskStorage|SaveUploadedFile)\(|\bBundle\([^()]*\boutput="
     r"""|\bopen\([^()\n]+, *["'][wa]b?["']"""
 )
+"""Calls that write, and those that make a library write uploads or assets."""
 OF_VARIABLES = re.compile(r"(^|[/.])env([.-](example|sample|template|dist))?$")
 """A template whose variables are asked one by one."""
 

@@ -17,7 +17,7 @@ from colonnade.recognition.start_scripts import first_words
 
 CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
 """The end of a line that goes on, with the comments before its next part."""
-INSTALL = re.compile(r"\b(?:apt-get|apt|apk)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
+INSTALL = re.compile(r"\b(?:apt-get|apt|apk|gem)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
 NOT_AT_RUN_TIME = re.compile(
     r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
     r"|wsgi|gunicorn|apache|virtualenv"
