@@ -53,3 +53,25 @@ def test_a_comment_requires_nothing(tmp_path: Path) -> None:
 def test_values_that_look_like_examples_share_a_question(tmp_path: Path) -> None:
     files = compose({"environment": {"SENDER": "a@example.org", "IMAP": "imap.example.org"}})
     assert initialised(tmp_path, files).text.count("may be an example") == 1
+
+
+@pytest.mark.parametrize(
+    ("name", "files"),
+    [
+        ("PATH", {"app.py": f"{FLASK}os.environ['PATH']"}),
+        ("HTTP_200_OK", NODE | {"README.md": "It answers HTTP_200_OK.\nNOTE: it is new"}),
+        ("NOTE", NODE | {"README.md": "NOTE: it is new"}),
+        ("XDIST_WORKER", {"app.py": FLASK, "conftest.py": "os.getenv('XDIST_WORKER')"}),
+        ("`npm run typecheck`", NODE | {"README.md": "npm run typecheck"}),
+        (".gitpod.Dockerfile", NODE | {".gitpod.Dockerfile": "FROM node"}),
+        ("/usr/local/bundle/gems", compose({"volumes": ["gems:/usr/local/bundle/gems"]})),
+        ("/code/app", compose({"volumes": ["./src/app:/code/app"]})),
+        ("/code/migrations", compose({"volumes": ["./migrations:/code/migrations"]})),
+        (
+            "`alembic upgrade head`",
+            {"app.py": FLASK, "alembic.ini": "", "Dockerfile": "FROM python\nCMD alembic upgrade head"},
+        ),
+    ],
+)
+def test_what_belongs_to_tools_or_is_in_the_spec_is_not_asked(tmp_path: Path, name: str, files: dict[str, str]) -> None:
+    assert name not in initialised(tmp_path, files).risks

@@ -34,7 +34,9 @@ OTHERS = re.compile(
     r"|(crontabs|cron\.d)/[^/]*|[^/]*[.-]compose\.ya?ml|(docker-)?compose/[^/]*\.ya?ml"
     r"|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
 )
-FOR_DEVELOPERS = re.compile(r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e|cypress|playwright)([./_-]|$)")
+FOR_DEVELOPERS = re.compile(
+    r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e|cypress|playwright|conftest|gitpod)([./_-]|$)"
+)
 DEEPEST = 3
 
 

@@ -167,7 +167,7 @@ def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
     copies = (argument.split()[-2:] for name, argument in stage if name == "COPY")
     origins = {PurePosixPath(paths[-1]).name: paths[0] for paths in copies}
     script = "\n".join(_script(app, root, origins.get(PurePosixPath(c).name, c)) or c for c in commands)
-    for step in (step for step in steps_in(script) if not REPLACED_STEP.search(step)):
+    for step in (s for s in steps_in(script) if not REPLACED_STEP.search(s) and s not in app.commands.values()):
         question = shared_questions.COMMAND if app.image else shared_questions.OF_IMAGE
         app.account.declare("process", f"`{step}`", source).ask(question, Risk.FAILURE)
 

@@ -161,7 +161,7 @@ def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
 def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     """The site has no value for it."""
     name, value = variable.name, variable.value or ""
-    if name in SET or name in ("PORT", "HOME"):
+    if name in SET or name in ("PORT", "HOME", "PATH"):
         entry.leave_out("the site sets it")
     elif variable.switch and variable.required:
         entry.ask(f"it is read only if {variable.switch} is on. If you turn that on, add it to env or secrets")

@@ -46,7 +46,7 @@ CRON = re.compile(
 )
 NO_NEED = re.compile(
     r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|(?<!:)install|check"
-    r"|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
+    r"|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
 IMAGE = re.compile(r"""(?m)^[ \t]*image:[ \t]*["']?([\w./-]+)""")

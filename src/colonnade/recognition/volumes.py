@@ -9,7 +9,7 @@ from pathlib import PurePosixPath
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 
-OF_RELEASE = re.compile(r"node_modules|vendor|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
+OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
 ASSETS = re.compile(r"static(files)?|assets")
 """Of the release too, unless the app saves files there."""
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
@@ -46,7 +46,9 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
 def is_source(mount: str) -> bool:
     """Whether it puts the project's own code into the container."""
     origin = mount.partition(":")[0]
-    return bool(re.fullmatch(r"(\.\.?|\$\{PWD\})(/(src|app|lib|backend|frontend|server|api|web))?/?", origin))
+    return bool(
+        re.fullmatch(r"(\.\.?|\$\{PWD\})(/(src|app|lib|backend|frontend|server|api|web|migrations))*/?", origin)
+    )
 
 
 def keep_folder(app: FoundApp, entry: Entry, is_confirmed: bool = False) -> None:
