@@ -78,3 +78,9 @@ def test_a_health_page_that_queries_is_asked(tmp_path: Path) -> None:
 )
 def test_what_a_library_writes_or_runs_is_asked(tmp_path: Path, name: str, files: dict[str, str]) -> None:
     assert initialised(tmp_path, files).risks[name] == "failure"
+
+
+def test_an_image_for_development_gives_way_to_the_usual_one(tmp_path: Path) -> None:
+    files = compose({"build": {"context": ".", "dockerfile": "Dockerfile.dev"}, "command": "bin/dev"})
+    app = initialised(tmp_path, files | {"Dockerfile.dev": "FROM node"}).app
+    assert (app["dockerfile"], app.get("command")) == ("Dockerfile", None)

@@ -60,8 +60,11 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
         return app
     build = service["build"]
     app.path = build["context"]
-    app.put(app.account.declare("service", web, source), "dockerfile", as_text(build.get("dockerfile", "Dockerfile")))
-    if "target" in build:
+    file = as_text(build.get("dockerfile", "Dockerfile"))
+    usual = re.sub(r"[.-](dev|development|local)$", "", file)
+    is_replaced = usual != file and (root / app.path / usual).is_file()
+    app.put(app.account.declare("service", web, source), "dockerfile", usual if is_replaced else file)
+    if "target" in build and not is_replaced:
         _add_target(app, root, as_text(build["target"]), source)
     for name, value in as_table(build.get("args")).items():
         entry = app.account.declare("build step", f"ARG {name}", source)

@@ -15,7 +15,9 @@ DESTRUCTIVE = re.compile(
 TESTS = re.compile(r"(?<![a-z])(?:tests?|pytest|rspec|jest|phpunit|e2e|cypress|lint)(?![a-z])")
 ONE_OFF = re.compile(r"(?<![a-z])(?:init|setup|install|bootstrap|import|createsuperuser|collectstatic|build)(?![a-z])")
 INTERACTIVE = re.compile(r"(?:^|[ /])(?:console|shell|bash|sh|tinker|sleep infinity|tail -f /dev/null)$")
-DEVELOPMENT = re.compile(r"(?<![a-z])(?:watch|nodemon|runserver|reload|run dev|yarn dev|pnpm dev|start:dev|vite$)")
+DEVELOPMENT = re.compile(
+    r"(?<![a-z])(?:watch|nodemon|runserver|reload|run dev|yarn dev|pnpm dev|start:dev|bin/dev\b|vite$)"
+)
 MIGRATION = re.compile(r"migrat|alembic upgrade|db upgrade|db:prepare")
 SCHEDULER = re.compile(r"(?<![a-z])(?:(?:celery)?beat|(?:rq)?sched(?:uler?)?|crond?|clock)(?![a-z])")
 WEB_SERVER = re.compile(r"\b(?:gunicorn|uvicorn|uwsgi|daphne|hypercorn|granian|nginx|runserver|flower|flask run)\b")
