@@ -68,3 +68,8 @@ def test_a_database_in_a_file_that_no_variable_replaces(tmp_path: Path, url: str
 
 def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
     assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "1"}).app["wsgi"] == "app:app"
+
+
+def test_a_comment_creates_no_extension(tmp_path: Path) -> None:
+    files = {"app.py": FLASK, "tasks.py": "# Create extension schema first\n"}
+    assert "schema" not in initialised(tmp_path, files).risks

@@ -1,4 +1,4 @@
-"""Extensions that the app expects in its database, and does not create."""
+"""Extensions that the app creates in its database, or expects there."""
 
 from __future__ import annotations
 
@@ -8,14 +8,18 @@ from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.services import add_extension
 
-CREATED = re.compile(r'(?i)CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?\\?"?([\w-]+)')
+CREATED = re.compile(
+    r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
+    r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\.db\b"
+)
+"""In SQL, and by Django's operations and fields."""
 COLUMN = re.compile(r"(?i)\w\"? +(citext|hstore|ltree)\b")
 # PostgreSQL's image runs these files as the operator would; the site does not.
 FOR_THE_IMAGE = re.compile(r"(?i)docker|initdb")
 
 
 def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
-    """Those that a guide asks for, or whose type a column has."""
+    """Those that its code creates, that a guide asks for, or whose type a column has."""
     setup = {source: text for source, text in texts.schema.items() if FOR_THE_IMAGE.search(source)}
     own = texts.code | {source: text for source, text in texts.schema.items() if source not in setup}
     created = _sources(CREATED, own)
@@ -26,4 +30,4 @@ def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
 
 
 def _sources(pattern: re.Pattern[str], texts: dict[str, str]) -> dict[str, str]:
-    return {name.lower(): source for source, text in texts.items() for name in pattern.findall(text)}
+    return {"".join(groups).lower(): source for source, text in texts.items() for groups in pattern.findall(text)}

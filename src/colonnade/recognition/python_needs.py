@@ -15,7 +15,7 @@ from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.documents import as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.services import add_extension, add_pooler_setting, add_session_feature
+from colonnade.recognition.services import add_pooler_setting, add_session_feature
 from colonnade.recognition.sources import (
     MOST,
     SKIPPED,
@@ -38,10 +38,6 @@ SESSION_FEATURE = re.compile(
     r"\bpg_(?:try_)?advisory_lock\b|(?:(?<=import )|(?<=from ))(?:django_pglocks|pglock|procrastinate|pgpubsub)\b"
     r"|(?<=[\"'])LISTEN(?= )"
 )
-EXTENSION = re.compile(
-    r"""(?i:CREATE\s+EXTENSION\s+(?:IF\s+NOT\s+EXISTS\s+)?)\\?"?([\w-]+)|CreateExtension\(\s*(?:name=)?["']([\w-]+)"""
-    r"|\b(Bloom|Vector)Extension\(|\bdjango\.contrib\.(gis)\.db\b"
-)
 POOLER_SETTING = re.compile(r"""(?m)^[^#\n]*DISABLE_SERVER_SIDE_CURSORS["']\]?\s*[:=]\s*True\b""")
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
 SETUP = re.compile(r"settings|(?:^|/)(?:config|app|main|wsgi|asgi|__init__)\.py$")
@@ -63,12 +59,9 @@ def add_needs(app: FoundApp, root: Path) -> None:
     seen, behind_pooler = set[str](), list[str]()
     for path in sorted(python_files(root / app.path, SKIPPED - {"migrations"}))[:MOST]:
         text, source = read_text(path), path.relative_to(root).as_posix()
-        features = dict.fromkeys(SESSION_FEATURE.findall(text), add_session_feature)
-        extensions = ("".join(groups).lower() for groups in EXTENSION.findall(text))
-        features |= dict.fromkeys(extensions, add_extension)
-        for name in sorted(features.keys() - seen):
-            features[name](app, name, source)
-        seen |= features.keys()
+        for name in sorted(set(SESSION_FEATURE.findall(text)) - seen):
+            add_session_feature(app, name, source)
+            seen.add(name)
         # init writes the setting into its own file for every project.
         if POOLER_SETTING.search(text) and path.name != SITE_SETTINGS:
             behind_pooler.append(source)
