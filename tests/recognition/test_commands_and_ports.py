@@ -84,3 +84,10 @@ def test_an_image_for_development_gives_way_to_the_usual_one(tmp_path: Path) -> 
     files = compose({"build": {"context": ".", "dockerfile": "Dockerfile.dev"}, "command": "bin/dev"})
     app = initialised(tmp_path, files | {"Dockerfile.dev": "FROM node"}).app
     assert (app["dockerfile"], app.get("command")) == ("Dockerfile", None)
+
+
+def test_code_for_local_storage_and_routes_with_markup_are_read(tmp_path: Path) -> None:
+    files = {"store/local/save.go": "os.Create(name)", "app/routes/note.tsx": "writeFile(name)"}
+    for_developers = {"config/local.js": "writeFile(name)"}
+    risks = initialised(tmp_path, NODE | files | for_developers).risks
+    assert risks.keys() & (files | for_developers) == files.keys()

@@ -26,7 +26,9 @@ TEMPLATE = re.compile(
     r"(?=[^/]*[._-](example|sample|template|tmpl|dist)\b|\.?(example|sample)[._-])(?!.*\.(mdx?|rst|html|png)$)[^/]*"
     r"|config/\w+\.env"
 )
-CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties))")
+CODE = re.compile(
+    r"(?!.*[._](spec|min|d)\.).*(\.(py|rb|go|rs|php|exs?|[cm]?[jt]s|java|kt|cs|prisma|properties)|routes/.*\.[jt]sx)"
+)
 DOCKERFILE = re.compile(r"(?i)(docker|container)file")
 CONFIGURATION = re.compile(r"(.*/)?((config(uration)?/|application)[^/]*\.(ya?ml|toml|properties)|appsettings\.json)")
 NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__", "static", "public", "wwwroot"} - {
@@ -96,7 +98,13 @@ def _paths(root: Path) -> Iterator[str]:
             n for n in folders if n not in NOT_SHIPPED and n[0] != "." and not is_environment(Path(folder, n))
         ]
         relative = Path(folder).relative_to(root)
-        yield from (path for name in names if not FOR_DEVELOPERS.search(path := (relative / name).as_posix()))
+        yield from (path for name in names if not _is_for_developers(path := (relative / name).as_posix()))
+
+
+def _is_for_developers(path: str) -> bool:
+    """In code other than settings, `local` is the server's own disk."""
+    is_code = CODE.fullmatch(path) and not re.search(r"(?i)conf|setting|env", path)
+    return bool(FOR_DEVELOPERS.search(path.replace("local", "disk") if is_code else path))
 
 
 def _text(path: Path) -> str:
