@@ -77,3 +77,8 @@ def test_a_file_of_settings_is_asked(tmp_path: Path, files: dict[str, str]) -> N
 )
 def test_a_file_without_fixed_values_for_production_is_not(tmp_path: Path, text: str) -> None:
     assert "configuration file" not in initialised(tmp_path, NODE | {"config/cache.yml": text}).risks
+
+
+def test_the_environment_may_have_another_name(tmp_path: Path) -> None:
+    code = f"{FLASK}os_env = os.environ\nURL = os_env.get('DATABASE_URL', 'sqlite:///shop.db')"
+    assert not initialised(tmp_path, {"app.py": code}).risks

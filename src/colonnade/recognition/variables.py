@@ -11,7 +11,7 @@ from pathlib import Path
 from colonnade.recognition.sources import Module, argument, name_of, text_of, texts_in
 
 READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "env.get")
-HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))?$")
+HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))?$|_env\.get$")
 """The project's own, such as `get_from_env`."""
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
 OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
