@@ -82,3 +82,8 @@ def test_a_file_without_fixed_values_for_production_is_not(tmp_path: Path, text:
 def test_the_environment_may_have_another_name(tmp_path: Path) -> None:
     code = f"{FLASK}os_env = os.environ\nURL = os_env.get('DATABASE_URL', 'sqlite:///shop.db')"
     assert not initialised(tmp_path, {"app.py": code}).risks
+
+
+def test_documents_of_wagtail_among_public_uploads_are_asked(tmp_path: Path) -> None:
+    settings = "INSTALLED_APPS = ['wagtail.documents']\nMEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'"
+    assert "documents" in initialised(tmp_path, django(settings)).risks

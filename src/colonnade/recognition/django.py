@@ -99,6 +99,9 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     if spatial:
         add_extension(app, "postgis", app.framework)
     url = None if _stores_elsewhere(values) else add_media(app, own, modules)
+    if app.uploads_url and "wagtail.documents" in texts:
+        question = "nginx serves them to everybody. Are some in a private collection? Then delete url from uploads"
+        app.account.declare("setting", "documents", settings).ask(question)
     text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
     if "node_modules" in texts:
         app.remarks.append(
