@@ -91,3 +91,7 @@ def test_code_for_local_storage_and_routes_with_markup_are_read(tmp_path: Path) 
     for_developers = {"config/local.js": "writeFile(name)"}
     risks = initialised(tmp_path, NODE | files | for_developers).risks
     assert risks.keys() & (files | for_developers) == files.keys()
+
+
+def test_celery_needs_a_queue_before_its_worker_is_known(tmp_path: Path) -> None:
+    assert initialised(tmp_path, {"app.py": f"{FLASK}import celery"}).app["cache"] == {"queue": True}
