@@ -21,6 +21,11 @@ result = task.delay("no-such-event")
 result.get(timeout=60)
 print(result.state)
 """
+DOCUMENT = """
+from django.core.files.base import ContentFile
+from wagtail.documents.models import Document
+Document.objects.create(title="Plan", file=ContentFile(b"plan", "plan.txt"))
+"""
 # By the storage that its pages use: only speakers of a conference have pages for files.
 UPLOAD = """
 import django
@@ -64,6 +69,10 @@ def test_wagtail_shows_a_picture_that_all_servers_have(tmp_path: Path) -> None:
             source = upload_to_wagtail(page, write_red_square(tmp_path / "red.png"))
         require_on_all_servers(site, source)
         require_on_all_servers(site, "/media/original_images/red.png")
+        site.run("exec", "-e", "lab", "--", "python", "manage.py", "shell", "-c", DOCUMENT)
+        require_on_all_servers(site, "/media/documents/plan.txt")
+        assert asked(site, "mysite.example.com", "/documents/1/plan.txt")[::2] == (200, "plan")
+        assert asked(site, "mysite.example.com", "/media/documents/plan.txt")[0] == 403
         assert [collects_after_change(site, f"mysite/{name}.py") for name in ("wsgi", "settings/base")] == [False, True]
 
 

@@ -84,6 +84,8 @@ def test_the_environment_may_have_another_name(tmp_path: Path) -> None:
     assert not initialised(tmp_path, {"app.py": code}).risks
 
 
-def test_documents_of_wagtail_among_public_uploads_are_asked(tmp_path: Path) -> None:
-    settings = "INSTALLED_APPS = ['wagtail.documents']\nMEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'"
-    assert "documents" in initialised(tmp_path, django(settings)).risks
+@pytest.mark.parametrize(("method", "closed"), [("None", ["/media/documents"]), ("'direct'", [])])
+def test_documents_of_wagtail_are_served_only_by_its_view(tmp_path: Path, method: str, closed: list) -> None:
+    settings = "INSTALLED_APPS = ['wagtail.documents']\nMEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'\n"
+    spec = initialised(tmp_path, django(f"{settings}WAGTAILDOCS_SERVE_METHOD = {method}")).spec
+    assert [rule["path"] for rule in spec.get("access", {}).values()] == closed

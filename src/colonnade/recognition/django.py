@@ -99,9 +99,11 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     if spatial:
         add_extension(app, "postgis", app.framework)
     url = None if _stores_elsewhere(values) else add_media(app, own, modules)
-    if app.uploads_url and "wagtail.documents" in texts:
-        question = "nginx serves them to everybody. Are some in a private collection? Then delete url from uploads"
-        app.account.declare("setting", "documents", settings).ask(question)
+    # Wagtail's own view checks who may have a document, unless the settings send visitors to the file.
+    sends_to_file = own.default("WAGTAILDOCS_SERVE_METHOD") in ("direct", "redirect")
+    if app.uploads_url and "wagtail.documents" in texts and not sends_to_file:
+        app.closed_paths["documents"] = f"{app.uploads_url.rstrip('/')}/documents"
+        app.account.declare("setting", "documents", settings).use("access.documents")
     text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
     if "node_modules" in texts:
         app.remarks.append(

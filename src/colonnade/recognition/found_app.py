@@ -28,6 +28,8 @@ class FoundApp:
     """Folder for files of visitors."""
     uploads_url: str | None = None
     """Where everybody gets them; None: the app decides."""
+    closed_paths: dict[str, str] = field(default_factory=dict)
+    """Paths below that URL which no visitor gets, by the name of their rule in `[access]`."""
     env: dict[str, str] = field(default_factory=dict)
     secrets: list[str] = field(default_factory=list)
     processes: dict[str, str] = field(default_factory=dict)

@@ -77,6 +77,9 @@ def _lines(app: FoundApp) -> Iterator[str]:
         else:
             size = "; the same on all app servers, up to 10 GB" if key == "uploads" else ""
             yield f"{key} = {_toml(value)}  {origin(key)}{size}"
+    for name, path in app.closed_paths.items():
+        yield from ("", f"[access.{name}]  {origin(f'access.{name}')}", f"path = {_toml(path)}")
+        yield 'allow = ["127.0.0.1"]  # no visitor: the app decides who gets these files'
     if app.egress:
         yield from ("", "[firewall]", f"egress = {_toml(app.egress)}  {origin('firewall.egress')}")
 

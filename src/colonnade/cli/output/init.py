@@ -52,4 +52,4 @@ def _entry(entry: Entry) -> dict[str, Any]:
 
 
 def _full_key(key: str) -> str:
-    return key if key in ("apps.web", "firewall.egress") else f"apps.web.{key}"
+    return key if key.startswith(("apps.", "firewall.", "access.")) else f"apps.web.{key}"
