@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from uuid import uuid4
 
 import pytest
 
@@ -96,7 +97,8 @@ def require_on_all_servers(site: LabSite, source: str) -> None:
 def collects_after_change(site: LabSite, name: str) -> bool:
     """Whether a deploy runs `collect` again: only for a file that the command has read."""
     file = site.spec.parent / name
-    file.write_text(f"{file.read_text()}# changed\n")
+    # This computer keeps the output of earlier runs of the test.
+    file.write_text(f"{file.read_text()}# {uuid4()}\n")
     done = site.run("deploy", "-e", "lab")
     assert "is live" in done.stdout
     return "collects static files" in done.stdout + done.stderr
