@@ -45,7 +45,12 @@ def test_a_release_has_packages_for_each_python(tmp_path: Path, folder: Path, wr
     assert [(layer.python, layer.machine) for layer in built.of("site")] == [("3.13", "x86_64"), ("3.14", "x86_64")]
     assert len(built.of("app")) == 1
     assert built.requirements == ("plain==1",)
-    assert lines[::2] == [f"installing requirements.txt for Python {python} on x86_64" for python in ("3.13", "3.14")]
+    assert lines == [
+        "installing requirements.txt for Python 3.13 on x86_64",
+        "trying to build plain from source",
+        "installing requirements.txt for Python 3.14 on x86_64",
+        "trying to build plain from source",
+    ]
     assert build(app, lines.append, (OLD, NEW), cache=cache).release == built.release
 
 
