@@ -6,11 +6,11 @@ Nothing is compiled, here or on the servers: what a compiler makes on one comput
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from colonnade.errors import UserError
+from colonnade.model.progress import Log
 from colonnade.release.build import uv
 from colonnade.release.build.app_servers import REPLACED, normalised
 from colonnade.release.build.locks import RENEWED_BY
@@ -71,7 +71,7 @@ class Resolver:
     """For packages by path."""
     scratch: Path
 
-    def choose(self, choice: Choice, log: Callable[[str], None]) -> Choice:
+    def choose(self, choice: Choice, log: Log) -> Choice:
         """UserError with every package that needs a compiler, and what there is in its place."""
         refused = dict[str, uv.BuildError]()
         for name in sorted(self.requirements.names & {*REPLACED, *SAME_AS_WHEEL}):

@@ -35,7 +35,7 @@ def main() -> None:
         console.autocommit = True
         cursor = console.cursor()
         if is_for_all:
-            # At once: the primary may be leaving, and then no login ends.
+            # At once: during a failover or switchover no login completes.
             cursor.execute("RECONNECT")
             return
         for database in sys.argv[1:]:
