@@ -10,7 +10,7 @@ import typer
 
 from colonnade.cli.common.options import OutputOption
 from colonnade.cli.common.session import log, print_json
-from colonnade.cli.output.init import as_document, left_out_lines, question_lines
+from colonnade.cli.output.init import as_document, assumed_lines, left_out_lines, question_lines
 from colonnade.errors import UserError
 from colonnade.recognition.deployment_files import deployment_files
 from colonnade.recognition.found_app import FoundApp
@@ -118,7 +118,7 @@ def _report(folder: Path, app: FoundApp, notes: list[str]) -> None:
         if not (folder / name).exists():
             _write(folder / name, text)
             log(f"wrote {folder / name}: the app needs it on the site")
-    for line in (*left_out_lines(app), *(f"note: {note}" for note in notes)):
+    for line in (*left_out_lines(app), *(f"note: {note}" for note in notes), *assumed_lines(app)):
         log(line)
 
 

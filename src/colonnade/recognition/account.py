@@ -42,6 +42,8 @@ class Entry:
     risk: Risk = Risk.REVIEW
     on_yes: Callable[[], object] | None = None
     """Changes the spec and decides on the entry. Without it, yes accepts that the entry is left out."""
+    command: str = ""
+    """Of a process."""
 
     def use(self, key: str) -> None:
         self.state, self.detail = "used", key
@@ -63,8 +65,13 @@ class Entry:
     def is_dangerous(self) -> bool:
         return self.state == "open" and self.risk < Risk.FAILURE
 
+    @property
+    def origin(self) -> str:
+        """What follows the name in a report; empty if the name says where the entry is."""
+        return "" if self.name == self.source or f"{self.source}:" in self.name else f" ({self.source})"
+
     def __str__(self) -> str:
-        subject = self.name if self.name == self.source else f"{self.kind} {self.name} ({self.source})"
+        subject = f"{self.kind} {self.name}{self.origin}" if self.origin else self.name
         return " ".join(f"{subject}: {self.detail}".split())
 
 
@@ -114,7 +121,7 @@ def question_text(group: Sequence[Entry], most: int | None = None) -> str:
         return str(group[0])
     by_source = dict[str, dict[str, None]]()
     for entry in group[:most]:
-        by_source.setdefault("" if entry.name == entry.source else f" ({entry.source})", {})[entry.name] = None
+        by_source.setdefault(entry.origin, {})[entry.name] = None
     names = ", ".join(f"{', '.join(names)}{source}" for source, names in by_source.items())
     more = f" and {len(group) - most} more in the spec" if most and group[most:] else ""
     return " ".join(f"each of {names}{more}: {group[0].detail}".split())

@@ -180,7 +180,7 @@ def _add_worker(
     own_entrypoint = "" if entrypoint == app.image.get("entrypoint") else entrypoint
     command = f"{own_entrypoint} {as_command(service.get('command'))}".strip()
     runs_once = is_awaited or service.get("restart") in ("no", "false")
-    if add_process(app, name, command, source, runs_once).state == "left out":
+    if add_process(app, name, command, source, "once" if runs_once else "always").state == "left out":
         return
     if own_entrypoint and app.image and app.image.get("entrypoint") != "":
         question = 'its command starts through the entry point of the app. Is that right? If not, set entrypoint = ""'

@@ -10,10 +10,11 @@ from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.dockerfile import read_stages
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.guides import Passage
 from colonnade.recognition.processes import WEB_SERVER
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
 from colonnade.recognition.services import add_service, role_of
-from colonnade.recognition.start_scripts import first_words
+from colonnade.recognition.start_scripts import first_words, steps_in
 
 CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
 """The end of a line that goes on, with the comments before its next part."""
@@ -49,19 +50,30 @@ NO_NEED = re.compile(
     r"|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
+PROMPT = re.compile(r"^\s*(\(\w+\) *)?(\$ )?(sudo (-u \S+ )?)?")
+WORK = re.compile(
+    r"^(?!\S*:( |$))\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon"
+    r"|admin|user|index|import)|^(python3?|php|node|npx|(uv|poetry|pipenv) run|bundle exec) \S|^\./\S+"
+)
+OF_SYSTEM = re.compile(
+    r"(git|docker\S*|podman\S*|apt\S*|dnf|yum|brew|pacman|pip\S*|cp|mv|rm|ln|ls|systemctl|service|journalctl|ch(own|mod|grp)"
+    r"|mkdir|curl|wget|tar|unzip|nano|vim?|ssh|su|create(db|user)|mysql|openssl|certbot|user(add|mod)|adduser|touch|crontab"
+    r"|fly|flyctl|kubectl|helm|cargo|go|pre-commit|(heroku|dokku)(?! run)|python3? -(c|m (venv|pip)))( |$)"
+)
+"""What sets up a server or a provider."""
 IMAGE = re.compile(r"""(?m)^[ \t]*image:[ \t]*["']?([\w./-]+)""")
 
 
 def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
     instructions = {source: CONTINUED.sub(" ", text) for source, text in texts.instructions.items()}
-    _ask_about_commands(app, instructions)
+    _ask_about_commands(app, instructions, texts.passages)
     _ask_about_services(app, instructions)
     if not app.image:
         _ask_about_packages(app, instructions)
 
 
-def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
-    asked = (entry.detail.split("`")[1] for entry in app.account.questions if entry.detail.startswith("`"))
+def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[Passage]) -> None:
+    asked = (entry.command for entry in app.account.questions if entry.command)
     known = {word for text in (*app.commands.values(), *asked) for word in (text, first_words(text), *text.split())}
 
     def ask(kind: Kind, names: Iterable[str], source: str, question: str, risk: Risk = Risk.FAILURE) -> None:
@@ -82,6 +94,18 @@ def _ask_about_commands(app: FoundApp, instructions: Texts) -> None:
             ask("build step", (*BUILD.findall(text), *copied), source, shared_questions.OF_IMAGE)
         tasks = (c for c in _commands(text) if c.split()[-1] not in known and not NO_NEED.search(c))
         ask("process", tasks, source, shared_questions.TASK, Risk.REVIEW)
+    for passage in (passage for passage in passages if passage.kind == "code"):
+        steps = (step for step in _steps(passage.text) if not any(step.endswith(c) for c in app.commands.values()))
+        ask("process", steps, passage.source, shared_questions.TASK, Risk.REVIEW)
+
+
+def _steps(block: str) -> Iterator[str]:
+    """Commands of any program, unless the block is a server's configuration."""
+    for line in () if re.search(r"(?m)[;{][ \t]*$", block) else CONTINUED.sub(" ", block).split("\n"):
+        for step in steps_in(PROMPT.sub("", line.partition(" #")[0])):
+            is_listed = TASK.search(step) or OF_SYSTEM.match(step) or NO_NEED.search(step)
+            if WORK.search(step) and not is_listed and not WEB_SERVER.search(step):
+                yield step
 
 
 def _commands(text: str) -> Iterator[str]:

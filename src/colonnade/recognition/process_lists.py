@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import configparser
 import re
+from contextlib import suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.recognition.account import Risk
 from colonnade.recognition.dockerfile import default_command
-from colonnade.recognition.documents import as_command, read_text
+from colonnade.recognition.documents import as_command, as_table, read_document, read_text
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.processes import WEB_SERVER, add_process, add_web_command
 
@@ -22,16 +23,23 @@ ENDLESS = re.compile(
 
 
 def read_procfile(app: FoundApp, root: Path, source: str) -> None:
-    formation = read_text(root / "app.json").partition('"formation"')[2]
+    formation = _formation(root)
     for name, command in re.findall(r"(?m)^([\w-]+):[ \t]*(.*)$", read_text(root / source)):
         if name != "web" and not (app.image and re.search(r"\$\{?PORT\b|rails s(erver)?\b", command)):
-            is_endless = bool(ENDLESS.search(f"{name} {command}")) or f'"{name}"' in formation
-            add_process(app, name, as_command(command), source, is_endless=is_endless)
+            is_endless = name in formation or ENDLESS.search(f"{name} {command}")
+            add_process(app, name, as_command(command), source, "always" if is_endless else "unknown")
         elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
             question = f"the image starts `{default}`. Should it start `{command}`? Then set command"
             app.account.declare("process", name, source).ask(question)
         else:
             add_web_command(app, name, as_command(command), source)
+
+
+def _formation(root: Path) -> dict[str, object]:
+    """The processes that Heroku starts. The reader of app.json reports its errors."""
+    with suppress(UserError):
+        return as_table(read_document(root / "app.json").get("formation"))
+    return {}
 
 
 def read_uwsgi(app: FoundApp, root: Path, source: str) -> None:
@@ -65,7 +73,7 @@ def read_supervisord(app: FoundApp, root: Path, source: str) -> None:
             app.account.declare("process", name, source).ask(question, Risk.FAILURE)
             continue
         runs_once = "false" in (program.get("autostart"), program.get("autorestart"))
-        add_process(app, name, command, source, runs_once)
+        add_process(app, name, command, source, "once" if runs_once else "always")
         if not WEB_SERVER.search(command):
             others = (key for key in ("environment", "directory", "numprocs") if key in program)
             app.account.declare_keys(others, source, {}, f"{name}.")

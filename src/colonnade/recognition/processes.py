@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from typing import Literal
 
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
@@ -24,17 +25,17 @@ WEB_SERVER = re.compile(r"\b(?:gunicorn|uvicorn|uwsgi|daphne|hypercorn|granian|n
 WORKER = re.compile(r"celery(?=.* worker)|rq ?worker|dramatiq|qcluster|run_huey|sidekiq|(?<= )beat")
 """What the source of an app suggests too."""
 IMAGE_PATH = re.compile(r"(?:^|[\s='\"])/(?!tmp/|dev/|bin/(?:ba)?sh\b)\w")
+Runs = Literal["always", "once", "unknown"]
 
 
-def add_process(
-    app: FoundApp, name: str, command: str, source: str, runs_once: bool = False, is_endless: bool = True
-) -> Entry:
-    """`runs_once`: the project does not keep it running. `is_endless` is false where nothing shows that it does."""
+def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs = "always") -> Entry:
+    """`runs`: as the project's own deployment runs it."""
     entry = app.account.declare("process", name, source)
     if not app.image and app.path != "." and source in ("Procfile", "app.json"):
         # Commands start in the app's folder, and those of a Procfile in the project's.
         folder = rf"(?:\./)?{re.escape(app.path)}"
         command = re.sub(rf"^cd {folder}/? *(&&|;) *|(?<![^ ]){folder}/(?=\w)", "", command)
+    entry.command = command
     # Names of queues and the like say nothing about the command.
     words = re.sub(r"(?:-Q|-q|--queues?|--schedule)[ =]\S+", "", f"{name} {command}").lower()
     if name == "release" or MIGRATION.search(words):
@@ -53,13 +54,13 @@ def add_process(
         entry.leave_out("it serves HTTP, which the site's workers and web servers do")
     elif INTERACTIVE.search(command) or TESTS.search(name.lower()) or DEVELOPMENT.search(command):
         entry.leave_out(f"`{command}` is for development")
-    elif runs_once and key != "migrate":
+    elif runs == "once" and key != "migrate":
         entry.leave_out(f"it runs once. If the site needs it: colonnade exec -- {command}")
     elif not app.image and IMAGE_PATH.search(command):
         entry.ask(f"`{command}` names a path outside of the app's folder. What is {key} without it?", Risk.FAILURE)
     elif DESTRUCTIVE.search(words) or TESTS.search(words) or (key != "migrate" and ONE_OFF.search(words)):
         _ask_destructive(entry, key, command, use)
-    elif not is_endless and key.startswith("processes."):
+    elif runs == "unknown" and key.startswith("processes."):
         entry.ask(f"`{command}` may be run only by hand. Does it run all the time? Add it to processes", Risk.FAILURE)
     else:
         use()
@@ -74,6 +75,7 @@ def add_process(
 
 def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None:
     entry = app.account.declare("process", name, source)
+    entry.command = command
     if not app.image and not command:
         entry.use("apps.web")
     elif not app.image:

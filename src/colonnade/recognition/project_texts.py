@@ -12,6 +12,7 @@ from pathlib import Path
 from colonnade.errors import UserError
 from colonnade.recognition.deployment_files import FOR_DEVELOPERS
 from colonnade.recognition.documents import read_text
+from colonnade.recognition.guides import Passage, passages
 from colonnade.recognition.sources import MOST, MOST_FOLDERS, SKIPPED
 from colonnade.release.build.app_servers import SITE_SETTINGS
 from colonnade.release.build.ignore import is_environment
@@ -21,6 +22,8 @@ Texts = dict[str, str]
 GUIDE = re.compile(
     r"(?i)README(\.\w+)?|(?=.*(install|deploy|config|docker|host|environment|setup|production|start)).*\.(mdx?|rst|adoc)"
 )
+PAGE = re.compile(r"(?i)((docs?|documentation|wiki|guides?)/.*|[^/]*)\.(mdx?|rst)")
+"""It is a guide too if a heading says so."""
 TEMPLATE = re.compile(
     r"(?i)(config/|(.*/)?(?=[^/]*(env|conf|setting|secret|\.ini)))"
     r"(?=[^/]*[._-](example|sample|template|tmpl|dist)\b|\.?(example|sample)[._-])(?!.*\.(mdx?|rst|html|png)$)[^/]*"
@@ -44,6 +47,7 @@ TOOL = re.compile(
 OWN_VARIABLES = (".env", ".env.production", ".env.prod")
 HEADING = re.compile(r"(?m)^(?=#{2,4} )")
 MOST_GUIDES = 100
+LONGEST_GUIDE = 200_000
 LONGEST_LINE = 1000
 
 
@@ -57,6 +61,8 @@ class ProjectTexts:
     """Without lines of comments."""
     schema: Texts
     """SQL files and migrations."""
+    passages: list[Passage]
+    """Of the guides; those on deployment first."""
 
     @property
     def served(self) -> Texts:
@@ -73,18 +79,26 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     paths = sorted(_paths(root), key=lambda path: (path.count("/"), path))
     schema = [path for path in paths if path.endswith(".sql") or (MIGRATION.search(path) and CODE.fullmatch(path))]
     paths = [path for path in paths if not MIGRATION.search(path)]
-    guides = [path for path in paths if GUIDE.fullmatch(path) and not NOT_FOR_OPERATORS.search(path)]
+    pages = [p for p in paths if (GUIDE.fullmatch(p) or PAGE.fullmatch(p)) and not NOT_FOR_OPERATORS.search(p)]
+    pages = sorted(pages, key=lambda path: not GUIDE.fullmatch(path))[:MOST_GUIDES]
+    parts = [passage for path in pages for passage in passages(path, _text(root / path)[:LONGEST_GUIDE])]
+    of_deployment = {passage.source for passage in parts if passage.is_of_deployment}
+    guides = [path for path in pages if GUIDE.fullmatch(path) or path in of_deployment]
     templates = [path for path in paths if TEMPLATE.fullmatch(path)]
     shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))
     code = [path for path in shipped if CODE.fullmatch(path) or CONFIGURATION.fullmatch(path)]
     # The values of these are secret.
     names = {name: "\n".join(re.findall(r"(?m)^(?:export )?\w+=", _text(root / name))) for name in OWN_VARIABLES}
     return ProjectTexts(
-        {path: _for_operators(_text(root / path)) for path in guides[:MOST_GUIDES]} | names,
+        {path: _for_operators(_text(root / path)) for path in guides} | names,
         {path: _text(root / path) for path in templates[:MOST_GUIDES]},
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},
         {path: _text(root / path) for path in schema[:MOST]},
+        sorted(
+            (p for p in parts if p.source in guides),
+            key=lambda p: (not GUIDE.fullmatch(p.source), not p.is_of_deployment),
+        ),
     )
 
 
@@ -110,7 +124,7 @@ def _is_for_developers(path: str) -> bool:
 def _text(path: Path) -> str:
     """Without long lines, which programs write. A file that is too large or no text is empty."""
     try:
-        return "\n".join(line for line in read_text(path).split("\n") if len(line) <= LONGEST_LINE)
+        return "\n".join(line if len(line) <= LONGEST_LINE else "" for line in read_text(path).split("\n"))
     except UserError:
         return ""
 

@@ -26,6 +26,7 @@ from colonnade.recognition.named_folders import ask_about_folders
 from colonnade.recognition.named_ports import ask_about_ports
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
+from colonnade.recognition.premises import ask_about_guides
 from colonnade.recognition.project_texts import read_project
 from colonnade.recognition.python_needs import (
     add_needs,
@@ -89,6 +90,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     ask_about_ports(app, texts, manifests)
     ask_about_folders(app, texts)
     ask_about_steps(app, texts)
+    ask_about_guides(app, root, texts)
 
 
 def _refuse_garbled(app: FoundApp, root: Path) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 
 from colonnade.recognition.account import question_text
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.premises import assumed
 from colonnade.spec.checks.unanswered import MARK
 from colonnade.spec.template import with_servers
 
@@ -42,7 +43,7 @@ def spec_text(starter: str, folder: str, app: FoundApp) -> str:
     head = head.replace('name = "shop" ', f'name = "{name}" ').replace('"shop.example.com" ', f'"{name}.example.com" ')
     head = with_servers(head, SERVERS)
     _, _, after = rest.partition("\n# [balance]")
-    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), "", f"# [balance]{after}"))
+    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), *_premises(app), "", f"# [balance]{after}"))
 
 
 def app_table(app: FoundApp) -> dict[str, Any]:
@@ -103,6 +104,12 @@ def _questions(app: FoundApp) -> Iterator[str]:
         yield from (
             _comment(f"{MARK if group[0].is_dangerous else 'open:'} {question_text(group)}") for group in groups
         )
+
+
+def _premises(app: FoundApp) -> Iterator[str]:
+    if premises := assumed(app):
+        yield from ("", "# init found no sign against these, and cannot know.")
+        yield from (f"# assumed: {premise.claim}. If not, {premise.otherwise}" for premise in premises)
 
 
 def _comment(text: str) -> str:

@@ -8,6 +8,7 @@ from typing import Any
 
 from colonnade.recognition.account import Entry, question_text
 from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.premises import assumed
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""
@@ -17,6 +18,11 @@ MOST_NAMES = 8
 def left_out_lines(app: FoundApp) -> Iterator[str]:
     entries = (entry for entry in app.account.entries if entry.state == "left out" and entry.kind not in QUIET)
     yield from (f"left out: {entry}" for entry in entries)
+
+
+def assumed_lines(app: FoundApp) -> Iterator[str]:
+    if premises := assumed(app):
+        yield f"assumed: {'; '.join(premise.claim for premise in premises)}"
 
 
 def question_lines(app: FoundApp) -> Iterator[str]:
@@ -34,6 +40,7 @@ def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[
         "spec": str(path),
         "found": app.framework if app else None,
         "notes": list(notes),
+        "assumed": [premise.claim for premise in assumed(app)] if app else [],
         "account": [_entry(entry) for entry in entries],
     }
 

@@ -1,0 +1,137 @@
+"""What a spec claims by lacking a key. A claim that a guide puts in doubt is a question, and the others are stated."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from itertools import islice
+from pathlib import Path
+
+from colonnade.recognition import shared_questions
+from colonnade.recognition.account import Kind, Risk
+from colonnade.recognition.found_app import FoundApp
+from colonnade.recognition.guides import Passage, outside_guides
+from colonnade.recognition.project_texts import ProjectTexts
+from colonnade.recognition.several_workers import ONE_PROCESS
+
+MOST_PLACES = 3
+UNREAD = "init does not understand prose. Does this guide ask for more than the spec has?"
+
+
+@dataclass(frozen=True, slots=True)
+class Premise:
+    kind: Kind
+    claim: str
+    otherwise: str
+    doubts: str
+    """Words of a guide."""
+    applies: Callable[[FoundApp], object] = lambda _: True
+
+
+PREMISES = (
+    Premise(
+        "volume",
+        "the app keeps no files",
+        "name their folder in uploads; all else is read-only or lost",
+        r"persist\w*|writ(e?able|e (access|permissions?))|(data|uploads?|media|storage) (folder|director(y|ies))",
+        lambda app: not app.uploads and not _is_asked(app, shared_questions.FOLDER),
+    ),
+    Premise(
+        "process",
+        "nothing runs in the background",
+        "add it to processes",
+        r"(background|task|job|queue) (workers?|jobs?|tasks?|process\w*|queues?|runners?)|daemon",
+        lambda app: not app.processes,
+    ),
+    Premise(
+        "process",
+        "nothing runs on a schedule",
+        "add it to jobs",
+        r"cron ?(jobs?|tabs?)?|schedul(er|ed (jobs?|tasks?))|periodic\w*|systemd timers?",
+        lambda app: not app.jobs,
+    ),
+    Premise(
+        "build step",
+        "the app needs no migration",
+        "set migrate",
+        r"migrat(e|ions?)|initiali[sz]e (the |your )?(database|db)",
+        lambda app: "migrate" not in app.keys and not _is_asked(app, shared_questions.MIGRATIONS),
+    ),
+    Premise(
+        "variable",
+        "the app need not be told its address",
+        'give it "https://${DOMAIN}" in env',
+        r"(base|public|external|site|root).url",
+        lambda app: "${DOMAIN}" not in str(app.env),
+    ),
+    Premise(
+        "variable",
+        "the app needs no key for its sessions",
+        'give it "${SECRET_KEY}" in env, so that all workers have the same',
+        r"(secret|encryption|signing|session).key",
+        lambda app: app.framework != "Django" and not any("SECRET" in entry.name for entry in app.account.entries),
+    ),
+    Premise(
+        "service",
+        "it needs only PostgreSQL, Valkey and servers that speak HTTP or HTTPS",
+        "run the service elsewhere, and open its port in [firewall] egress",
+        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap",
+    ),
+    Premise(
+        "setting",
+        "its workers need no common memory",
+        "run workers = 1 on one app server",
+        r"(single|one) (instance|process|worker|replica)|sticky sessions?",
+        lambda app: not _is_asked(app, ONE_PROCESS),
+    ),
+    Premise(
+        "setting",
+        "it trusts the proxy's X-Forwarded headers, and requests stay below 16 MB and 60 s",
+        "set the app's variable for proxies, max_body or timeout",
+        r"trusted.prox\w+|client_max_body_size|proxy_read_timeout|x-accel-redirect|x-sendfile",
+    ),
+    Premise(
+        "setting",
+        "no stranger can become its first user or admin",
+        "close the site with [access] until you have set that up",
+        r"(first|initial|default) (user|account|admin\w*|login|password|credentials)|admin(istrator)? (user|account)"
+        r"|super.?(user|admin)|setup wizard|(disable|close) (\w+ )?(registrations?|sign.?ups?)",
+    ),
+)
+
+
+def assumed(app: FoundApp) -> list[Premise]:
+    return [premise for premise in PREMISES if premise.applies(app) and not _is_asked(app, _question(premise))]
+
+
+def ask_about_guides(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
+    for premise in (premise for premise in PREMISES if premise.applies(app)):
+        for words, passage in islice(_mentions(premise.doubts, texts.passages).items(), MOST_PLACES):
+            entry = app.account.declare(premise.kind, f'"{words}" in {passage.place}', passage.source)
+            entry.ask(_question(premise), Risk.FAILURE if passage.is_of_deployment else Risk.REVIEW)
+    starts = dict[str, Passage]()
+    for passage in texts.passages:
+        starts.setdefault(passage.source, passage)
+    for passage in islice(starts.values(), MOST_PLACES):
+        app.account.declare("file", passage.place, passage.source).ask(UNREAD)
+    for source in (source for source in texts.guides if source.upper().startswith("README")):
+        for url in islice(dict.fromkeys(outside_guides(texts.guides[source], root.name)), MOST_PLACES):
+            app.account.declare("file", url, source).ask(UNREAD)
+
+
+def _is_asked(app: FoundApp, question: str) -> bool:
+    return any(entry.detail == question for entry in app.account.questions)
+
+
+def _question(premise: Premise) -> str:
+    return f"the spec assumes that {premise.claim}. Is that so? If not, {premise.otherwise}"
+
+
+def _mentions(pattern: str, passages: Iterable[Passage]) -> dict[str, Passage]:
+    """The first passage with each of the words."""
+    mentions = dict[str, Passage]()
+    for passage in passages:
+        for match in re.finditer(rf"(?i)\b({pattern})\b", passage.text):
+            mentions.setdefault(match[1].lower().strip(), passage)
+    return mentions
