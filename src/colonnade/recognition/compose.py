@@ -15,7 +15,7 @@ from colonnade.recognition.environment import NOT_SET, add_variables
 from colonnade.recognition.example_variables import has_example
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.interpolation import Unresolved, assignments, malformed_lines
-from colonnade.recognition.processes import DEVELOPMENT, add_process, add_web_command
+from colonnade.recognition.processes import DEVELOPMENT, SERVER, add_process, add_web_command
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.site_values import by_name, by_url
 from colonnade.recognition.variables import Variable, is_secret
@@ -97,9 +97,12 @@ def _web_service(services: Mapping[str, Service], folder: str | None = None) -> 
         is_built = "build" in service or as_text(service.get("image")) in built
         is_named = name in ("web", "app", "django", "server", "backend", "api")
         has_port = "ports" in service or "expose" in service
-        return not is_built, "profiles" in service, not (is_named and has_port), not has_port, not is_named
+        serves = SERVER.search(as_command(service.get("command")))
+        return not is_built, "profiles" in service, not (is_named and has_port), not serves, not has_port, not is_named
 
     def can_be_app(service: Service) -> bool:
+        if _is_proxy(service):
+            return False
         if "build" not in service:
             return "image" in service and not role_of(as_text(service["image"]))
         context = service["build"]["context"]
@@ -108,6 +111,11 @@ def _web_service(services: Mapping[str, Service], folder: str | None = None) -> 
         return folder is None or context == "." or f"{folder}/".startswith(f"{context}/")
 
     return min((name for name, service in services.items() if can_be_app(service)), key=rank, default=None)
+
+
+def _is_proxy(service: Service) -> bool:
+    """It may have the app's image, for the static files."""
+    return bool(re.match(r"(\S*/)?(nginx|openresty|caddy)( |$)", as_command(service.get("command"))))
 
 
 def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) -> None:
@@ -121,10 +129,11 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     app.account.declare_keys(compose.other_keys, source, NO_EFFECT)
     web = _web_service(services, None if app.image else app.path)
     own = [name for name in services if web and (name == web or _has_image_of(services[name], services[web]))]
+    own = [name for name in own if not _is_proxy(services[name])]
     for name in (name for name in services if name not in own):
         build = services[name].get("build")
         image = f'an image built from "{build["context"]}"' if build else as_text(services[name].get("image"))
-        add_service(app, name, image or "no image", source)
+        add_service(app, name, "nginx" if _is_proxy(services[name]) else image or "no image", source)
     if web is None:
         return
     proxies = (service for name, service in services.items() if app.hosts.get(name) == "proxy")

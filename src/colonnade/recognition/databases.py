@@ -17,28 +17,34 @@ DRIVER = re.compile(
 IN_FILES = re.compile(r"(?i)sqlite|libsql|\b(b?bolt(db)?|badger|(level|rocks|duck|low|ne|tiny|re)db|sled|h2database)\b")
 OPENS_FILE = re.compile(r"""sqlite3?\.connect\((?!["']:memory)|["'](node|bun):sqlite|["']sqlite(\+\w+)?:(///|\w)""")
 URL = re.compile(r"\bDATABASE_URL\b")
-OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo")
+CACHE_URL = re.compile(r"\bREDIS_URL\b")
+CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|huey|dramatiq|\b(django.)?rq\b|bullmq")
+OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
 
-def ask_about_broker(app: FoundApp, manifests: Texts) -> None:
+def ask_about_broker(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     is_celery = not app.image and any("celery" in command for command in app.processes.values())
     if is_celery and manifests and not first_source(re.compile(r"(?i)redis"), manifests):
         question = "Celery's broker is the site's Valkey, and it names no client. Can you add celery[redis]?"
         app.account.declare("setting", "broker", next(iter(manifests))).ask(question, Risk.FAILURE)
+    is_connected = re.search(r"\$\{(REDIS|VALKEY)_", str(app.env)) or first_source(CACHE_URL, texts.code)
+    if not is_connected and (source := first_source(CACHE_CLIENT, manifests)):
+        question = "the code does not name REDIS_URL, and localhost has no Valkey. Does the app use it? How is it told?"
+        app.account.declare("database", "connection to Valkey", source).ask(question, Risk.FAILURE)
 
 
 def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     """Django's settings for the site name the database, and bring their driver."""
     if app.framework == "Django":
         return
-    driver = first_source(DRIVER, manifests)
+    driver = first_source(DRIVER, manifests) or first_source(re.compile("pdo_pgsql"), texts.deployment)
     # Rails reads the variable themselves.
     is_connected = "${DATABASE_" in str(app.env) or first_source(URL, texts.code) or "Gemfile" in str(driver)
     in_file = first_source(IN_FILES, manifests) or (None if is_connected else first_source(OPENS_FILE, texts.code))
-    if in_file and not (driver and is_connected):
-        if not any(entry.detail.startswith(IN_FILE) for entry in app.account.questions):
-            ask_about_sqlite(app.account.declare("database", "in a file", in_file))
-    elif not driver and (
+    is_file_asked = any(entry.detail.startswith(IN_FILE) for entry in app.account.questions)
+    if in_file and not (driver and is_connected) and not is_file_asked:
+        ask_about_sqlite(app.account.declare("database", "in a file", in_file))
+    if not driver and (
         source := first_source(OTHER_SERVER, manifests) or (is_connected and next(iter(manifests), None))
     ):
         question = "it names no driver for PostgreSQL, the site's only database. Can the app use it? Then add one"

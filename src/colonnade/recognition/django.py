@@ -9,12 +9,14 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.recognition import health
 from colonnade.recognition.account import Risk
+from colonnade.recognition.django_databases import review_databases
 from colonnade.recognition.django_files import Settings, add_media, ask_about_subdomains, review_settings
 from colonnade.recognition.django_paths import review_static_files, review_written_paths
 from colonnade.recognition.django_settings import DATABASE, site_settings
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.services import add_extension
 from colonnade.recognition.settings_modules import (
+    OF_EVERY_PROJECT,
     SETTINGS,
     settings_beside,
     settings_chain,
@@ -50,13 +52,17 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
     web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
     app.put(web, kind, f"{entry.name}:application")
-    if not stated:
-        question = f"no file sets it, so {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
-        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
     chain = settings_chain(folder, settings)
     own = Settings(root, chain)
+    if not stated or not own.values.keys() & OF_EVERY_PROJECT:
+        doubt = (
+            "no file sets it" if not stated else "init did not find its settings" if chain else "its file is missing"
+        )
+        question = f"{doubt}, and {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
+        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
+    review_databases(app, own, project_modules)
     review_static_files(app, own, project_modules)
     review_written_paths(app, own)
     ask_about_subdomains(app, own, project_modules)

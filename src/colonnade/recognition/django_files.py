@@ -40,7 +40,10 @@ class Settings:
         return next(module for module in reversed(self.chain) if name in module.values)
 
     def source(self, name: str) -> str:
-        return self.module_of(name).path.relative_to(self.root).as_posix()
+        return self.path_of(self.module_of(name))
+
+    def path_of(self, module: Module) -> str:
+        return module.path.relative_to(self.root).as_posix()
 
     def default(self, name: str) -> str | None:
         """A literal, or the default of the variable that it is read from."""
@@ -58,7 +61,7 @@ def add_media(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) ->
                 "a model has files, and the settings have no MEDIA_ROOT. Are they kept outside of the site? "
                 "If not, set it in colonnade_settings.py, and name that folder in uploads"
             )
-            app.account.declare("volume", "MEDIA_ROOT", _source(settings, module)).ask(question, Risk.DATA_LOSS)
+            app.account.declare("volume", "MEDIA_ROOT", settings.path_of(module)).ask(question, Risk.DATA_LOSS)
         return None
     app.uploads = uploads_folder(settings.chain) or "media"
     app.account.declare("volume", "MEDIA_ROOT", settings.source("MEDIA_ROOT")).use("uploads")
@@ -138,23 +141,13 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
     if "EMAIL_PORT" in settings.values:
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
     _review_debug(app, settings)
-    for module in islice(filter(_has_second_database, settings.chain), 1):
-        question = "colonnade_settings.py keeps only the default one. Does the app need the others? Then add them there"
-        app.account.declare("setting", "DATABASES", _source(settings, module)).ask(question, Risk.FAILURE)
     for module in settings.chain:
         if module.path.stem in DEVELOPERS:
             question = "colonnade_settings.py imports it, and its name says that it is for development. Is that right?"
-            app.account.declare("setting", module.name, _source(settings, module)).ask(question, Risk.FAILURE)
+            app.account.declare("setting", module.name, settings.path_of(module)).ask(question, Risk.FAILURE)
         for name in _missing_imports(module):
-            entry = app.account.declare("file", f"{name.replace('.', '/')}.py", _source(settings, module))
+            entry = app.account.declare("file", f"{name.replace('.', '/')}.py", settings.path_of(module))
             entry.ask("the settings import it, and it does not exist. Is there an example to copy?", Risk.FAILURE)
-
-
-def _has_second_database(module: Module) -> bool:
-    table = module.values.get("DATABASES")
-    stores = (n for n in ast.walk(module.tree) if isinstance(n, ast.Subscript) and isinstance(n.ctx, ast.Store))
-    added = (node.slice for node in stores if name_of(node.value) == "DATABASES")
-    return any(text_of(alias) != "default" for alias in (*(table.keys if isinstance(table, ast.Dict) else ()), *added))
 
 
 def _is_fixed_host(name: str, value: str) -> bool:
@@ -178,10 +171,6 @@ def _allowed_hosts(settings: Settings) -> list[str]:
 def _reads_subdomain(module: Module) -> bool:
     names = (name_of(node) for node in ast.walk(module.tree) if isinstance(node, ast.Name | ast.Attribute))
     return any(re.search(r"(?i)subdomain|^(ROOT_HOSTCONF|TENANT_MODEL)$", name) for name in names)
-
-
-def _source(settings: Settings, module: Module) -> str:
-    return module.path.relative_to(settings.root).as_posix()
 
 
 def _is_off(settings: Settings) -> bool:

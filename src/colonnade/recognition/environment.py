@@ -35,7 +35,7 @@ OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql
 WITHOUT_TLS = re.compile(
     r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
     r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS(_ENABLED)?)=(false|0)"
-    r"|(COOKIES?_SECURE|SECURE_COOKIES?)=(false|0)|(PROTOCOL|SCHEME)=http)"
+    r"|(COOKIES?_SECURE|SECURE_COOKIES?)=(false|0)|(PROTOCOL|SCHEME)=http|\w*PROXY\w*=(false|0))"
 )
 PLACEHOLDER = re.compile(
     r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me|^<[\w -]+>$"
@@ -184,9 +184,12 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         entry.ask(question, Risk.EXPOSURE, lambda: app.put(entry, f"env.{name}", value))
     else:
         app.env[name] = value.replace("${", "$${")
+        app.copied.add(name)
         entry.use(f"env.{name}")
         if WITHOUT_TLS.fullmatch(f"{name}={value}"):
-            entry.ask(f'"{value}" is in env, and the site has only HTTPS. Should it change?', Risk.FAILURE)
+            entry.ask(
+                f'"{value}" is in env, and the site has only HTTPS, behind a proxy. Should it change?', Risk.FAILURE
+            )
         elif character := next(filter(None, map(lookalike, PASTED.findall(value))), None):
             entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
         elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):

@@ -43,6 +43,8 @@ class FoundApp:
     """The project's other services: the role of each, by its host name."""
     conventions: set[str] = field(default_factory=set)
     """Keys whose command is the framework's usual one."""
+    copied: set[str] = field(default_factory=set)
+    """Variables that have the project's own value."""
     account: Account = field(default_factory=Account)
     remarks: list[str] = field(default_factory=list)
     """Advice that belongs to no entry of the account."""

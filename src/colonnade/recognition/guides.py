@@ -12,7 +12,9 @@ from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
 DEPLOYMENT = re.compile(r"(?i)deploy|production|host(ing|ed)?\b|\bvps\b|heroku|dokku|going live")
-INSTALLATION = re.compile(r"(?i)install|set.?up|setting up|docker|start|config|\brun|usage|requi|first|cron|proxy")
+INSTALLATION = re.compile(
+    r"(?i)install|set.?up|setting up|docker|start|config|\brun|usage|requi|first|cron|proxy|admin"
+)
 NOT_FOR_OPERATORS = re.compile(
     r"(?i)contribut|develop|\bdev\b|\btest|change|release|upgrad|updating|migrating|blog|news\b|licen|\badr\b"
     r"|\blocal(ly)?\b|troubleshoot|\bfaq\b|backup|\bmac(os)?\b|windows|\bwsl|kubernetes|helm|\bk8s\b|agents|claude"
@@ -45,7 +47,7 @@ def passages(source: str, text: str) -> Iterator[Passage]:
         if before.type == "heading_open":
             # The first heading of a README is the project's name.
             title = title or token
-            own = "" if token is title and source.upper().startswith("README") else token.content
+            own = "" if token is title and (before.tag, source[:6].upper()) == ("h1", "README") else token.content
             headings = {tag: words for tag, words in headings.items() if tag < before.tag} | {before.tag: own}
             continue
         # A page may be named "Development and deployment", and a section for developers is often above the rest.

@@ -8,10 +8,13 @@ from itertools import chain, islice
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.project_texts import ProjectTexts, Texts, first_source
+from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts, first_source
 
 MAIL = re.compile(r"\w*(SMTP|MAIL|MAILER)_(HOST|SERVER|SERVER_HOST|ADDRESS|RELAY|URL|DSN|PORT)(?<!MAIL_ADDRESS)")
 SMTP = re.compile(r"(?i)\bsmtp")
+LOOPBACK = re.compile(
+    r"(?m)^[^#\n]*\b(?:fastcgi_pass|proxy_pass|server|reverse_proxy) +(?:http://)?(?:127\.0\.0\.1|localhost):(\d+)"
+)
 LDAP = re.compile(r"(?i)ldap")
 
 
@@ -26,6 +29,12 @@ def ask_about_ports(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> Non
     if manifest := first_source(LDAP, manifests):
         question = "does the app use a directory? Then open its port in [firewall] egress"
         app.account.declare("port", "for LDAP", manifest).ask(question)
+    for source, text in texts.deployment.items():
+        # The image has its own proxy.
+        for port in (
+            LOOPBACK.findall(text)[:1] if app.image and source.rpartition("/")[2] in _dockerfiles(texts) else ()
+        ):
+            app.account.declare("port", port, source).ask(shared_questions.PORT, Risk.FAILURE)
     for name in (name for name in app.env if _is_second_port(app, name)):
         for entry in app.account.used_for(f"env.{name}")[:1]:
             app.account.declare("setting", f"env.{name}", entry.source).ask(shared_questions.PORT, Risk.FAILURE)
@@ -37,3 +46,7 @@ def _is_second_port(app: FoundApp, name: str) -> bool:
     has_host = any(re.fullmatch(rf"{re.escape(prefix)}(HOST|SERVER|ADDR)\w*", other) for other in app.env)
     is_known = has_host or MAIL.fullmatch(name) or value in ("80", "443", str(app.image.get("port")))
     return name.endswith("_PORT") and value.isdigit() and not is_known
+
+
+def _dockerfiles(texts: ProjectTexts) -> str:
+    return "\n".join(text for source, text in texts.deployment.items() if DOCKERFILE.search(source))

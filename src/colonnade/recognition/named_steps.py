@@ -26,6 +26,11 @@ NOT_AT_RUN_TIME = re.compile(
     r"|docker|certbot"
 )
 """Compilers, tools of a container, and what wheels or the servers have."""
+WRAPPER = re.compile(
+    r"(?i)(?<![\w-])(python.magic|weasyprint|cairo(?:svg|cffi)|pyzbar|pytesseract|ocrmypdf|pdf2image|pdfkit|wand|pyvips"
+    r"|ffmpeg.python|pydub|pyenchant|gitpython|pypandoc|playwright|pyexiftool)(?![\w-])"
+)
+"""Packages that install without what they wrap."""
 TASK = re.compile(
     r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
     r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w|\bpython3? (?!\S*(?:manage|setup)\.py)[\w/.-]+\.py\b",
@@ -64,12 +69,15 @@ OF_SYSTEM = re.compile(
 IMAGE = re.compile(r"""(?m)^[ \t]*image:[ \t]*["']?([\w./-]+)""")
 
 
-def ask_about_steps(app: FoundApp, texts: ProjectTexts) -> None:
+def ask_about_steps(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     instructions = {source: CONTINUED.sub(" ", text) for source, text in texts.instructions.items()}
     _ask_about_commands(app, instructions, texts.passages)
     _ask_about_services(app, instructions)
     if not app.image:
         _ask_about_packages(app, instructions)
+        for name, source in {n.lower(): s for s, text in manifests.items() for n in WRAPPER.findall(text)}.items():
+            question = "it calls a program or library that the servers lack. Does the app use it? Then use dockerfile"
+            app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
 
 
 def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[Passage]) -> None:

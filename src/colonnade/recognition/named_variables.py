@@ -32,7 +32,7 @@ SAYS_REQUIRED = re.compile(r"(?i)(?<!not )\b(required|mandatory|must be set)\b(?
 OF_TOOLS = re.compile(
     r"PORT|HOME|PATH|PWD|USER|LANG|LC_\w+|TERM|TMPDIR|CI|P?[UG]ID|NODE_ENV|PYTHON\w+|PIP_\w+|UV_\w+|BUNDLE_\w+"
     r"|DEBIAN_\w+|COLONNADE_\w+|COMPOSE_\w+|DOCKER_\w+|PGDATA|(MYSQL|MARIADB)_\w+|XDG_\w+|CARGO_\w+|OUT_DIR"
-    r"|(YOUR|SOME|INSERT)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD|SCHEME|FILENAME)"
+    r"|(YOUR|SOME|INSERT|PUT_AN?)_\w+|HTTP_(X_|ACCEPT|CLIENT)\w*|PATH_INFO|REQUEST_(URI|METHOD|SCHEME|FILENAME)"
     r"|GET|POST|QUERY_STRING|CONTENT_(TYPE|LENGTH)|REMOTE_(ADDR|PORT)|SCRIPT_FILENAME|HTTP_(REFERER|AUTHORIZATION)"
     r"|LD_\w+|POETRY_\w+|VIRTUAL_\w+|HTTP_\d{3}_\w+|NOTE|TODO|WARNING"
 )
@@ -43,7 +43,11 @@ OPTIONAL_FEATURE = re.compile(
 )
 ENGINE = re.compile(r"(\w+_)?(DB|DATABASE)_(TYPE|ENGINE|DRIVER|ADAPTER|CLIENT|DIALECT|BACKEND)")
 TOPICS = {
-    r"SMTP|E?MAIL(ER)?": shared_questions.MAIL,
+    r"^(NEXT_PUBLIC|VITE|REACT_APP|VUE_APP)": "the build puts it into the scripts. Does it need a value in build_args?",
+    r"AUTH_(\w+_)?ENABLED?|ENABLE_AUTH\w*|(ADMIN_(EMAIL|USER\w*|PASS\w*)$|SUPERUSER|REGISTRATIONS?|SIGN_?UPS?)": (
+        "the spec lacks it. Does it decide who may log in or sign up?"
+    ),
+    r"SMTP|^(\w+_)?E?MAIL(ER)?(?=_(?!.*(CONFIRM|VERIF)))|FROM_EMAIL": shared_questions.MAIL,
     r"(DB|DATABASE|POSTGRES(QL)?|REDIS|VALKEY)_(\w+_)?"
     r"(UR[LI]|DSN|HOST(NAME)?|PORT|USER\w*|PASS\w*|NAME|SSL\w*|CONNECTION)": (
         "the spec lacks it. Does the app need it to reach PostgreSQL or Valkey?"
@@ -52,7 +56,7 @@ TOPICS = {
         "the spec lacks it. A default may be public, or differ between workers. Is it a secret?"
     ),
     r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
-        'the spec lacks it. The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'
+        shared_questions.ADDRESS
     ),
     r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": shared_questions.FOLDER,
     r"PORT$": shared_questions.PORT,

@@ -1,4 +1,4 @@
-"""What a spec claims by lacking a key. A claim that a guide puts in doubt is a question, and the others are stated."""
+"""What a spec takes for granted. A claim that a guide puts in doubt is a question, and the others are stated."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class Premise:
     kind: Kind
     claim: str
     otherwise: str
-    doubts: str
+    doubts: str = ""
     """Words of a guide."""
     applies: Callable[[FoundApp], object] = lambda _: True
 
@@ -38,10 +38,18 @@ PREMISES = (
         lambda app: not app.uploads and not _is_asked(app, shared_questions.FOLDER),
     ),
     Premise(
+        "volume",
+        "the app serves its uploads itself",
+        "give uploads a url, which makes all of them public",
+        r"alias(?= /)|x-accel-redirect|x-sendfile",
+        lambda app: app.uploads and not app.uploads_url and app.framework != "Django",
+    ),
+    Premise(
         "process",
         "nothing runs in the background",
         "add it to processes",
-        r"(background|task|job|queue) (workers?|jobs?|tasks?|process\w*|queues?|runners?)|daemon",
+        r"(background|task|job|queue) (workers?|jobs?|tasks?|process\w*|queues?|runners?)"
+        r"|(?<!-)daemon(?![ -](off|reload))",
         lambda app: not app.processes,
     ),
     Premise(
@@ -56,21 +64,55 @@ PREMISES = (
         "the app needs no migration",
         "set migrate",
         r"migrat(e|ions?)|initiali[sz]e (the |your )?(database|db)",
-        lambda app: "migrate" not in app.keys and not _is_asked(app, shared_questions.MIGRATIONS),
+        lambda app: "migrate" not in app.keys and not _has_entry(app, "^migration"),
+    ),
+    Premise(
+        "build step",
+        "migrate also sets up an empty database",
+        "import one, or run the project's command for that with exec",
+        r"initiali[sz]e (the |your )?(database|db)|create (the )?(database )?(tables|schema)|init_?db|db.init",
+        lambda app: "migrate" in app.keys and app.framework != "Django",
+    ),
+    Premise(
+        "build step",
+        "the app needs no build of scripts, styles or translations",
+        "set build or collect",
+        r"(npm|yarn|pnpm|bower) (install|ci|run|build)|webpack|compilemessages|pybabel",
+        lambda app: not app.image and "build" not in app.keys,
+    ),
+    Premise(
+        "build step",
+        "it needs no program or library of the system",
+        "use dockerfile",
+        r"system (packages|dependencies|libraries)",
+        lambda app: not app.image and not _is_asked(app, shared_questions.OF_IMAGE),
+    ),
+    Premise(
+        "build step",
+        "the image builds from this folder alone, without variables",
+        "set build_args or build_secrets",
+        r"build.(time|args?)",
+        lambda app: "dockerfile" in app.image and not app.build_args,
     ),
     Premise(
         "variable",
         "the app need not be told its address",
         'give it "https://${DOMAIN}" in env',
         r"(base|public|external|site|root).url",
-        lambda app: "${DOMAIN}" not in str(app.env),
+        lambda app: "${DOMAIN}" not in str(app.env) and not _is_asked(app, shared_questions.ADDRESS),
     ),
     Premise(
         "variable",
         "the app needs no key for its sessions",
         'give it "${SECRET_KEY}" in env, so that all workers have the same',
         r"(secret|encryption|signing|session).key",
-        lambda app: app.framework != "Django" and not any("SECRET" in entry.name for entry in app.account.entries),
+        lambda app: app.framework != "Django" and not _has_entry(app, "SECRET"),
+    ),
+    Premise(
+        "variable",
+        "the values that env copies from the project are right for production",
+        "change them",
+        applies=lambda app: app.copied,
     ),
     Premise(
         "service",
@@ -82,21 +124,22 @@ PREMISES = (
         "setting",
         "its workers need no common memory",
         "run workers = 1 on one app server",
-        r"(single|one) (instance|process|worker|replica)|sticky sessions?",
+        r"(?<!least )(?<!than )(single|one) (instance|process|worker|replica)|sticky sessions?",
         lambda app: not _is_asked(app, ONE_PROCESS),
     ),
     Premise(
         "setting",
         "it trusts the proxy's X-Forwarded headers, and requests stay below 16 MB and 60 s",
         "set the app's variable for proxies, max_body or timeout",
-        r"trusted.prox\w+|client_max_body_size|proxy_read_timeout|x-accel-redirect|x-sendfile",
+        r"trusted.prox\w+|client_max_body_size|proxy_read_timeout",
     ),
     Premise(
         "setting",
         "no stranger can become its first user or admin",
         "close the site with [access] until you have set that up",
-        r"(first|initial|default) (user|account|admin\w*|login|password|credentials)|admin(istrator)? (user|account)"
-        r"|super.?(user|admin)|setup wizard|(disable|close) (\w+ )?(registrations?|sign.?ups?)",
+        r"(first|initial|default) (account|admin\w*|login|password|credentials|user(name| account))"
+        r"|admin(istrator)? (user|account|password)|createsuperuser|setup wizard|(first|initial) user"
+        r"|(disable|close) (\w+ )?(registrations?|sign.?ups?)",
     ),
 )
 
@@ -106,7 +149,7 @@ def assumed(app: FoundApp) -> list[Premise]:
 
 
 def ask_about_guides(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
-    for premise in (premise for premise in PREMISES if premise.applies(app)):
+    for premise in (premise for premise in PREMISES if premise.doubts and premise.applies(app)):
         for words, passage in islice(_mentions(premise.doubts, texts.passages).items(), MOST_PLACES):
             entry = app.account.declare(premise.kind, f'"{words}" in {passage.place}', passage.source)
             entry.ask(_question(premise), Risk.FAILURE if passage.is_of_deployment else Risk.REVIEW)
@@ -122,6 +165,10 @@ def ask_about_guides(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
 
 def _is_asked(app: FoundApp, question: str) -> bool:
     return any(entry.detail == question for entry in app.account.questions)
+
+
+def _has_entry(app: FoundApp, pattern: str) -> bool:
+    return any(re.search(pattern, entry.name) for entry in app.account.entries)
 
 
 def _question(premise: Premise) -> str:

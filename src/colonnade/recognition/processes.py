@@ -22,6 +22,9 @@ DEVELOPMENT = re.compile(
 MIGRATION = re.compile(r"migrat|alembic upgrade|db upgrade|db:prepare")
 SCHEDULER = re.compile(r"(?<![a-z])(?:(?:celery)?beat|(?:rq)?sched(?:uler?)?|crond?|clock)(?![a-z])")
 WEB_SERVER = re.compile(r"\b(?:gunicorn|uvicorn|uwsgi|daphne|hypercorn|granian|nginx|runserver|flower|flask run)\b")
+SERVER = re.compile(
+    r"\b(rails s(erver)?|puma|gunicorn|uvicorn|phx\.server|(npm|pnpm|yarn)( run)? start|artisan serve)\b"
+)
 WORKER = re.compile(r"celery(?=.* worker)|rq ?worker|dramatiq|qcluster|run_huey|sidekiq|(?<= )beat")
 """What the source of an app suggests too."""
 IMAGE_PATH = re.compile(r"(?:^|[\s='\"])/(?!tmp/|dev/|bin/(?:ba)?sh\b)\w")
@@ -54,6 +57,8 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs 
         entry.leave_out("it serves HTTP, which the site's workers and web servers do")
     elif INTERACTIVE.search(command) or TESTS.search(name.lower()) or DEVELOPMENT.search(command):
         entry.leave_out(f"`{command}` is for development")
+    elif key == "migrate" and (SERVER.search(command) or WORKER.search(command)):
+        entry.ask(f"`{command}` migrates, and then keeps running. Which part belongs in migrate?", Risk.FAILURE)
     elif runs == "once" and key != "migrate":
         entry.leave_out(f"it runs once. If the site needs it: colonnade exec -- {command}")
     elif not app.image and IMAGE_PATH.search(command):

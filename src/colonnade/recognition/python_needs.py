@@ -42,6 +42,7 @@ POOLER_SETTING = re.compile(r"""(?m)^[^#\n]*DISABLE_SERVER_SIDE_CURSORS["']\]?\s
 SQLITE = re.compile(r"sqlite(\+\w+)?:///(?!:memory:)")
 SETUP = re.compile(r"settings|(?:^|/)(?:config|app|main|wsgi|asgi|__init__)\.py$")
 WRITE = re.compile(r"\b(?:mkdir|makedirs)$|FileHandler$")
+FIRST_REVISION = re.compile(r"(?m)^down_revision\b.*= None")
 LOCKS = {"pnpm-lock.yaml": "pnpm", "yarn.lock": "yarn"}
 
 
@@ -51,8 +52,9 @@ def add_needs(app: FoundApp, root: Path) -> None:
         _add_front_end(app, root, folder / "package.json")
     below = (folder.glob(f"{depth}package.json") for folder in (root, root / app.path) for depth in ("*/", "*/*/"))
     for path in sorted({path for paths in below for path in paths}):
-        is_foreign = any(
-            part in (*SKIPPED, "static", "vendor") or part[0] == "." for part in path.relative_to(root).parts
+        is_foreign = (
+            any(part in (*SKIPPED, "vendor") or part[0] == "." for part in path.relative_to(root).parts)
+            or "static" in path.relative_to(root).parts[:-2]
         )
         if path.parent != root / app.path and not is_foreign:
             _add_front_end(app, root, path)
@@ -104,6 +106,12 @@ def ask_about_migrations(app: FoundApp, root: Path) -> None:
     if "migrate" not in app.keys and (folder := next(scripts, None)):
         entry = app.account.declare("build step", "migrations", folder.relative_to(root).as_posix())
         entry.ask(shared_questions.MIGRATIONS, Risk.FAILURE)
+    for path in (path for path in python_files(root / app.path, SKIPPED - {"migrations"}) if "versions" in path.parts):
+        if FIRST_REVISION.search(text := read_text(path)) and not re.search(r"(?i)create.(table|all)", text):
+            question = "it is the first, and creates no table. What sets up an empty database? Run that once with exec"
+            app.account.declare("build step", "migration", path.relative_to(root).as_posix()).ask(
+                question, Risk.FAILURE
+            )
 
 
 def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:

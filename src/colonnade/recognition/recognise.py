@@ -11,7 +11,7 @@ from colonnade.errors import UserError
 from colonnade.recognition import compose, django, dockerfile, health, web_app
 from colonnade.recognition.access import ask_about_login
 from colonnade.recognition.account import Kind, Risk
-from colonnade.recognition.assumptions import ask_about_assumptions
+from colonnade.recognition.assumptions import START, ask_about_assumptions
 from colonnade.recognition.compose_file import read_compose
 from colonnade.recognition.databases import ask_about_broker, ask_about_database
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
@@ -27,7 +27,7 @@ from colonnade.recognition.named_ports import ask_about_ports
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
 from colonnade.recognition.premises import ask_about_guides
-from colonnade.recognition.project_texts import read_project
+from colonnade.recognition.project_texts import DOCKERFILE, read_project
 from colonnade.recognition.python_needs import (
     add_needs,
     add_outside_settings,
@@ -43,6 +43,7 @@ from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions
+from colonnade.recognition.start_scripts import script_of
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
 from colonnade.spec import user_text
@@ -75,11 +76,15 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
         # Its services are accounted for. Its comments suggest more.
         comments = re.findall(r"(?m)^[ \t]*#.*", texts.deployment.get(entry.source, ""))
         texts.deployment[entry.source] = "\n".join(comments)
+    for source in (source for source in texts.deployment if DOCKERFILE.search(source) and not app.image):
+        # The site starts the app without the image's script, which may set variables.
+        script = script_of(" ".join(START.findall(texts.deployment[source])), [(root / source).parent, root])
+        texts.deployment[source] += "".join(f"\n{line}" for line in re.findall(r"\bexport \w+=", script))
     list_unread(app, files)
     manifests = read_manifests(app, root)
     ask_about_database(app, texts, manifests)
     add_expected_extensions(app, texts)
-    ask_about_broker(app, manifests)
+    ask_about_broker(app, texts, manifests)
     ask_about_state(app, root, texts, manifests)
     ask_about_login(app, texts)
     ask_about_assumptions(app, root, texts)
@@ -89,7 +94,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     ask_about_variables(app, texts)
     ask_about_ports(app, texts, manifests)
     ask_about_folders(app, texts)
-    ask_about_steps(app, texts)
+    ask_about_steps(app, texts, manifests)
     ask_about_guides(app, root, texts)
 
 

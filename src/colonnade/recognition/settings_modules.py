@@ -18,6 +18,7 @@ from colonnade.recognition.sources import (
 )
 
 SETTINGS = "DJANGO_SETTINGS_MODULE"
+OF_EVERY_PROJECT = {"INSTALLED_APPS", "ROOT_URLCONF"}
 PRODUCTION = ("production", "prod", "live", "deploy")
 
 
@@ -44,9 +45,9 @@ def settings_for_servers(settings: str, modules: Iterable[Module]) -> str:
     inner = list(_starred(by_name[settings])) if settings in by_name else []
     used = (path.rpartition(".") for path in (settings, *(path for path in inner if path.startswith(f"{settings}."))))
     packages = [package for package, _, name in used if name in DEVELOPERS]
-    if settings in by_name and not inner and not by_name[settings].values:
+    if settings in by_name and not inner and not by_name[settings].values.keys() & OF_EVERY_PROJECT:
         packages.append(settings)
-    elif settings.endswith((".base", ".common")):
+    if settings.endswith((".base", ".common")):
         packages.append(settings.rpartition(".")[0])
     production = (f"{package}.{name}" for package in packages for name in PRODUCTION)
     return next((path for path in production if path in by_name), settings)

@@ -35,7 +35,7 @@ OF_APP = re.compile(r"(\w+?_)(?:ALLOWED_HOSTS|CSRF_TRUSTED_ORIGINS)")
 SECOND_DATABASE = re.compile(
     rf"(?:\w+_)?(?:DEV|TEST|TESTING|SHADOW|EXTERNAL|LEGACY|OLD|SOURCE|REMOTE|IMPORT)_{DATABASE}_|{DATABASE}_(?:\w+_)?TEST(?:_|$)"
 )
-DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_)?(?:SSL|TLS)(?:_?MODE|_ENABLED|_REQUIRED?)?")
+DATABASE_TLS = re.compile(rf"(\w+?_)??{DATABASE}_?(?:USE_|REQUIRE_|ENABLE_)?(?:SSL|TLS)(?:_?MODE|_ENABLED|_REQUIRED?)?")
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 DIALECT = re.compile(r"^postgresql\+\w+(?=://)")

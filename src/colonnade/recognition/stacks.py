@@ -32,7 +32,13 @@ class _Project:
     """An app with the files of its folder. What a deployment file has declared counts before a convention."""
 
     def __init__(self, app: FoundApp, root: Path) -> None:
-        self.app, self.root, self.path = app, root, manifest_folder(app, root)
+        folder = PurePosixPath(manifest_folder(app, root))
+        # A workspace has its server beside the front end.
+        folders = (folder / name for name in (".", "backend", "server", "api"))
+        own = (
+            f for f in folders if any((root / f / name).is_file() for name in ("Gemfile", "composer.json", "mix.exs"))
+        )
+        self.app, self.root, self.path = app, root, str(next(own, folder))
         self.folder = root / self.path
 
     def text(self, file: str) -> str:
@@ -164,6 +170,8 @@ def _add_phoenix(project: _Project) -> None:
             entry.use("secrets")
     project.require_secret("SECRET_KEY_BASE", file)
     project.suggest("variable", "env.PHX_HOST", "${DOMAIN}", file)
+    # Releases of one name cannot run beside each other on a server.
+    project.suggest("variable", "env.RELEASE_DISTRIBUTION", "none", file)
     if project.text("rel/overlays/bin/migrate"):
         folder = working_folder(project.app, project.root) or "/app"
         project.suggest("build step", "migrate", f"{folder}/bin/migrate", "rel/overlays/bin/migrate")

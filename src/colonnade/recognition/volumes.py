@@ -29,6 +29,8 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
         is_of_host = origin.startswith((".", "/", "~", "$"))
         if OF_RELEASE.fullmatch(name) or (ASSETS.fullmatch(name) and (origin in served or "collect" in app.keys)):
             entry.leave_out("each release has its own packages and assets")
+        elif folder in ("/etc/localtime", "/etc/timezone"):
+            entry.leave_out("it sets the time zone; TZ in env does that on the site")
         elif SCRATCH.fullmatch(name):
             _add_scratch(app, entry)
         elif name == ".env":

@@ -22,7 +22,7 @@ def left_out_lines(app: FoundApp) -> Iterator[str]:
 
 def assumed_lines(app: FoundApp) -> Iterator[str]:
     if premises := assumed(app):
-        yield f"assumed: {'; '.join(premise.claim for premise in premises)}"
+        yield f"note: the spec lists {len(premises)} assumptions that only you can check"
 
 
 def question_lines(app: FoundApp) -> Iterator[str]:
