@@ -19,10 +19,12 @@ OF_DJANGO = re.compile(r"(python manage\.py|django-admin) (migrate|collectstatic
 OF_BUILDPACKS = ("Procfile", "app.json")
 SERVED = re.compile(
     r"""(?m)\b(?:gunicorn|uvicorn|daphne|hypercorn|granian)\b.*?[ "']([a-z_][\w.]*):[a-z_]\w*(?=[\s"'(]|$)"""
-    r"|^(?:wsgi-file|module) *= *([\w./]+)"
+    r"""|^(?:wsgi-file|module|wsgi_app) *= *["']?([\w./]+)"""
 )
 START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
+HOST = re.compile(r"([\w-]+):\d|(?:-h|--host)[ =]([\w-]+)")
+CADDY_SITE = re.compile(r"\{\$SERVER_NAME\b")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
 UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b|\b(prisma|db|repo)\.\w")
@@ -37,6 +39,9 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
         if missing and "cd " not in command:
             question = f'`{command}` names {missing[0]}, which path = "{app.path}" lacks. What is the command there?'
             app.account.declare("process", key, entries[0].source if entries else app.path).ask(question, Risk.FAILURE)
+        elif hosts := [host for host in map("".join, HOST.findall(command)) if host in app.hosts]:
+            question = f"its command names the host {hosts[0]}, which the site lacks. What is the command without it?"
+            app.account.declare("process", key, entries[0].source if entries else app.path).ask(question, Risk.FAILURE)
         elif not entries or key == "build" or OF_DJANGO.match(command) or evidence & {e.source for e in entries}:
             continue
         elif entries[0].source in OF_BUILDPACKS:
@@ -47,6 +52,9 @@ def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> Non
     _ask_about_entry_point(app, root, texts)
     _ask_about_values(app, root)
     _ask_about_health(app, texts)
+    if "SERVER_NAME" in app.env and (source := first_source(CADDY_SITE, texts.deployment)):
+        question = 'with a host name, Caddy serves only HTTPS, and the site speaks HTTP to it. Should it be ":80"?'
+        app.account.declare("setting", "env.SERVER_NAME", source).ask(question, Risk.FAILURE)
 
 
 def _ask_about_health(app: FoundApp, texts: ProjectTexts) -> None:
@@ -68,6 +76,7 @@ def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> No
         source: f"{text}\n{script_of(' '.join(START.findall(text)), [(root / source).parent, root])}"
         for source, text in texts.deployment.items()
     }
+    starts |= {source: text for source, text in texts.code.items() if "gunicorn" in source}
     stated = ((source, "".join(match)) for source, text in starts.items() for match in SERVED.findall(text))
     modules = {re.sub(r"\.py$", "", name).replace("/", "."): source for source, name in stated}
     own = app.keys[key].partition(":")[0]

@@ -19,6 +19,7 @@ OPENS_FILE = re.compile(r"""sqlite3?\.connect\((?!["']:memory)|["'](node|bun):sq
 URL = re.compile(r"\bDATABASE_URL\b")
 CACHE_URL = re.compile(r"\bREDIS_URL\b")
 CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|huey|dramatiq|\b(django.)?rq\b|bullmq")
+CREATES = re.compile(r"""["'`]CREATE DATABASE |\bcreate_database\(|SQLALCHEMY_BINDS""")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
 
@@ -35,6 +36,9 @@ def ask_about_broker(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> No
 
 def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     """Django's settings for the site name the database, and bring their driver."""
+    if creator := first_source(CREATES, texts.served):
+        question = "an app has one, and may not create others. Does it need a second? Then run that elsewhere"
+        app.account.declare("database", "beside the app's own", creator).ask(question, Risk.FAILURE)
     if app.framework == "Django":
         return
     driver = first_source(DRIVER, manifests) or first_source(re.compile("pdo_pgsql"), texts.deployment)

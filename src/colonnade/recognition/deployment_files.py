@@ -26,7 +26,7 @@ READERS: dict[str, Reader] = {
     r"(.*/)?supervisord?[^/]*(/[^/]*)?\.(conf|ini)": process_lists.read_supervisord,
 }
 """By the path from the project's folder. Where two files disagree, the earlier one counts."""
-COMPOSE = r"(docker-)?compose[^/]*\.ya?ml(\.(example|sample|template|dist))?"
+COMPOSE = r"(docker-)?compose[^/]*\.ya?ml(\.[\w.-]*(example|sample|template|dist))?"
 OTHERS = re.compile(
     rf"(.*/)?({COMPOSE}|([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?|Procfile[^/]*"
     r"|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"

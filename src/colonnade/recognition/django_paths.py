@@ -76,6 +76,8 @@ def _path(node: ast.expr, settings: Settings, module: Module, depth: int = 0) ->
             return inner(settings.values[name], settings.module_of(name))
         case ast.BinOp(left, ast.Div(), ast.Constant(str(part))):
             return (base := inner(left)) and base / part
+        case ast.BinOp(left, ast.Add(), ast.Constant(str(part))) if part.startswith("/"):
+            return (base := inner(left)) and base / part.lstrip("/")
         case ast.Attribute(value, "parent") | ast.Call(ast.Attribute(attr="dirname"), [value]):
             return (base := inner(value)) and base.parent
         case ast.Call(ast.Attribute(value, "resolve" | "absolute")):

@@ -130,7 +130,7 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     if "entrypoint" in app.image:
         _review_steps(app, "entrypoint", _script(app, root, str(app.image["entrypoint"])), source)
         return
-    script = _script(app, root, entry_point)
+    script = _script(app, root, _origin(_stage(app, root, source), entry_point))
     _review_steps(app, "ENTRYPOINT", script, source)
     # Every command of the spec starts through it.
     takes_commands = RUNS_ARGUMENTS.search(f"{script} {entry_point}") or INIT.fullmatch(entry_point)
@@ -163,13 +163,16 @@ def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
     """The steps of ENTRYPOINT and CMD, for an app that the site starts without them."""
     stage = _stage(app, root, source)
     commands = [_words(dict(stage).get(name, "")) for name in ("ENTRYPOINT", "CMD")]
-    # A script may get another name in the image.
-    copies = (argument.split()[-2:] for name, argument in stage if name == "COPY")
-    origins = {PurePosixPath(paths[-1]).name: paths[0] for paths in copies}
-    script = "\n".join(_script(app, root, origins.get(PurePosixPath(c).name, c)) or c for c in commands)
+    script = "\n".join(_script(app, root, _origin(stage, command)) or command for command in commands)
     for step in (s for s in steps_in(script) if not REPLACED_STEP.search(s) and s not in app.commands.values()):
         question = shared_questions.COMMAND if app.image else shared_questions.OF_IMAGE
         app.account.declare("process", f"`{step}`", source).ask(question, Risk.FAILURE)
+
+
+def _origin(stage: Stage, command: str) -> str:
+    """A script may get another name in the image."""
+    copies = (argument.split()[-2:] for name, argument in stage if name == "COPY")
+    return {PurePosixPath(paths[-1]).name: paths[0] for paths in copies}.get(PurePosixPath(command).name, command)
 
 
 def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
@@ -255,6 +258,10 @@ def container_port(stated: str) -> int | None:
 def add_health_check(app: FoundApp, check: str, source: str) -> None:
     """`check` is a command that requests a page, or the page's path."""
     page = PAGE.search(check) or re.fullmatch(r"(/[\w/.-]*)", check)
+    port = re.search(r"://[^/\s]+:(\d+)/", check)
+    if page and port and app.image.get("port", int(port[1])) != int(port[1]):
+        question = f"the project requests {page[1]} on port {port[1]}. Does the app's port have that page?"
+        app.account.declare("setting", "health", source).ask(question, Risk.FAILURE)
     if page:
         forget_fallback(app)
         app.put(app.account.declare("setting", "health check", source), "health", page[1])

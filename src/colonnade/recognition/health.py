@@ -17,6 +17,8 @@ HEALTH = re.compile(
 )
 METHODS = ("get", "route", "api_route")
 ADDING = ("Route", "add_url_rule", "add_route", "add_get")
+GUARD = re.compile(r"require[sd]")
+"""Of a decorator that asks for a login."""
 GUESS = "health page"
 NO_PAGE = (
     "no health page: {page} is asked instead. If it uses the database, all workers count as unhealthy during a "
@@ -32,7 +34,8 @@ def routes(modules: tuple[Module, ...]) -> Iterator[str]:
         for node in ast.walk(module.tree):
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 owner, prefix = controllers.get(node) or (node.name, "")
-                for call in (call for call in node.decorator_list if isinstance(call, ast.Call)):
+                is_guarded = any(GUARD.search(ast.unparse(d).partition("(")[0]) for d in node.decorator_list)
+                for call in (call for call in node.decorator_list if isinstance(call, ast.Call) and not is_guarded):
                     router, _, method = name_of(call.func).rpartition(".")
                     yield from _path(call, method in METHODS and not mounts.has_prefix(module, router or owner), prefix)
             elif isinstance(node, ast.Call):

@@ -22,7 +22,7 @@ OF_SERVICE = re.compile(
 WRITE = re.compile(
     r"\b(?:[mM]kdir(?:Sync|All|_p!?)?|makedirs|create_dir_all|createDirectories|[wW]riteFile(?:Sync)?|createWriteStream"
     r"|os\.Create|File(?:\.write!?|\.cp!?|::create)|file_put_contents|move_uploaded_file|write_(?:text|bytes))[( ]"
-    r"|\b(?:diskStorage|SaveUploadedFile)\(|\bBundle\([^()]*\boutput="
+    r"|\b(?:diskStorage|SaveUploadedFile)\(|\bBundle\([^()]*\boutput=|\bstorage :file\b|\bhas_attached_file\b"
     r"""|\bopen\([^()\n]+, *["'][wa]b?["']"""
 )
 """Calls that write, and those that make a library write uploads or assets."""

@@ -15,6 +15,7 @@ from colonnade.recognition.processes import WEB_SERVER
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.start_scripts import first_words, steps_in
+from colonnade.release.build.wheels import DEBIAN_13
 
 CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
 """The end of a line that goes on, with the comments before its next part."""
@@ -31,6 +32,7 @@ WRAPPER = re.compile(
     r"|ffmpeg.python|pydub|pyenchant|gitpython|pypandoc|playwright|pyexiftool)(?![\w-])"
 )
 """Packages that install without what they wrap."""
+BASE_PYTHON = re.compile(r"(?m)^(?:FROM .*\bpython:|ARG PYTHON\w*=\D*)3\.(\d\d?)\b")
 TASK = re.compile(
     r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
     r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w|\bpython3? (?!\S*(?:manage|setup)\.py)[\w/.-]+\.py\b",
@@ -55,10 +57,11 @@ NO_NEED = re.compile(
     r"|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
-PROMPT = re.compile(r"^\s*(\(\w+\) *)?(\$ )?(sudo (-u \S+ )?)?")
+PROMPT = re.compile(r"^\s*(\(\w+\) *)?(\$ )?|\bsudo (-u \S+ )?")
 WORK = re.compile(
-    r"^(?!\S*:( |$))\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon"
-    r"|admin|user|index|import)|^(python3?|php|node|npx|(uv|poetry|pipenv) run|bundle exec) \S|^\./\S+"
+    r"^(?!\S*:( |$)|.*([`(]|\b(the|an?|to|is|of|from)\b))"
+    r"(\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon|admin|user)"
+    r"|(python3?|php|node|npx|(uv|poetry|pipenv) run|bundle exec) (-m |[^-])|\./\S+)"
 )
 OF_SYSTEM = re.compile(
     r"(git|docker\S*|podman\S*|apt\S*|dnf|yum|brew|pacman|pip\S*|cp|mv|rm|ln|ls|systemctl|service|journalctl|ch(own|mod|grp)"
@@ -75,6 +78,7 @@ def ask_about_steps(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> Non
     _ask_about_services(app, instructions)
     if not app.image:
         _ask_about_packages(app, instructions)
+        _ask_about_python(app, instructions)
         for name, source in {n.lower(): s for s, text in manifests.items() for n in WRAPPER.findall(text)}.items():
             question = "it calls a program or library that the servers lack. Does the app use it? Then use dockerfile"
             app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
@@ -110,7 +114,8 @@ def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[P
 def _steps(block: str) -> Iterator[str]:
     """Commands of any program, unless the block is a server's configuration."""
     for line in () if re.search(r"(?m)[;{][ \t]*$", block) else CONTINUED.sub(" ", block).split("\n"):
-        for step in steps_in(PROMPT.sub("", line.partition(" #")[0])):
+        # An argument in quotes may be a password.
+        for step in steps_in(PROMPT.sub("", re.split(r""" [#"']""", line)[0])):
             is_listed = TASK.search(step) or OF_SYSTEM.match(step) or NO_NEED.search(step)
             if WORK.search(step) and not is_listed and not WEB_SERVER.search(step):
                 yield step
@@ -143,3 +148,12 @@ def _ask_about_packages(app: FoundApp, instructions: Texts) -> None:
             if re.fullmatch(r"[a-z][\w.+-]+", name) and name not in known and not NOT_AT_RUN_TIME.search(name):
                 known.add(name)
                 app.account.declare("build step", name, source).ask(shared_questions.OF_IMAGE, Risk.FAILURE)
+
+
+def _ask_about_python(app: FoundApp, instructions: Texts) -> None:
+    minor = int(DEBIAN_13.python.split(".")[1])
+    versions = {source: m[1] for source, text in instructions.items() if (m := BASE_PYTHON.search(text))}
+    if versions and all(int(version) < minor for version in versions.values()):
+        source, version = next(iter(versions.items()))
+        question = f"the servers have {DEBIAN_13.python}. Do the app's packages run on that? If not, use dockerfile"
+        app.account.declare("setting", f"Python 3.{version}", source).ask(question)

@@ -78,7 +78,7 @@ PREMISES = (
         "the app needs no build of scripts, styles or translations",
         "set build or collect",
         r"(npm|yarn|pnpm|bower) (install|ci|run|build)|webpack|compilemessages|pybabel",
-        lambda app: not app.image and "build" not in app.keys,
+        lambda app: not app.image and "build" not in app.keys and not _has_entry(app, "^build"),
     ),
     Premise(
         "build step",
@@ -115,10 +115,29 @@ PREMISES = (
         applies=lambda app: app.copied,
     ),
     Premise(
+        "variable",
+        "the site's SECRET_KEY, of 32 characters, is long enough",
+        "name the variable in secrets, and set your own",
+        r"(at least|minimum( of)?) (3[3-9]|[4-9]\d|\d{3}) (char\w*|bytes)",
+        lambda app: "${SECRET_KEY}" in str(app.env) or _has_entry(app, "^SECRET_KEY$"),
+    ),
+    Premise(
+        "database",
+        "it has one database, and creates no other and no role",
+        "run those elsewhere",
+        r"(?<=\w )(?-i:CREATEDB|CREATEROLE|SUPERUSER)",
+    ),
+    Premise(
         "service",
         "it needs only PostgreSQL, Valkey and servers that speak HTTP or HTTPS",
         "run the service elsewhere, and open its port in [firewall] egress",
         r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap",
+    ),
+    Premise(
+        "port",
+        "it has one port, for HTTP, and does not call itself at localhost",
+        "connect its parts through a Unix socket",
+        applies=lambda app: app.image,
     ),
     Premise(
         "setting",
@@ -135,7 +154,7 @@ PREMISES = (
     ),
     Premise(
         "setting",
-        "no stranger can become its first user or admin",
+        "it has a login, and no stranger can become its first user or admin",
         "close the site with [access] until you have set that up",
         r"(first|initial|default) (account|admin\w*|login|password|credentials|user(name| account))"
         r"|admin(istrator)? (user|account|password)|createsuperuser|setup wizard|(first|initial) user"

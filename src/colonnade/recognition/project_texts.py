@@ -39,7 +39,7 @@ NOT_SHIPPED = {*SKIPPED, "vendor", "deps", "spec", "dist", "target", "__tests__"
     "migrations",
 }
 MIGRATION = re.compile(r"(^|/)migrations/")
-NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen")
+NOT_FOR_OPERATORS = re.compile(r"(?i)contribut|develop|\btest|change|release|upgrad|migrat|blog|news|licen|example\w*/")
 """Of a guide's path."""
 TOOL = re.compile(
     r"(?i)(^|/)(scripts?|tools|bin|build|cli|commands?|tasks|install|setup|seeds?|generate)[/.]|\.config\.|gulpfile"

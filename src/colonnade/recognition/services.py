@@ -15,7 +15,7 @@ ROLES = {
     r"|mongo-express|selenium|watchtower|exporter|backup",
     "postgres": r"postgres(?!t)|postgis|timescale|pgbouncer|pgvector|pgautoupgrade",
     "cache": r"redis|valkey|keydb|dragonfly",
-    "proxy": r"(?:^|/)(?:nginx|traefik|caddy|haproxy|certbot|letsencrypt)[^/]*$",
+    "proxy": r"(?:^|[/_])(?:nginx|traefik|caddy|haproxy|certbot|letsencrypt)[^/]*$",
     "database": r"mysql|mariadb|percona|mongo|mssql|oracle|cockroach|jawsdb|cleardb",
     "store": r"clickhouse|elasticsearch|opensearch|meilisearch|typesense|solr|rabbitmq|kafka|zookeeper|nats|minio"
     r"|memcache|cassandra|scylla|couchdb|neo4j|influxdb|qdrant",

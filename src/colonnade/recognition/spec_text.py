@@ -108,7 +108,7 @@ def _questions(app: FoundApp) -> Iterator[str]:
 
 def _premises(app: FoundApp) -> Iterator[str]:
     if premises := assumed(app):
-        yield from ("", "# init found no sign against these, and cannot know.")
+        yield from ("", "# What init cannot know from reading.")
         yield from (f"# assumed: {premise.claim}. If not, {premise.otherwise}" for premise in premises)
 
 

@@ -87,6 +87,9 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_prisma(project, schema)
     if re.search(r'"next"\s*:', project.text("package.json")):
         add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
+    if project.path != manifest_folder(app, root) and app.commands:
+        question = f"commands and folders count from the image's WORKDIR. Is that where the image has {project.path}?"
+        project.declare("setting", "WORKDIR", ".").ask(question, Risk.FAILURE)
 
 
 def _add_rails(project: _Project, gems: list[str]) -> None:

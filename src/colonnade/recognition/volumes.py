@@ -39,7 +39,7 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
             ask_about_sqlite(entry)
         elif "ro" in options or (is_of_host and PurePosixPath(folder).suffix):
             entry.ask(f"the servers do not have {origin}. Does the app need it? Then put it into the release")
-        elif is_source(mount):
+        elif is_source(mount) or (is_of_host and app.keys.get("wsgi", "").startswith(f"{name}.")):
             entry.leave_out("it mounts the source, which the release has")
         else:
             keep_folder(app, entry)
