@@ -19,7 +19,7 @@ from colonnade.recognition.processes import DEVELOPMENT, SERVER, add_process, ad
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.site_values import by_name, by_url
 from colonnade.recognition.variables import Variable, is_secret
-from colonnade.recognition.volumes import add_volumes, is_source
+from colonnade.recognition.volumes import UPLOADS, add_volumes, is_source
 
 FILES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
 READ = ("build", "image", "command", "entrypoint", "environment", "env_file", "volumes", "profiles", "restart")
@@ -40,6 +40,7 @@ NO_PLACE = {
     "working_dir": "commands start in the image's WORKDIR, or in the folder of a Python app",
 }
 """Keys of a service, and why."""
+CODE = ("py", "rb", "go", "ts", "ex", "rs")
 DEVELOPMENT_STAGE = re.compile(r"dev(elop(ment)?)?|local|test")
 
 
@@ -57,11 +58,15 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
         elif (root / "Dockerfile").is_file():
             question = 'its image does not have your changes. Should dockerfile = "Dockerfile" replace image?'
             entry.ask(question, Risk.FAILURE)
+        elif re.sub(r"[\W_]", "", root.name.lower()) not in re.sub(r"[\W_]", "", str(app.image["image"]).lower()):
+            entry.ask("the name of its image is not the project's. Is it the app? If not, change image")
         return app
     build = service["build"]
     app.path = build["context"]
     file = as_text(build.get("dockerfile", "Dockerfile"))
     usual = re.sub(r"[.-](dev|development|local)$", "", file)
+    if any(map(is_source, _mounts(service))) and "/" in file and app.path == ".":
+        usual = "Dockerfile"
     is_replaced = usual != file and (root / app.path / usual).is_file()
     app.put(app.account.declare("service", web, source), "dockerfile", usual if is_replaced else file)
     if "target" in build and not is_replaced:
@@ -120,7 +125,7 @@ def _is_proxy(service: Service) -> bool:
 
 def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) -> None:
     """For an app that runs in an image, and for a Python app that does not."""
-    services = compose.services
+    services = {name: _with_source(root, service) for name, service in compose.services.items()}
     for path in compose.files:
         app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
     if compose.refusal:
@@ -236,6 +241,25 @@ def _has_image_of(service: Service, web: Service) -> bool:
         defaults = {"context": ".", "dockerfile": "Dockerfile", "target": None}
         return all(service["build"].get(key, value) == web["build"].get(key, value) for key, value in defaults.items())
     return "image" in service and service["image"] == web.get("image")
+
+
+def _with_source(root: Path, service: Service) -> Service:
+    """A mounted folder that has code is the source, whatever its name."""
+
+    def marked(mount: str) -> str:
+        origin, _, rest = mount.partition(":")
+        is_code = origin.startswith(".") and any(any((root / origin).glob(f"*.{ending}")) for ending in CODE)
+        return (
+            f".:{rest}"
+            if is_code and not UPLOADS.search(origin) and not re.search("conf|setting|plugin", origin)
+            else mount
+        )
+
+    return (
+        {**service, "volumes": {key: marked(mount) for key, mount in service["volumes"].items()}}
+        if service.get("volumes")
+        else service
+    )
 
 
 def _mounts(service: Service) -> list[str]:

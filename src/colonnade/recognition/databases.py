@@ -19,6 +19,7 @@ OPENS_FILE = re.compile(r"""sqlite3?\.connect\((?!["']:memory)|["'](node|bun):sq
 URL = re.compile(r"\bDATABASE_URL\b")
 CACHE_URL = re.compile(r"\bREDIS_URL\b")
 CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|huey|dramatiq|\b(django.)?rq\b|bullmq")
+OF_OWNER = re.compile(r"(?i)\b(ALTER|DROP) EXTENSION\b(?! IF EXISTS)|\bALTER SYSTEM\b|\bCREATE (ROLE|EVENT TRIGGER)\b")
 CREATES = re.compile(r"""["'`]CREATE DATABASE |\bcreate_database\(|SQLALCHEMY_BINDS""")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
@@ -28,6 +29,11 @@ def ask_about_broker(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> No
     if is_celery and manifests and not first_source(re.compile(r"(?i)redis"), manifests):
         question = "Celery's broker is the site's Valkey, and it names no client. Can you add celery[redis]?"
         app.account.declare("setting", "broker", next(iter(manifests))).ask(question, Risk.FAILURE)
+    for key, command in app.commands.items() if manifests and not app.image else ():
+        program = command.partition(" ")[0]
+        if program in ("celery", "rq", "dramatiq") and not first_source(re.compile(rf"(?i){program}\b"), manifests):
+            question = f"its packages lack {program}. Does the app use it? Then add it there; if not, delete {key}"
+            app.account.declare("process", key, next(iter(manifests))).ask(question, Risk.FAILURE)
     is_connected = re.search(r"\$\{(REDIS|VALKEY)_", str(app.env)) or first_source(CACHE_URL, texts.code)
     if not is_connected and (source := first_source(CACHE_CLIENT, manifests)):
         question = "the code does not name REDIS_URL, and localhost has no Valkey. Does the app use it? How is it told?"
@@ -39,6 +45,9 @@ def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> 
     if creator := first_source(CREATES, texts.served):
         question = "an app has one, and may not create others. Does it need a second? Then run that elsewhere"
         app.account.declare("database", "beside the app's own", creator).ask(question, Risk.FAILURE)
+    if migration := first_source(OF_OWNER, texts.schema):
+        question = "it changes an extension or a role, which takes the superuser. Can psql --admin run that step?"
+        app.account.declare("build step", "rights of the migration", migration).ask(question, Risk.FAILURE)
     if app.framework == "Django":
         return
     driver = first_source(DRIVER, manifests) or first_source(re.compile("pdo_pgsql"), texts.deployment)

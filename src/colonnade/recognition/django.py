@@ -36,6 +36,8 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     """The project nearest to the root. One that is packaged has no manage.py, and django-admin does the same."""
     manage = next((module for module in modules if module.path.name == "manage.py"), None)
     entry = _entry(modules)
+    if manage and manage.path.is_symlink():
+        manage = next((m for m in modules if m is not manage and m.path.resolve() == manage.path.resolve()), manage)
     folder = manage.path.parent if manage else entry.folder if entry else root
     # There Python imports from, with or without __init__.py in the packages.
     project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
@@ -59,6 +61,9 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
             "no file sets it" if not stated else "init did not find its settings" if chain else "its file is missing"
         )
         question = f"{doubt}, and {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
+        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
+    if re.search(rf"(?m)^os\.environ\['{SETTINGS}'\] =", ast.unparse(entry.tree)):
+        question = f"it overwrites the variable, so workers ignore {SITE_SETTINGS}. Can it use os.environ.setdefault?"
         app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
@@ -111,6 +116,8 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
         app.closed_paths["documents"] = f"{app.uploads_url.rstrip('/')}/documents"
         app.account.declare("setting", "documents", settings).use("access.documents")
     text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
+    if "django.contrib.sites" in texts:
+        app.remarks.append("django.contrib.sites begins with example.com in its links: set the domain in the admin")
     if "node_modules" in texts:
         app.remarks.append(
             "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"

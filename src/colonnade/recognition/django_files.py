@@ -101,7 +101,14 @@ def _has_route_below(module: Module, url: str) -> bool:
 def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
     """In an app with logins, a file may be a contract, and an image a private photo."""
     names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
-    return any(map(_has_file_field, modules)) and any(LOGIN.fullmatch(name) for name in names)
+    has_files = any(_has_file_field(module) or _uses_media_root(module) for module in modules)
+    return has_files and any(LOGIN.fullmatch(name) for name in names)
+
+
+def _uses_media_root(module: Module) -> bool:
+    """Routes name it to serve it."""
+    nodes = () if module.path.stem == "urls" else ast.walk(module.tree)
+    return any(isinstance(node, ast.Attribute) and node.attr == "MEDIA_ROOT" for node in nodes)
 
 
 def _has_file_field(module: Module) -> bool:

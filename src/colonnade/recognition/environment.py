@@ -223,7 +223,7 @@ def _use_site_value(app: FoundApp, entry: Entry, variable: Variable, site_value:
     elif isinstance(site_value, Unresolved):
         _leave_open(app, entry, variable, "the project has no value for it. What is its value?")
     else:
-        app.env[variable.name] = site_value
+        app.env[variable.name] = f'["{site_value}"]' if variable.is_json else site_value
         entry.use(f"env.{variable.name}")
 
 

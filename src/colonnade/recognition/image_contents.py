@@ -20,6 +20,11 @@ def ask_about_contents(app: FoundApp, root: Path) -> None:
     source = str(PurePosixPath(app.path, str(app.image["dockerfile"])))
     text = re.sub(r"\\\n", " ", read_text(root / source))
     _ask_about_arguments(app, text, source)
+    for path in _copied(text):
+        # The start of a path with a variable or a pattern is its folder.
+        if not (root / app.path / re.sub(r"[^/]*[$*?\[].*", "", path).lstrip("/")).exists():
+            question = "the Dockerfile copies it, and the project lacks it. What makes it? Run that first, or set image"
+            app.account.declare("build step", path, source).ask(question, Risk.FAILURE)
     for name, value in image_values(app, root).items():
         if value and "$" not in value and PASSWORD.search(name) and name not in (*app.env, *app.secrets):
             question = "the image has a value, which is public. Does it protect something? Then add it to secrets"
@@ -34,6 +39,12 @@ def ask_about_contents(app: FoundApp, root: Path) -> None:
         question = "no step of the image runs Prisma. Does it have that program and the schema? If not, change migrate"
         if not re.search(r"prisma\S* migrate", text + script_of(text, [root / app.path, root])):
             app.account.declare("build step", "migrate", source).ask(question, Risk.FAILURE)
+
+
+def _copied(text: str) -> list[str]:
+    """What COPY takes from the project."""
+    arguments = re.findall(r"(?m)^COPY(?!.*(?:--from|<<))(?: +--\S+)* +(.*)", text)
+    return list(dict.fromkeys(path for words in arguments for path in re.findall(r'[^\s",]+', words.strip("[] "))[:-1]))
 
 
 def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:

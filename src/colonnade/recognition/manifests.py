@@ -13,8 +13,11 @@ from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import Texts
 from colonnade.release.build.project import dependencies
 
-UNUSED = re.compile(r'(?m)^[ \t]*(#|//).*|^.*// indirect$|"(devDependencies|require-dev)"\s*:\s*\{[^}]*')
-"""Comments, and packages of other packages or for development."""
+UNUSED = re.compile(
+    r'(?m)^[ \t]*(#|//).*|^.*// indirect$|"(devDependencies|require-dev)"\s*:\s*\{[^}]*'
+    r"|^\[options\.extras_require\](\n(?!\[).*)*|extras_require *= *\{[^}]*"
+)
+"""Comments, and packages of other packages, of extras or for development."""
 OF_PYTHON = ("pyproject.toml", "requirements*.txt", "requirements/*.txt", "Pipfile", "setup.py", "setup.cfg")
 OTHERS = (*MANIFESTS, "build.gradle*", "*.csproj", "shard.yml")
 

@@ -32,7 +32,7 @@ WRAPPER = re.compile(
     r"|ffmpeg.python|pydub|pyenchant|gitpython|pypandoc|playwright|pyexiftool)(?![\w-])"
 )
 """Packages that install without what they wrap."""
-BASE_PYTHON = re.compile(r"(?m)^(?:FROM .*\bpython:|ARG PYTHON\w*=\D*)3\.(\d\d?)\b")
+BASE_PYTHON = re.compile(r"(?m)^(?:FROM .*\bpython:|ARG \w+=.*\bpython:|ARG PYTHON\w*=\D*|ARG IMAGE\w*=)3\.(\d\d?)\b")
 TASK = re.compile(
     r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
     r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w|\bpython3? (?!\S*(?:manage|setup)\.py)[\w/.-]+\.py\b",
@@ -54,13 +54,14 @@ CRON = re.compile(
 )
 NO_NEED = re.compile(
     r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|(?<!:)install|check"
-    r"|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
+    r"|as|do|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
 PROMPT = re.compile(r"^\s*(\(\w+\) *)?(\$ )?|\bsudo (-u \S+ )?")
 WORK = re.compile(
     r"^(?!\S*:( |$)|.*([`(]|\b(the|an?|to|is|of|from)\b))"
-    r"(\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon|admin|user)"
+    r"(\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon|admin|user"
+    r"|generate)"
     r"|(python3?|php|node|npx|(uv|poetry|pipenv) run|bundle exec) (-m |[^-])|\./\S+)"
 )
 OF_SYSTEM = re.compile(

@@ -90,7 +90,7 @@ PREMISES = (
     Premise(
         "build step",
         "the image builds from this folder alone, without variables",
-        "set build_args or build_secrets",
+        "set build_args or build_secrets, or name a ready image",
         r"build.(time|args?)",
         lambda app: "dockerfile" in app.image and not app.build_args,
     ),
@@ -123,15 +123,15 @@ PREMISES = (
     ),
     Premise(
         "database",
-        "it has one database, and creates no other and no role",
-        "run those elsewhere",
+        "it has one database, and needs no superuser",
+        "run those steps with psql --admin, or use a database elsewhere",
         r"(?<=\w )(?-i:CREATEDB|CREATEROLE|SUPERUSER)",
     ),
     Premise(
         "service",
-        "it needs only PostgreSQL, Valkey and servers that speak HTTP or HTTPS",
-        "run the service elsewhere, and open its port in [firewall] egress",
-        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap",
+        "it needs only PostgreSQL, Valkey and servers on the ports 80 and 443",
+        "open the port in [firewall] egress; the service runs elsewhere",
+        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap|mqtt|keycloak",
     ),
     Premise(
         "port",

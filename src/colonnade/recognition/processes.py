@@ -44,7 +44,9 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs 
     if name == "release" or MIGRATION.search(words):
         key = "migrate"
     else:
-        short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", name.lower()))[:21] or "process"
+        short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", name.lower())) or "process"
+        # Long names often differ only at their end.
+        short = f"{short[:10]}_{short[-10:]}" if short[21:] and short[:21] in app.processes else short[:21]
         is_scheduler = SCHEDULER.search(re.sub(r" --\S+", "", words))
         key = f"{'jobs' if is_scheduler else 'processes'}.{short}"
 

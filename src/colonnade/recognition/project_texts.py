@@ -22,7 +22,7 @@ Texts = dict[str, str]
 GUIDE = re.compile(
     r"(?i)README(\.\w+)?|(?=.*(install|deploy|config|docker|host|environment|setup|production|start|admin.guide)).*\.(mdx?|rst|adoc)"
 )
-PAGE = re.compile(r"(?i)((docs?|documentation|wiki|guides?)/.*|[^/]*)\.(mdx?|rst)")
+PAGE = re.compile(r"(?i)((.*/)?(docs?|documentation|wiki|guides?)/.*|[^/]*)\.(mdx?|rst)")
 """It is a guide too if a heading says so."""
 TEMPLATE = re.compile(
     r"(?i)(config/|(.*/)?(?=[^/]*(env|conf|setting|secret|\.ini)))"
@@ -82,7 +82,7 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     pages = [p for p in paths if (GUIDE.fullmatch(p) or PAGE.fullmatch(p)) and not NOT_FOR_OPERATORS.search(p)]
     pages = sorted(pages, key=lambda path: not GUIDE.fullmatch(path))[:MOST_GUIDES]
     parts = [passage for path in pages for passage in passages(path, _text(root / path)[:LONGEST_GUIDE])]
-    of_deployment = {passage.source for passage in parts if passage.is_of_deployment}
+    of_deployment = {passage.source for passage in parts if passage.is_of_deployment or "services:" in passage.text}
     guides = [path for path in pages if GUIDE.fullmatch(path) or path in of_deployment]
     templates = [path for path in paths if TEMPLATE.fullmatch(path)]
     shipped = (path for path in paths if not re.search(r"(^|/)docs?/", path) and not path.endswith(SITE_SETTINGS))

@@ -12,13 +12,13 @@ from colonnade.recognition.found_app import FoundApp
 
 ROLES = {
     "tool": r"mailhog|mailpit|maildev|mailcatcher|smtp4dev|adminer|pgadmin|pgweb|phpmyadmin|redisinsight|-commander"
-    r"|mongo-express|selenium|watchtower|exporter|backup",
+    r"|mongo-express|localstack|selenium|watchtower|exporter|backup",
     "postgres": r"postgres(?!t)|postgis|timescale|pgbouncer|pgvector|pgautoupgrade",
     "cache": r"redis|valkey|keydb|dragonfly",
     "proxy": r"(?:^|[/_])(?:nginx|traefik|caddy|haproxy|certbot|letsencrypt)[^/]*$",
     "database": r"mysql|mariadb|percona|mongo|mssql|oracle|cockroach|jawsdb|cleardb",
     "store": r"clickhouse|elasticsearch|opensearch|meilisearch|typesense|solr|rabbitmq|kafka|zookeeper|nats|minio"
-    r"|memcache|cassandra|scylla|couchdb|neo4j|influxdb|qdrant",
+    r"|memcache|cassandra|scylla|couchdb|neo4j|influxdb|qdrant|keycloak|grafana/|prom/|mosquitto|ollama",
 }
 REPLACED = {
     "postgres": "the site's PostgreSQL",

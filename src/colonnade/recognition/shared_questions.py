@@ -11,7 +11,10 @@ FOLDER = (
     "Do they belong in uploads, in /tmp, or in an image's writable?"
 )
 MAIL = "does the app send mail? Then set its mail server, and open the port in [firewall] egress"
-PORT = "workers on one server cannot share a second port. Does the app open one?"
+PORT = (
+    "does the app open this port, or connect to it? "
+    "Workers on one server cannot share a second port, and an outgoing one needs [firewall] egress"
+)
 COPIED = "its value is copied, and may be an example or the authors' own. Is it right on the site?"
 DEFAULT = "the spec does not set it. Is its default right?"
 MIGRATIONS = "no file names a command for them. Does the app create its tables itself? If not, set migrate"

@@ -81,6 +81,8 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_rails(project, gems)
     if "laravel/framework" in project.text("composer.json"):
         _add_laravel(project)
+    if "symfony/framework-bundle" in project.text("composer.json"):
+        add_writable(app, project.declare("volume", "caches and logs", "composer.json"), ("var/cache", "var/log"))
     if "{:phoenix," in project.text("mix.exs"):
         _add_phoenix(project)
     if schema := project.text("prisma/schema.prisma"):

@@ -16,6 +16,7 @@ HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
 OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
 WITH_PASSWORD = re.compile(r"(?i)://[^/\s]*:[^/\s]*@|[; ](password|pwd)=")
+LIST = re.compile(r"(?i)(typing\.)?(list|set|tuple)\b")
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +35,8 @@ class Variable:
     """The project keeps it with its secrets."""
     is_example: bool = False
     """`value` only shows what it may be."""
+    is_json: bool = False
+    """The app reads it as a list in JSON."""
 
 
 def is_secret(name: str, value: str | None) -> bool:
@@ -161,4 +164,5 @@ def _of_settings(definition: ast.ClassDef) -> Iterator[Variable]:
             and isinstance(field.target, ast.Name)
             and field.target.id != "model_config"
         ):
-            yield Variable(f"{prefix}{field.target.id}".upper(), "", literal(field.value), field.value is None)
+            name, is_json = f"{prefix}{field.target.id}".upper(), bool(LIST.match(ast.unparse(field.annotation)))
+            yield Variable(name, "", literal(field.value), field.value is None, is_json=is_json)

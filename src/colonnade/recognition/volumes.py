@@ -9,7 +9,7 @@ from pathlib import PurePosixPath
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 
-OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
+OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs|mod")
 ASSETS = re.compile(r"static(files)?|assets")
 """Of the release too, unless the app saves files there."""
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
@@ -39,7 +39,7 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
             ask_about_sqlite(entry)
         elif "ro" in options or (is_of_host and PurePosixPath(folder).suffix):
             entry.ask(f"the servers do not have {origin}. Does the app need it? Then put it into the release")
-        elif is_source(mount) or (is_of_host and app.keys.get("wsgi", "").startswith(f"{name}.")):
+        elif is_source(mount):
             entry.leave_out("it mounts the source, which the release has")
         else:
             keep_folder(app, entry)
