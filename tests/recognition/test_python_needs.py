@@ -17,7 +17,7 @@ MEDIA = "MEDIA_ROOT = TOP / 'files'\nMEDIA_URL = '/f/'\n"
         (MEDIA, "static(settings.MEDIA_URL, document_root=x)", "/f/", {}),
         (MEDIA, "re_path('^f/(.*)', guarded)", None, {}),
         (MEDIA, "path(f'{settings.MEDIA_URL[1:]}<path:p>', guarded)", None, {}),
-        (MEDIA, "response['X-Accel-Redirect'] = name", None, {"MEDIA_URL": "exposure"}),
+        (MEDIA, "response['X-Accel-Redirect'] = '/-/uploads/' + name", None, {"MEDIA_URL": "exposure"}),
         ("MEDIA_ROOT = TOP / 'files'", "", None, {}),
     ],
 )

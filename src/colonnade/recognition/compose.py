@@ -138,9 +138,13 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     for name in (name for name in services if name not in own):
         build = services[name].get("build")
         image = f'an image built from "{build["context"]}"' if build else as_text(services[name].get("image"))
+        for mount in (mount for mount in _mounts(services[name]) if ":/docker-entrypoint-initdb.d" in mount):
+            question = "it sets up the project's database, and not the site's. Does the app need it? Then use db import"
+            app.account.declare("build step", mount.partition(":")[0], source).ask(question, Risk.FAILURE)
         add_service(app, name, "nginx" if _is_proxy(services[name]) else image or "no image", source)
     if web is None:
         return
+    app.hosts[web] = "app"
     proxies = (service for name, service in services.items() if app.hosts.get(name) == "proxy")
     served = {mount.partition(":")[0] for service in proxies for mount in _mounts(service)}
     add_volumes(app, _mounts(services[web]), source, served)

@@ -1,4 +1,4 @@
-"""Evidence that an app can use the site's PostgreSQL and Valkey: a driver, a way to the server, and tables."""
+"""Evidence that an app can use the site's PostgreSQL: a driver, a way to the server, and tables."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts, Texts, first_source
+from colonnade.recognition.site_values import PLACE
 from colonnade.recognition.volumes import IN_FILE, ask_about_sqlite
 
 DRIVER = re.compile(
@@ -17,39 +18,26 @@ DRIVER = re.compile(
 IN_FILES = re.compile(r"(?i)sqlite|libsql|\b(b?bolt(db)?|badger|(level|rocks|duck|low|ne|tiny|re)db|sled|h2database)\b")
 OPENS_FILE = re.compile(r"""sqlite3?\.connect\((?!["']:memory)|["'](node|bun):sqlite|["']sqlite(\+\w+)?:(///|\w)""")
 URL = re.compile(r"\bDATABASE_URL\b")
-CACHE_URL = re.compile(r"\bREDIS_URL\b")
-CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|huey|dramatiq|\b(django.)?rq\b|bullmq")
 OF_OWNER = re.compile(r"(?i)\b(ALTER|DROP) EXTENSION\b(?! IF EXISTS)|\bALTER SYSTEM\b|\bCREATE (ROLE|EVENT TRIGGER)\b")
+JDBC = re.compile(r"\bDATABASE_URL\b.*jdbc:")
+JDBC_URL = f"jdbc:postgresql://{PLACE}?user=${{DATABASE_USER}}&password=${{DATABASE_PASSWORD}}"
 CREATES = re.compile(r"""["'`]CREATE DATABASE |\bcreate_database\(|SQLALCHEMY_BINDS""")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
 
-def ask_about_broker(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
-    is_celery = not app.image and any("celery" in command for command in app.processes.values())
-    if is_celery and manifests and not first_source(re.compile(r"(?i)redis"), manifests):
-        question = "Celery's broker is the site's Valkey, and it names no client. Can you add celery[redis]?"
-        app.account.declare("setting", "broker", next(iter(manifests))).ask(question, Risk.FAILURE)
-    for key, command in app.commands.items() if manifests and not app.image else ():
-        program = command.partition(" ")[0]
-        if program in ("celery", "rq", "dramatiq") and not first_source(re.compile(rf"(?i){program}\b"), manifests):
-            question = f"its packages lack {program}. Does the app use it? Then add it there; if not, delete {key}"
-            app.account.declare("process", key, next(iter(manifests))).ask(question, Risk.FAILURE)
-    is_connected = re.search(r"\$\{(REDIS|VALKEY)_", str(app.env)) or first_source(CACHE_URL, texts.code)
-    if not is_connected and (source := first_source(CACHE_CLIENT, manifests)):
-        question = "the code does not name REDIS_URL, and localhost has no Valkey. Does the app use it? How is it told?"
-        app.account.declare("database", "connection to Valkey", source).ask(question, Risk.FAILURE)
-
-
 def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
-    """Django's settings for the site name the database, and bring their driver."""
     if creator := first_source(CREATES, texts.served):
         question = "an app has one, and may not create others. Does it need a second? Then run that elsewhere"
         app.account.declare("database", "beside the app's own", creator).ask(question, Risk.FAILURE)
     if migration := first_source(OF_OWNER, texts.schema):
         question = "it changes an extension or a role, which takes the superuser. Can psql --admin run that step?"
         app.account.declare("build step", "rights of the migration", migration).ask(question, Risk.FAILURE)
-    if app.framework == "Django":
-        return
+    # Django's settings for the site name the database, and bring their driver.
+    if app.framework != "Django":
+        _ask_about_connection(app, texts, manifests)
+
+
+def _ask_about_connection(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> None:
     driver = first_source(DRIVER, manifests) or first_source(re.compile("pdo_pgsql"), texts.deployment)
     # Rails reads the variable themselves.
     is_connected = "${DATABASE_" in str(app.env) or first_source(URL, texts.code) or "Gemfile" in str(driver)
@@ -62,6 +50,8 @@ def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> 
     ):
         question = "it names no driver for PostgreSQL, the site's only database. Can the app use it? Then add one"
         app.account.declare("database", "driver", source).ask(question, Risk.FAILURE)
+    if "DATABASE_URL" not in app.env and (example := first_source(JDBC, texts.instructions)):
+        app.put(app.account.declare("variable", "DATABASE_URL", example), "env.DATABASE_URL", JDBC_URL)
     source = driver or (first_source(DRIVER, texts.instructions) if app.image else None)
     if source and not is_connected and not in_file:
         question = "the code does not name DATABASE_URL. How does the app learn of its database? Add that to env"

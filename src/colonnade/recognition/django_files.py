@@ -26,6 +26,7 @@ GUARDS = re.compile(r"(?i)sendfile|x-accel-redirect|private_storage|protected_me
 OWN_ADDRESS = re.compile(r"(HOST(NAME)?|DOMAIN|ORIGIN|(SITE|BASE|ROOT|APP|PUBLIC|FRONTEND)_UR[LI])$")
 HOST_NAME = re.compile(r"(https?://)?[\w.-]*\w\.[a-z]{2,}([:/]|$)")
 SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
+OF_VALKEY = ("CACHES", "CHANNEL_LAYERS", "Q_CLUSTER", "RQ_QUEUES", "HUEY")
 UNSHARED = re.compile(r"\.(FileBasedCache|InMemoryChannelLayer|sessions\.backends\.file)$")
 
 
@@ -132,8 +133,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
             continue
         if old := [other for other in REPLACED if other in used and not (other == "DEBUG" and _is_off(settings))]:
             question = f"it is computed from your {old[0]}, which the site replaces later. Is it right on the site?"
-        elif LOCAL.search(text_of(value) or "") or (name == "CACHES" and _names_localhost(value)):
-            question = "it names localhost. What is its value on the site?"
+        elif LOCAL.search(text_of(value) or "") or (name in OF_VALKEY and _names_localhost(value)):
+            question = "it names localhost or a container. What is its value on the site?"
         elif domains & {host := re.sub(r"^\w+://|[:/].*", "", text_of(value) or ""), host.partition(".")[2]}:
             question = "it names a host of your ALLOWED_HOSTS, which the site replaces. Is it right on the site?"
         elif OWN_ADDRESS.search(name) and _is_fixed_host(name, text_of(value) or ""):
@@ -203,8 +204,9 @@ def _review_debug(app: FoundApp, settings: Settings) -> None:
 
 def _names_localhost(value: ast.expr) -> bool:
     """Defaults of variables do not count."""
-    tables = (node for node in ast.walk(value) if isinstance(node, ast.Dict))
-    return any(LOCAL.search(text_of(item) or "") for table in tables for item in table.values)
+    items = [item for node in ast.walk(value) if isinstance(node, ast.Dict) for item in node.values]
+    items += [node.elts[0] for node in ast.walk(value) if isinstance(node, ast.Tuple) and node.elts]
+    return any(LOCAL.search(text := text_of(item) or "") or re.match(r"redis(://redis\b|$)", text) for item in items)
 
 
 def _missing_imports(module: Module) -> Iterator[str]:

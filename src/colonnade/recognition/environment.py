@@ -30,7 +30,7 @@ from colonnade.spec.user_text import CURLY_QUOTES, lookalike
 SITE_SERVICES = {"postgres": "DATABASE", "cache": "VALKEY"}
 EXTERNAL = "external"
 HOST = re.compile(r"(?:[\w+:]+://(?:[^/]*@)?)?([\w.-]+)(:\d+)?(?:[/?].*)?")
-ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]")
+ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]|_IP$")
 OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
 WITHOUT_TLS = re.compile(
     r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
@@ -46,6 +46,7 @@ UNGUARDED = re.compile(
     r"|AUTH_(DISABLED|BYPASS))(_ENABLED)?=(true|1|yes|on)"
 )
 """Switches for a trial, which let everybody in."""
+NAMES_ADMIN = re.compile(r"(ADMIN(S|_USER\w*|_EMAILS?|_NAMES?)|SUPERUSER\w*)$")
 PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
 NOT_SET = "the spec does not set it"
 """Until all files are read. What no other file sets by then is asked."""
@@ -194,6 +195,8 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
             entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
         elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
             entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
+        elif value and NAMES_ADMIN.search(name):
+            entry.ask("its value is copied, and may make somebody the admin. Is that you?", Risk.FAILURE)
         elif PLACEHOLDER.search(value):
             entry.ask(shared_questions.COPIED)
 

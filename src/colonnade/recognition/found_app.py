@@ -40,7 +40,7 @@ class FoundApp:
     egress: list[str] = field(default_factory=list)
     """Of `[firewall]`."""
     hosts: dict[str, str] = field(default_factory=dict)
-    """The project's other services: the role of each, by its host name."""
+    """The project's services: the role of each, by its host name."""
     conventions: set[str] = field(default_factory=set)
     """Keys whose command is the framework's usual one."""
     copied: set[str] = field(default_factory=set)

@@ -8,31 +8,16 @@ from pathlib import PurePosixPath
 
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Kind, Risk
-from colonnade.recognition.dockerfile import read_stages
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.guides import Passage
 from colonnade.recognition.processes import WEB_SERVER
 from colonnade.recognition.project_texts import DOCKERFILE, ProjectTexts, Texts
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.start_scripts import first_words, steps_in
-from colonnade.release.build.wheels import DEBIAN_13
+from colonnade.recognition.system_needs import ask_about_system
 
 CONTINUED = re.compile(r"[ \t]*\\\n(?:\s*#.*\n)*\s*")
 """The end of a line that goes on, with the comments before its next part."""
-INSTALL = re.compile(r"\b(?:apt-get|apt|apk|gem)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
-NOT_AT_RUN_TIME = re.compile(
-    r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
-    r"|wsgi|gunicorn|apache|virtualenv"
-    r"|^(gcc|g\+\+|make|cargo|rust|pkg-?conf(ig)?|curl|wget|git|bash|tini|dumb-init|gosu|su-exec|tzdata|gnupg|npm)$"
-    r"|docker|certbot"
-)
-"""Compilers, tools of a container, and what wheels or the servers have."""
-WRAPPER = re.compile(
-    r"(?i)(?<![\w-])(python.magic|weasyprint|cairo(?:svg|cffi)|pyzbar|pytesseract|ocrmypdf|pdf2image|pdfkit|wand|pyvips"
-    r"|ffmpeg.python|pydub|pyenchant|gitpython|pypandoc|playwright|pyexiftool)(?![\w-])"
-)
-"""Packages that install without what they wrap."""
-BASE_PYTHON = re.compile(r"(?m)^(?:FROM .*\bpython:|ARG \w+=.*\bpython:|ARG PYTHON\w*=\D*|ARG IMAGE\w*=)3\.(\d\d?)\b")
 TASK = re.compile(
     r"(?:manage\.py|django-admin|\bartisan|bin/console|\brake|(?:bin/|exec )rails|(?:^|[$`] ?|run )(?:flask|rails|mix)"
     r"|\bnpm run)[ \t]+[a-z][\w:.-]*\w|\bpython3? (?!\S*(?:manage|setup)\.py)[\w/.-]+\.py\b",
@@ -78,11 +63,7 @@ def ask_about_steps(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> Non
     _ask_about_commands(app, instructions, texts.passages)
     _ask_about_services(app, instructions)
     if not app.image:
-        _ask_about_packages(app, instructions)
-        _ask_about_python(app, instructions)
-        for name, source in {n.lower(): s for s, text in manifests.items() for n in WRAPPER.findall(text)}.items():
-            question = "it calls a program or library that the servers lack. Does the app use it? Then use dockerfile"
-            app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
+        ask_about_system(app, instructions, manifests)
 
 
 def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[Passage]) -> None:
@@ -136,25 +117,3 @@ def _ask_about_services(app: FoundApp, instructions: Texts) -> None:
     for image, source in images.items():
         if role_of(image) == "store" and image not in known:
             add_service(app, image.rpartition("/")[2], image, source)
-
-
-def _ask_about_packages(app: FoundApp, instructions: Texts) -> None:
-    known = set[str]()
-    for source, text in instructions.items():
-        if DOCKERFILE.search(source):
-            # Earlier stages only build; what is copied from them is asked by itself.
-            text = "\n".join(argument for _, argument in next(reversed(read_stages(text).values()), ()))
-        words = (word.partition("=")[0] for listed in INSTALL.findall(text) for word in listed.split())
-        for name in words:
-            if re.fullmatch(r"[a-z][\w.+-]+", name) and name not in known and not NOT_AT_RUN_TIME.search(name):
-                known.add(name)
-                app.account.declare("build step", name, source).ask(shared_questions.OF_IMAGE, Risk.FAILURE)
-
-
-def _ask_about_python(app: FoundApp, instructions: Texts) -> None:
-    minor = int(DEBIAN_13.python.split(".")[1])
-    versions = {source: m[1] for source, text in instructions.items() if (m := BASE_PYTHON.search(text))}
-    if versions and all(int(version) < minor for version in versions.values()):
-        source, version = next(iter(versions.items()))
-        question = f"the servers have {DEBIAN_13.python}. Do the app's packages run on that? If not, use dockerfile"
-        app.account.declare("setting", f"Python 3.{version}", source).ask(question)

@@ -134,9 +134,15 @@ PREMISES = (
         r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap|mqtt|keycloak",
     ),
     Premise(
+        "process",
+        "the image starts read-only and without root",
+        "set writable, or entrypoint and command",
+        applies=lambda app: app.image,
+    ),
+    Premise(
         "port",
         "it has one port, for HTTP, and does not call itself at localhost",
-        "connect its parts through a Unix socket",
+        "connect its parts through a Unix socket, or make it listen on $PORT",
         applies=lambda app: app.image,
     ),
     Premise(

@@ -139,4 +139,4 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
 
 def _worker(command: str) -> str:
     match = WORKER.search(command)
-    return match[0] if match else ""
+    return match[0].replace(" ", "") if match else ""

@@ -13,7 +13,7 @@ from colonnade.recognition.access import ask_about_login
 from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.assumptions import START, ask_about_assumptions
 from colonnade.recognition.compose_file import read_compose
-from colonnade.recognition.databases import ask_about_broker, ask_about_database
+from colonnade.recognition.databases import ask_about_database
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.recognition.documents import read_text
 from colonnade.recognition.environment import add_variables, ask_for_missing_parts
@@ -36,6 +36,7 @@ from colonnade.recognition.python_needs import (
     ask_about_unparsed,
     ask_about_writes,
 )
+from colonnade.recognition.queues import ask_about_broker
 from colonnade.recognition.services import add_queue
 from colonnade.recognition.settings_files import ask_about_settings_files
 from colonnade.recognition.several_workers import ask_about_state

@@ -17,7 +17,7 @@ from colonnade.spec.tables.values import RULES
 from colonnade.spec.toml.positions import Keys
 
 PLACEHOLDER = "unknown"
-"""The image of an app whose Dockerfile is not here."""
+"""For the image or the module of an app, without which no spec loads."""
 
 
 def drop_invalid(app: FoundApp, folder: Path) -> None:
@@ -59,6 +59,8 @@ def _drop(app: FoundApp, keys: Keys, text: str) -> None:
         table.pop(name, None)
     if key in ("dockerfile", "image"):
         app.image["image"] = PLACEHOLDER
+    elif key in apps.WAYS and not app.image:
+        app.keys[key] = f"{PLACEHOLDER}:app"
     entries = [entry for entry in app.account.used_for(key) if key not in ("secrets", "writable") or entry.name == name]
     for entry in entries or [app.account.declare("setting", name, app.framework)]:
         entry.ask(f"it does not fit {key}: {text}. What can the spec have instead?", risk)

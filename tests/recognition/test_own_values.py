@@ -1,0 +1,235 @@
+"""Values that `init` chooses or copies, and what they need of the site."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.recognition.projects import FLASK, NODE, compose, django, initialised
+
+POSTGRES = {"image": "postgres:17"}
+LOGIN = "from django.contrib.auth.decorators import login_required\n"
+MEDIA = "MEDIA_ROOT = TOP / 'files'\nMEDIA_URL = '/f/'\n"
+CELERY = f"{FLASK}tasks = Celery(broker=os.environ['REDIS_URL'])\n"
+Files = dict[str, str]
+
+
+def flask(requirements: str, source: str = FLASK) -> Files:
+    return {"app.py": source, "requirements.txt": requirements}
+
+
+def image(steps: str, **files: str) -> Files:
+    return {"Dockerfile": f"FROM node\nEXPOSE 80\n{steps}\nCMD serve", **files}
+
+
+def revision(body: str) -> Files:
+    return flask("") | {"alembic.ini": "", "migrations/versions/1.py": f"down_revision = None\nop.{body}"}
+
+
+def entry(line: str) -> Files:
+    return django() | {"wiki/wsgi.py": f"{line}\napplication = get_wsgi_application()"}
+
+
+def worker(command: str) -> Files:
+    return compose({"ports": ["3000"]}, jobs={"build": ".", "command": command})
+
+
+PAIRS: list[tuple[str, str, Files, Files]] = [
+    ("DJANGO_SETTINGS_MODULE", "failure", django() | {"wiki/settings.py": "def helper(): ..."}, django()),
+    (
+        "DJANGO_SETTINGS_MODULE",
+        "failure",
+        entry("os.environ['DJANGO_SETTINGS_MODULE'] = 'wiki.settings'"),
+        entry("os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'wiki.settings')"),
+    ),
+    ("django-configurations", "exposure", entry("from configurations.wsgi import get_wsgi_application"), django()),
+    ("ENGINE", "failure", django("E = 'tenants.postgresql_backend'"), django("E = 'django.db.backends.postgresql'")),
+    ("Q_CLUSTER", "failure", django("Q_CLUSTER = {'hosts': [('redis', 1)]}"), django("Q_CLUSTER = {'orm': 'default'}")),
+    (
+        "STATIC_ROOT",
+        "failure",
+        django("STATIC_ROOT = str(TOP) + '/public/'") | {"public/a.css": ""},
+        django("STATIC_ROOT = str(TOP) + '/public/'"),
+    ),
+    (
+        "MEDIA_URL",
+        "exposure",
+        django(MEDIA, LOGIN) | {"wiki/clone.py": "clone(settings.MEDIA_ROOT)"},
+        django(MEDIA, f"{LOGIN}static(settings.MEDIA_URL, document_root=settings.MEDIA_ROOT)"),
+    ),
+    (
+        "X-Accel-Redirect",
+        "failure",
+        flask("", f"{FLASK}h['X-Accel-Redirect'] = '/private/a'"),
+        flask("", f"{FLASK}h['X-Accel-Redirect'] = '/-/uploads/a'"),
+    ),
+    ("python-magic", "failure", flask("python-magic==1"), flask("python-magic-bin==1")),
+    (
+        "Python 3.9",
+        "review",
+        flask("") | {"Dockerfile": "FROM python:3.9"},
+        flask("") | {"Dockerfile": "FROM python:3.13"},
+    ),
+    ("driver", "failure", flask("sqlalchemy"), flask("sqlalchemy\npsycopg")),
+    (
+        "driver",
+        "failure",
+        {"app.py": FLASK, "setup.cfg": "install_requires = sqlalchemy\n[options.extras_require]\npg = psycopg"},
+        {"app.py": FLASK, "setup.cfg": "install_requires = sqlalchemy\n  psycopg"},
+    ),
+    ("connection to Valkey", "failure", flask("redis"), flask("redis", f"{FLASK}os.environ['REDIS_URL']")),
+    ("processes.queue", "failure", flask("redis", CELERY), flask("celery[redis]", CELERY)),
+    ("queues of Celery", "failure", flask("", f"{CELERY}tasks.conf.task_routes = {{}}"), flask("", CELERY)),
+    ("migration", "failure", revision("add_column('a')"), revision("create_table('a')")),
+    (
+        "rights of the migration",
+        "failure",
+        NODE | {"db/1.sql": "ALTER EXTENSION cube UPDATE"},
+        NODE | {"db/1.sql": "CREATE EXTENSION cube"},
+    ),
+    ("beside the app's own", "failure", NODE | {"db.js": "run('CREATE DATABASE a')"}, NODE | {"db.js": "run('b')"}),
+    (
+        "wsgi",
+        "failure",
+        flask("") | {"gunicorn.conf.py": "wsgi_app = 'routes:app'"},
+        flask("") | {"gunicorn.conf.py": "wsgi_app = 'app:app'"},
+    ),
+    (
+        "dependencies",
+        "failure",
+        flask("") | {"shop/static/package.json": '{"dependencies": {"a": "1"}}'},
+        flask("") | {"static/a/package.json": '{"dependencies": {"a": "1"}}'},
+    ),
+    (
+        "STORE_PATH",
+        "failure",
+        flask("") | {"Dockerfile": "FROM python\nCMD ./start.sh", "start.sh": "export STORE_PATH=/x"},
+        flask("") | {"Dockerfile": "FROM python\nCMD ./start.sh", "other.sh": "export STORE_PATH=/x"},
+    ),
+    ("dist/", "failure", image("COPY --chown=1 dist/ /app"), image("COPY --from=build dist/ /app")),
+    (
+        "9000",
+        "failure",
+        image("COPY nginx.conf /etc") | {"nginx.conf": "fastcgi_pass 127.0.0.1:9000;"},
+        image("") | {"nginx.conf": "fastcgi_pass 127.0.0.1:9000;"},
+    ),
+    (
+        "health",
+        "failure",
+        image("HEALTHCHECK CMD curl http://localhost:2019/metrics"),
+        image("HEALTHCHECK CMD curl http://localhost:80/metrics"),
+    ),
+    (
+        "migration of ENTRYPOINT",
+        "failure",
+        image("COPY boot.sh /bin/begin\nENTRYPOINT begin") | {"boot.sh": "shop migrate"},
+        image("COPY boot.sh /bin/other\nENTRYPOINT begin") | {"boot.sh": "shop migrate"},
+    ),
+    (
+        "env.SERVER_NAME",
+        "failure",
+        compose({"environment": {"SERVER_NAME": "localhost"}}) | {"Caddyfile": "{$SERVER_NAME} {\n}"},
+        compose({"environment": {"SERVER_NAME": "localhost"}}),
+    ),
+    ("ADMIN_USERS", "failure", compose({"environment": {"ADMIN_USERS": "a"}}), compose({"environment": {"B": "a"}})),
+    ("processes.jobs", "failure", worker("wait-for web:3000 -- work"), worker("work --every 1:30")),
+    ("jobs", "failure", worker("sh -c 'npm run migrate && npm start'"), worker("npm run migrate")),
+    (
+        "./seed",
+        "failure",
+        compose(db=POSTGRES | {"volumes": ["./seed:/docker-entrypoint-initdb.d"]}),
+        compose(db=POSTGRES | {"volumes": ["./seed:/var/lib/postgresql"]}),
+    ),
+    (
+        "WORKDIR",
+        "failure",
+        NODE | {"backend/composer.json": "laravel/framework"},
+        NODE | {"composer.json": "laravel/framework"},
+    ),
+    ("login", "exposure", NODE | {"README.md": "Never expose it to the internet."}, NODE | {"README.md": "Expose it."}),
+    (
+        "/srv/shop",
+        "data loss",
+        compose({"volumes": ["./shop:/srv/shop"]}),
+        compose({"volumes": ["./shop:/srv/shop"]}) | {"shop/a.rb": ""},
+    ),
+]
+
+
+@pytest.mark.parametrize(("name", "risk", "faulty", "sound"), PAIRS, ids=[pair[0] for pair in PAIRS])
+def test_it_is_asked_only_with_the_sign(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
+    assert initialised(tmp_path / "faulty", faulty).risks.get(name) == risk
+    assert name not in initialised(tmp_path / "sound", sound).risks
+
+
+@pytest.mark.parametrize(
+    ("files", "name", "value"),
+    [
+        (compose({"environment": {"POSTGRES_IP": "db"}}, db=POSTGRES), "POSTGRES_IP", "${DATABASE_HOST}"),
+        (compose({"environment": {"DATABASE_ENABLE_SSL": "true"}}), "DATABASE_ENABLE_SSL", "false"),
+        (NODE | {"backend/mix.exs": "{:phoenix, 1}"}, "RELEASE_DISTRIBUTION", "none"),
+        (flask("", f"{FLASK}class S(BaseSettings):\n  allowed_hosts: list[str]"), "ALLOWED_HOSTS", '["${DOMAIN}"]'),
+        (
+            NODE | {"README.md": "DATABASE_URL is like jdbc:postgresql://db/shop"},
+            "DATABASE_URL",
+            "jdbc:postgresql://${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
+            "?user=${DATABASE_USER}&password=${DATABASE_PASSWORD}",
+        ),
+    ],
+)
+def test_a_variable_has_the_form_that_the_app_takes(tmp_path: Path, files: Files, name: str, value: str) -> None:
+    assert initialised(tmp_path, files).app["env"][name] == value
+
+
+def test_a_proxy_from_the_apps_image_is_not_the_app(tmp_path: Path) -> None:
+    files = compose({"command": "nginx -g x", "ports": ["80"]}, shop={"build": ".", "command": "puma"})
+    app = initialised(tmp_path, files).app
+    assert (app["command"], "processes" in app) == ("puma", False)
+
+
+def test_an_image_of_another_name_may_not_be_the_app(tmp_path: Path) -> None:
+    files = {"compose.yaml": "services:\n  web:\n    image: acme/shop:1\n"}
+    assert "web" in initialised(tmp_path / "wiki", files).risks
+    assert "web" not in initialised(tmp_path / "shop", files).risks
+
+
+def test_the_dockerfile_in_the_root_counts_before_one_that_gets_the_source(tmp_path: Path) -> None:
+    files = compose({"build": {"dockerfile": "infra/Dockerfile"}, "volumes": [".:/app"]}) | {"infra/Dockerfile": ""}
+    assert initialised(tmp_path, files).app["dockerfile"] == "Dockerfile"
+
+
+def test_an_example_for_production_is_a_compose_file(tmp_path: Path) -> None:
+    text = compose({"volumes": ["kept:/app/uploads"]}, db=POSTGRES)["compose.yaml"]
+    files = NODE | {"compose.yml.production-example": text.replace('"image"', "image")}
+    assert initialised(tmp_path, files).app["uploads"] == {"path": "/app/uploads"}
+
+
+def test_symfony_writes_its_cache(tmp_path: Path) -> None:
+    assert "var/cache" in initialised(tmp_path, NODE | {"composer.json": "symfony/framework-bundle"}).app["writable"]
+
+
+def test_a_page_behind_a_login_is_no_health_page(tmp_path: Path) -> None:
+    source = f"{FLASK}@app.get('/ping')\n@login_required\ndef a(): ...\n@app.get('/health')\ndef b(): ..."
+    assert initialised(tmp_path, flask("", source)).app["health"] == "/health"
+
+
+def test_a_declared_pool_replaces_the_usual_worker(tmp_path: Path) -> None:
+    files = flask("", f"{FLASK}import rq") | {"Procfile": "pool: flask rqworker-pool"}
+    assert initialised(tmp_path, files).app["processes"] == {"pool": "flask rqworker-pool"}
+
+
+def test_long_names_that_begin_alike_are_two_processes(tmp_path: Path) -> None:
+    files = NODE | {"Procfile": "worker_of_the_long_queue: work a\nworker_of_the_long_queue_high: work b"}
+    assert sorted(initialised(tmp_path, files).app["processes"].values()) == ["work a", "work b"]
+
+
+def test_a_link_to_manage_py_leads_to_the_app(tmp_path: Path) -> None:
+    (tmp_path / "manage.py").symlink_to("site/manage.py")
+    assert initialised(tmp_path, django(folder="site/")).app["path"] == "site"
+
+
+def test_a_module_that_no_spec_takes_is_asked_and_the_spec_loads(tmp_path: Path) -> None:
+    files = {name.replace("wiki/", "my-wiki/"): text for name, text in django().items()} | {"my-wiki/__init__.py": ""}
+    result = initialised(tmp_path, files)
+    assert (result.app["wsgi"], result.risks["web"]) == ("unknown:app", "failure")
