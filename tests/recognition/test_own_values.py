@@ -64,6 +64,32 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
         flask("", f"{FLASK}h['X-Accel-Redirect'] = '/private/a'"),
         flask("", f"{FLASK}h['X-Accel-Redirect'] = '/-/uploads/a'"),
     ),
+    ("wsgi", "destructive", flask("", f"{FLASK}db.drop_all()"), flask("", f"{FLASK}def f(): db.drop_all()")),
+    (
+        "wiki/own.py",
+        "failure",
+        django("try:\n  from .own import *\nexcept ImportError:\n  sys.exit(1)"),
+        django("try:\n  from .own import *\nexcept ImportError:\n  pass"),
+    ),
+    (
+        "pg_cron",
+        "failure",
+        NODE | {"README.md": "CREATE EXTENSION pg_cron"},
+        NODE | {"README.md": "CREATE EXTENSION pg_cron", "db/1.sql": "CREATE EXTENSION pg_cron"},
+    ),
+    ("edition of timescaledb", "failure", compose(db={"image": "timescale/timescaledb"}), compose(db=POSTGRES)),
+    (
+        "v.py",
+        "failure",
+        flask("") | {"pyproject.toml": "[tool.setuptools_scm]\nwrite_to = 'v.py'"},
+        flask("") | {"pyproject.toml": "[tool.setuptools_scm]\nwrite_to = 'v.py'", "v.py": ""},
+    ),
+    (
+        "needs/prod.txt",
+        "failure",
+        flask("") | {"README.md": "pip install -r needs/prod.txt"},
+        flask("") | {"README.md": "pip install -r requirements/prod.txt"},
+    ),
     ("python-magic", "failure", flask("python-magic==1"), flask("python-magic-bin==1")),
     (
         "Python 3.9",
@@ -171,6 +197,16 @@ def test_it_is_asked_only_with_the_sign(tmp_path: Path, name: str, risk: str, fa
         (NODE | {"backend/mix.exs": "{:phoenix, 1}"}, "RELEASE_DISTRIBUTION", "none"),
         (flask("", f"{FLASK}class S(BaseSettings):\n  allowed_hosts: list[str]"), "ALLOWED_HOSTS", '["${DOMAIN}"]'),
         (
+            flask("", f"{FLASK}os.environ['DATABASE_URL'].replace('://', 'ql://', 1)"),
+            "DATABASE_URL",
+            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
+        ),
+        (
+            NODE | {"src/main.rs": '"postgres" => Ok(Self::Postgres)'},
+            "DATABASE_URL",
+            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
+        ),
+        (
             NODE | {"README.md": "DATABASE_URL is like jdbc:postgresql://db/shop"},
             "DATABASE_URL",
             "jdbc:postgresql://${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
@@ -233,3 +269,8 @@ def test_a_module_that_no_spec_takes_is_asked_and_the_spec_loads(tmp_path: Path)
     files = {name.replace("wiki/", "my-wiki/"): text for name, text in django().items()} | {"my-wiki/__init__.py": ""}
     result = initialised(tmp_path, files)
     assert (result.app["wsgi"], result.risks["web"]) == ("unknown:app", "failure")
+
+
+def test_a_demo_counts_after_the_app(tmp_path: Path) -> None:
+    files = {"demo.py": FLASK, "shop/__init__.py": "", "shop/web.py": FLASK}
+    assert initialised(tmp_path, files).app["wsgi"] == "shop.web:app"

@@ -85,6 +85,7 @@ def test_the_projects_own_guide_on_the_web_is_named(tmp_path: Path) -> None:
     [
         ("$ git clone shop\n$ sudo -u shop shopctl db upgrade  # once", ["`shopctl db upgrade`"]),
         ("shopctl user add --password hunter2", ["`shopctl user add`"]),
+        ("$ ls\nusers.txt admin.txt", []),
         ("location / {\n  index index.html;\n}", []),
     ],
 )

@@ -21,6 +21,9 @@ URL = re.compile(r"\bDATABASE_URL\b")
 OF_OWNER = re.compile(r"(?i)\b(ALTER|DROP) EXTENSION\b(?! IF EXISTS)|\bALTER SYSTEM\b|\bCREATE (ROLE|EVENT TRIGGER)\b")
 JDBC = re.compile(r"\bDATABASE_URL\b.*jdbc:")
 JDBC_URL = f"jdbc:postgresql://{PLACE}?user=${{DATABASE_USER}}&password=${{DATABASE_PASSWORD}}"
+SHORT_SCHEME = re.compile(r"""replace\(["']://["'], *["']ql://|"postgres" *=> *(Ok\(|Self::)""")
+"""Code that takes `postgres://` alone."""
+SHORT_URL = f"postgres://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}"
 CREATES = re.compile(r"""["'`]CREATE DATABASE |\bcreate_database\(|SQLALCHEMY_BINDS""")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
@@ -50,8 +53,10 @@ def _ask_about_connection(app: FoundApp, texts: ProjectTexts, manifests: Texts) 
     ):
         question = "it names no driver for PostgreSQL, the site's only database. Can the app use it? Then add one"
         app.account.declare("database", "driver", source).ask(question, Risk.FAILURE)
-    if "DATABASE_URL" not in app.env and (example := first_source(JDBC, texts.instructions)):
-        app.put(app.account.declare("variable", "DATABASE_URL", example), "env.DATABASE_URL", JDBC_URL)
+    forms = {JDBC_URL: first_source(JDBC, texts.instructions), SHORT_URL: first_source(SHORT_SCHEME, texts.code)}
+    for url, example in forms.items():
+        if example and "DATABASE_URL" not in app.env:
+            app.put(app.account.declare("variable", "DATABASE_URL", example), "env.DATABASE_URL", url)
     source = driver or (first_source(DRIVER, texts.instructions) if app.image else None)
     if source and not is_connected and not in_file:
         question = "the code does not name DATABASE_URL. How does the app learn of its database? Add that to env"

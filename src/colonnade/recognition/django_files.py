@@ -27,6 +27,7 @@ OWN_ADDRESS = re.compile(r"(HOST(NAME)?|DOMAIN|ORIGIN|(SITE|BASE|ROOT|APP|PUBLIC
 HOST_NAME = re.compile(r"(https?://)?[\w.-]*\w\.[a-z]{2,}([:/]|$)")
 SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
 OF_VALKEY = ("CACHES", "CHANNEL_LAYERS", "Q_CLUSTER", "RQ_QUEUES", "HUEY")
+STOPS = re.compile(r"(?m)^    (raise\b|(sys\.)?exit\()")
 UNSHARED = re.compile(r"\.(FileBasedCache|InMemoryChannelLayer|sessions\.backends\.file)$")
 
 
@@ -210,8 +211,10 @@ def _names_localhost(value: ast.expr) -> bool:
 
 
 def _missing_imports(module: Module) -> Iterator[str]:
-    """Modules of the project itself. An import below `try` or `if` is optional."""
-    for node in (node for node in module.tree.body if isinstance(node, ast.ImportFrom)):
+    """Modules of the project itself. An import below `if` is optional, as is one whose error is ignored."""
+    tried = (node for node in module.tree.body if isinstance(node, ast.Try))
+    fatal = (inner for node in tried if any(STOPS.search(ast.unparse(h)) for h in node.handlers) for inner in node.body)
+    for node in (node for node in (*module.tree.body, *fatal) if isinstance(node, ast.ImportFrom)):
         name = absolute(module, node)
         path = module.folder / name.replace(".", "/")
         is_own = node.level or ("." in name and (module.folder / name.partition(".")[0]).is_dir())

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from colonnade.components.shared.postgres.extensions import extensions
+from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts
 from colonnade.recognition.services import add_extension
@@ -24,9 +26,15 @@ def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
     own = texts.code | {source: text for source, text in texts.schema.items() if source not in setup}
     created = _sources(CREATED, own)
     declared = {entry.name for entry in app.account.entries if entry.kind == "extension"}
-    for name, source in (_sources(COLUMN, texts.schema) | _sources(CREATED, texts.guides | setup) | created).items():
-        if name not in declared:
+    needed = _sources(COLUMN, texts.schema) | _sources(CREATED, setup) | created
+    for name, source in (_sources(CREATED, texts.guides) | needed).items():
+        if name in declared:
+            continue
+        if name in needed or name not in extensions() or extensions()[name].needs_no_key:
             add_extension(app, name, source, is_created=name in created)
+        else:
+            question = "only a guide names it. Does the app need it? Then add it to database.extensions"
+            app.account.declare("extension", name, source).ask(question, Risk.FAILURE)
 
 
 def _sources(pattern: re.Pattern[str], texts: dict[str, str]) -> dict[str, str]:

@@ -39,12 +39,12 @@ CRON = re.compile(
 )
 NO_NEED = re.compile(
     r"\b(runserver|run|serve|server|start|dev|test|lint|build|shell|console|bash|sh|psql|pg_\w+|(?<!:)install|check"
-    r"|as|do|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
+    r"|as|do|of|and|format|typecheck|lint:fix|makemigrations|makemessages|wait_for_db|deps\.get)$|\b(psql|pg_dump\w*|pg_restore)\b"
 )
 """For development, or what the site does itself."""
 PROMPT = re.compile(r"^\s*(\(\w+\) *)?(\$ )?|\bsudo (-u \S+ )?")
 WORK = re.compile(
-    r"^(?!\S*:( |$)|.*([`(]|\b(the|an?|to|is|of|from)\b))"
+    r"^(?!\S*:( |$)|drwx|.*([`(]|\b(the|an?|to|is|of|from)\b))"
     r"(\S+ .*(migrat|upgrade|create|init|setup|build|compile|collect|seed|worker|queue|cron|schedul|daemon|admin|user"
     r"|generate)"
     r"|(python3?|php|node|npx|(uv|poetry|pipenv) run|bundle exec) (-m |[^-])|\./\S+)"
@@ -95,7 +95,9 @@ def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[P
 
 def _steps(block: str) -> Iterator[str]:
     """Commands of any program, unless the block is a server's configuration."""
-    for line in () if re.search(r"(?m)[;{][ \t]*$", block) else CONTINUED.sub(" ", block).split("\n"):
+    lines = [] if re.search(r"(?m)[;{][ \t]*$", block) else CONTINUED.sub(" ", block).split("\n")
+    # Between lines with a prompt is their output.
+    for line in [line for line in lines if re.match(r"\s*(\(\w+\) *)?\$ ", line)] or lines:
         # An argument in quotes may be a password.
         for step in steps_in(PROMPT.sub("", re.split(r""" [#"']""", line)[0])):
             is_listed = TASK.search(step) or OF_SYSTEM.match(step) or NO_NEED.search(step)

@@ -155,6 +155,11 @@ def _add_project_file(app: FoundApp, root: Path, path: Path) -> None:
     if required := other_python(document, DEBIAN_13.python):
         question = f"the app needs Python {required}, and the servers have {DEBIAN_13.python}. Can it use a Dockerfile?"
         app.account.declare("setting", "requires-python", source).ask(question, Risk.FAILURE)
+    tool = as_table(document.get("tool"))
+    written = (as_table(tool.get("setuptools_scm")).get(key) for key in ("write_to", "version_file"))
+    for name in (name for name in written if isinstance(name, str) and not (path.parent / name).is_file()):
+        question = "setuptools_scm writes it, and not in a release. Does the app import it? Then run `pip install -e .`"
+        app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
     has_packages = project.get("dependencies") or any(path.parent.glob("requirements*"))
     for group in as_table(document.get("dependency-groups")):
         entry = app.account.declare("build step", f"[dependency-groups] {group}", source)

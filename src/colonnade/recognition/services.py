@@ -69,6 +69,9 @@ def add_extension(app: FoundApp, name: str, source: str, is_created: bool = True
     else:
         app.database["extensions"] = sorted({*app.database.get("extensions", ()), name})
         entry.use("database.extensions")
+    if name == "timescaledb":
+        question = "Debian's build lacks compression, jobs and continuous aggregates. Does the app work without them?"
+        app.account.declare("extension", "edition of timescaledb", source).ask(question, Risk.FAILURE)
 
 
 def add_session_feature(app: FoundApp, name: str, source: str) -> None:

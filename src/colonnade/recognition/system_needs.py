@@ -9,6 +9,7 @@ from colonnade.recognition.account import Risk
 from colonnade.recognition.dockerfile import read_stages
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import DOCKERFILE, Texts
+from colonnade.release.build.requirements import PLAIN
 from colonnade.release.build.wheels import DEBIAN_13
 
 INSTALL = re.compile(r"\b(?:apt-get|apt|apk|gem)[ \t]+(?:-\S+[ \t]+)*(?:install|add)[ \t]([^&;|`#\n]*)")
@@ -24,12 +25,17 @@ WRAPPER = re.compile(
     r"|ffmpeg.python|pydub|pyenchant|gitpython|pypandoc|playwright|pyexiftool)(?![\w-])"
 )
 """Packages that install without what they wrap."""
+FOR_PRODUCTION = re.compile(r"\bpip3? install .*-r +([\w./-]*prod[\w./-]*\.txt)")
 BASE_PYTHON = re.compile(r"(?m)^(?:FROM .*\bpython:|ARG \w+=.*\bpython:|ARG PYTHON\w*=\D*|ARG IMAGE\w*=)3\.(\d\d?)\b")
 
 
 def ask_about_system(app: FoundApp, instructions: Texts, manifests: Texts) -> None:
     _ask_about_packages(app, instructions)
     _ask_about_python(app, instructions)
+    files = {name: source for source, text in instructions.items() for name in FOR_PRODUCTION.findall(text)}
+    for name, source in ((name, source) for name, source in files.items() if not name.endswith(PLAIN)):
+        question = "the site may install another file. Can a requirements.txt include this one with -r?"
+        app.account.declare("build step", name, source).ask(question, Risk.FAILURE)
     wrappers = {name.lower(): source for source, text in manifests.items() for name in WRAPPER.findall(text)}
     for name, source in wrappers.items():
         question = "it calls a program or library that the servers lack. Does the app use it? Then use dockerfile"

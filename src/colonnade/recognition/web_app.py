@@ -22,6 +22,8 @@ from colonnade.recognition.uploads import uploads_folder
 
 MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "__init__")
 """Names of modules that usually have it, the most likely first."""
+EXAMPLES = ("demo", "example", "sample", "playground")
+DESTROYS = re.compile(r"(^|[._])(drop|empty|reset|truncate|wipe|seed)_(all|db|database|tables?|data)$")
 NAMES = ("app", "application", "api", "server")
 CALLER = "colonnade_app"
 API_PAGES = {"FastAPI": "/docs", "Litestar": "/schema"}
@@ -48,6 +50,7 @@ class Entry:
         position = MODULES.index(last) if last in MODULES else len(MODULES)
         plain = self.name.removesuffix("()")
         return (
+            bool(_destroys(self.module)) or last in EXAMPLES,
             bool(self.parameters),
             len(self.module.path.parts),
             self.name.endswith("()"),
@@ -69,6 +72,11 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     app = FoundApp(entry.kind, _path(root, entry.module))
     web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
     app.put(web, kind, entry_point(kind, *_importable(app, root, entry, web.source)))
+    if call := _destroys(entry.module):
+        question = (
+            f"each worker calls {call}() when it starts, which may delete data. Is that safe? If not, change {kind}"
+        )
+        app.account.declare("process", kind, web.source).ask(question, Risk.DESTRUCTIVE)
     _static(app, root, entry, modules)
     _migrate(app, root, entry, modules)
     _uploads(app, modules)
@@ -85,6 +93,13 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     if others:
         app.remarks.append(f"there are other applications, which may be meant: {', '.join(others[:3])}")
     return app
+
+
+def _destroys(module: Module) -> str | None:
+    """A call that runs whenever the module is imported."""
+    statements = (node for node in module.tree.body if isinstance(node, ast.Expr | ast.With | ast.Try))
+    names = (name_of(node.func) for top in statements for node in ast.walk(top) if isinstance(node, ast.Call))
+    return next((name for name in names if DESTROYS.search(name)), None)
 
 
 def _with_routes(entry: Entry, modules: Iterable[Module]) -> Entry:
