@@ -1,104 +1,213 @@
-"""Values of the spec that no file of the project vouches for."""
+"""What a spec takes for granted. A claim that a guide puts in doubt is a question, and the others are stated."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 
 from colonnade.recognition import shared_questions
-from colonnade.recognition.account import Risk
+from colonnade.recognition.account import Kind, Risk
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.health import HEALTH
-from colonnade.recognition.project_texts import ProjectTexts, first_source
-from colonnade.recognition.site_values import CACHE, DATABASE, own_prefixes
-from colonnade.recognition.start_scripts import script_of
-from colonnade.recognition.web_app import CALLER
+from colonnade.recognition.guides import Passage, outside_guides
+from colonnade.recognition.project_texts import ProjectTexts
+from colonnade.recognition.several_workers import ONE_PROCESS
 
-OF_DJANGO = re.compile(r"(python manage\.py|django-admin) (migrate|collectstatic) ")
-"""Every project has these, and the settings for the site configure them."""
-OF_BUILDPACKS = ("Procfile", "app.json")
-SERVED = re.compile(
-    r"""(?m)\b(?:gunicorn|uvicorn|daphne|hypercorn|granian)\b.*?[ "']([a-z_][\w.]*):[a-z_]\w*(?=[\s"'(]|$)"""
-    r"""|^(?:wsgi-file|module|wsgi_app) *= *["']?([\w./]+)"""
+MOST_PLACES = 3
+UNREAD = "init does not understand prose. Does this guide ask for more than the spec has?"
+
+
+@dataclass(frozen=True, slots=True)
+class Assumption:
+    kind: Kind
+    claim: str
+    otherwise: str
+    doubts: str = ""
+    """Words of a guide."""
+    applies: Callable[[FoundApp], object] = lambda _: True
+
+
+ASSUMPTIONS = (
+    Assumption(
+        "volume",
+        "the app keeps no files",
+        "name their folder in uploads; all else is read-only or lost",
+        r"persist\w*|writ(e?able|e (access|permissions?))|(data|uploads?|media|storage) (folder|director(y|ies))",
+        lambda app: not app.uploads and not _is_asked(app, shared_questions.FOLDER),
+    ),
+    Assumption(
+        "volume",
+        "the app serves its uploads itself",
+        "give uploads a url, which makes all of them public",
+        r"alias(?= /)|x-accel-redirect|x-sendfile",
+        lambda app: app.uploads and not app.uploads_url and app.framework != "Django",
+    ),
+    Assumption(
+        "process",
+        "nothing runs in the background",
+        "add it to processes",
+        r"(background|task|job|queue) (workers?|jobs?|tasks?|process\w*|queues?|runners?)"
+        r"|(?<!-)daemon(?![ -](off|reload))",
+        lambda app: not app.processes,
+    ),
+    Assumption(
+        "process",
+        "nothing runs on a schedule",
+        "add it to jobs",
+        r"cron ?(jobs?|tabs?)?|schedul(er|ed (jobs?|tasks?))|periodic\w*|systemd timers?",
+        lambda app: not app.jobs,
+    ),
+    Assumption(
+        "build step",
+        "the app needs no migration",
+        "set migrate",
+        r"migrat(e|ions?)|initiali[sz]e (the |your )?(database|db)",
+        lambda app: "migrate" not in app.keys and not _has_entry(app, "^migration"),
+    ),
+    Assumption(
+        "build step",
+        "migrate also sets up an empty database",
+        "import one, or run the project's command for that with exec",
+        r"initiali[sz]e (the |your )?(database|db)|create (the )?(database )?(tables|schema)|init_?db|db.init",
+        lambda app: "migrate" in app.keys and app.framework != "Django",
+    ),
+    Assumption(
+        "build step",
+        "the app needs no build of scripts, styles or translations",
+        "set build or collect",
+        r"(npm|yarn|pnpm|bower) (install|ci|run|build)|webpack|compilemessages|pybabel",
+        lambda app: not app.image and "build" not in app.keys and not _has_entry(app, "^build"),
+    ),
+    Assumption(
+        "build step",
+        "it needs no program or library of the system",
+        "use dockerfile",
+        r"system (packages|dependencies|libraries)",
+        lambda app: not app.image and not _is_asked(app, shared_questions.OF_IMAGE),
+    ),
+    Assumption(
+        "build step",
+        "the image builds from this folder alone, without variables",
+        "set build_args or build_secrets, or name a ready image",
+        r"build.(time|args?)",
+        lambda app: "dockerfile" in app.image and not app.build_args,
+    ),
+    Assumption(
+        "variable",
+        "the app need not be told its address",
+        'give it "https://${DOMAIN}" in env',
+        r"(base|public|external|site|root).url",
+        lambda app: "${DOMAIN}" not in str(app.env) and not _is_asked(app, shared_questions.ADDRESS),
+    ),
+    Assumption(
+        "variable",
+        "the app needs no key for its sessions",
+        'give it "${SECRET_KEY}" in env, so that all workers have the same',
+        r"(secret|encryption|signing|session).key",
+        lambda app: app.framework != "Django" and not _has_entry(app, "SECRET"),
+    ),
+    Assumption(
+        "variable",
+        "the values that env copies from the project are right for production",
+        "change them",
+        applies=lambda app: app.copied,
+    ),
+    Assumption(
+        "variable",
+        "the site's SECRET_KEY, of 32 characters, is long enough",
+        "name the variable in secrets, and set your own",
+        r"(at least|minimum( of)?) (3[3-9]|[4-9]\d|\d{3}) (char\w*|bytes)",
+        lambda app: "${SECRET_KEY}" in str(app.env) or _has_entry(app, "^SECRET_KEY$"),
+    ),
+    Assumption(
+        "database",
+        "it has one database, and needs no superuser",
+        "run those steps with psql --admin, or use a database elsewhere",
+        r"(?<=\w )(?-i:CREATEDB|CREATEROLE|SUPERUSER)",
+    ),
+    Assumption(
+        "service",
+        "it needs only PostgreSQL, Valkey and servers on the ports 80 and 443",
+        "open the port in [firewall] egress; the service runs elsewhere",
+        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap|mqtt|keycloak",
+    ),
+    Assumption(
+        "process",
+        "the image starts read-only and without root",
+        "set writable, or entrypoint and command",
+        applies=lambda app: app.image,
+    ),
+    Assumption(
+        "port",
+        "it has one port, for HTTP, and does not call itself at localhost",
+        "connect its parts through a Unix socket, or make it listen on $PORT",
+        applies=lambda app: app.image,
+    ),
+    Assumption(
+        "setting",
+        "its workers need no common memory",
+        "run workers = 1 on one app server",
+        r"(?<!least )(?<!than )(single|one) (instance|process|worker|replica)|sticky sessions?",
+        lambda app: not _is_asked(app, ONE_PROCESS),
+    ),
+    Assumption(
+        "setting",
+        "it trusts the proxy's X-Forwarded headers, and requests stay below 16 MB and 60 s",
+        "set the app's variable for proxies, max_body or timeout",
+        r"trusted.prox\w+|client_max_body_size|proxy_read_timeout",
+    ),
+    Assumption(
+        "setting",
+        "it has a login, and no stranger can become its first user or admin",
+        "close the site with [access] until you have set that up",
+        r"(first|initial|default) (account|admin\w*|login|password|credentials|user(name| account))"
+        r"|admin(istrator)? (user|account|password)|createsuperuser|setup wizard|(first|initial) user"
+        r"|(disable|close) (\w+ )?(registrations?|sign.?ups?)",
+    ),
 )
-START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
-FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
-HOST = re.compile(r"([\w-]+):\d|(?:-h|--host)[ =]([\w-]+)")
-CADDY_SITE = re.compile(r"\{\$SERVER_NAME\b")
-PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
-"""A path, a URL, a mail address or a host."""
-UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b|\b(prisma|db|repo)\.\w")
-PREFIX = re.compile(rf"(\w+?_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY|CELERY)")
 
 
-def ask_about_assumptions(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
-    evidence = set(texts.deployment) - set(OF_BUILDPACKS if app.image else ())
-    for key, command in app.commands.items():
-        entries = app.account.used_for(key)
-        missing = [name for name in FILE.findall(command) if not app.image and not (root / app.path / name).exists()]
-        if missing and "cd " not in command:
-            question = f'`{command}` names {missing[0]}, which path = "{app.path}" lacks. What is the command there?'
-            app.account.declare("process", key, entries[0].source if entries else app.path).ask(question, Risk.FAILURE)
-        elif hosts := [host for host in map("".join, HOST.findall(command)) if host in app.hosts]:
-            question = f"its command names the host {hosts[0]}, which the site lacks. What is the command without it?"
-            app.account.declare("process", key, entries[0].source if entries else app.path).ask(question, Risk.FAILURE)
-        elif not entries or key == "build" or OF_DJANGO.match(command) or evidence & {e.source for e in entries}:
-            continue
-        elif entries[0].source in OF_BUILDPACKS:
-            question = "its command is written for a buildpack. Does the image have that program, in that folder?"
-            app.account.declare("process", key, entries[0].source).ask(question, Risk.FAILURE)
-        else:
-            app.conventions.add(key)
-    _ask_about_entry_point(app, root, texts)
-    _ask_about_values(app, root)
-    _ask_about_health(app, texts)
-    if "SERVER_NAME" in app.env and (source := first_source(CADDY_SITE, texts.deployment)):
-        question = 'with a host name, Caddy serves only HTTPS, and the site speaks HTTP to it. Should it be ":80"?'
-        app.account.declare("setting", "env.SERVER_NAME", source).ask(question, Risk.FAILURE)
+def assumed(app: FoundApp) -> list[Assumption]:
+    return [
+        assumption
+        for assumption in ASSUMPTIONS
+        if assumption.applies(app) and not _is_asked(app, _question(assumption))
+    ]
 
 
-def _ask_about_health(app: FoundApp, texts: ProjectTexts) -> None:
-    """A page for monitors also fails for what is outside of the worker."""
-    pages = {source: text for source, text in texts.served.items() if "health" in source.lower()}
-    page = app.keys.get("health", "")
-    source = first_source(UNHEALTHY, pages) if HEALTH.match(page) else None
-    if source or re.search(r"\b(db|database)\b", page):
-        question = "the site is down while it fails. Does it answer 200 without the database and without jobs?"
-        app.account.declare("setting", page, source or "health").ask(question, Risk.FAILURE)
+def ask_about_guides(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
+    for assumption in (assumption for assumption in ASSUMPTIONS if assumption.doubts and assumption.applies(app)):
+        for words, passage in islice(_mentions(assumption.doubts, texts.passages).items(), MOST_PLACES):
+            entry = app.account.declare(assumption.kind, f'"{words}" in {passage.place}', passage.source)
+            entry.ask(_question(assumption), Risk.FAILURE if passage.is_of_deployment else Risk.REVIEW)
+    starts = dict[str, Passage]()
+    for passage in texts.passages:
+        starts.setdefault(passage.source, passage)
+    for passage in islice(starts.values(), MOST_PLACES):
+        app.account.declare("file", passage.place, passage.source).ask(UNREAD)
+    for source in (source for source in texts.guides if source.upper().startswith("README")):
+        for url in islice(dict.fromkeys(outside_guides(texts.guides[source], root.name)), MOST_PLACES):
+            app.account.declare("file", url, source).ask(UNREAD)
 
 
-def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
-    """The source may have several applications, or a module that prepares the one that was found."""
-    key = next((key for key in ("wsgi", "asgi") if key in app.keys), None)
-    if key is None:
-        return
-    starts = {
-        source: f"{text}\n{script_of(' '.join(START.findall(text)), [(root / source).parent, root])}"
-        for source, text in texts.deployment.items()
-    }
-    starts |= {source: text for source, text in texts.code.items() if "gunicorn" in source}
-    stated = ((source, "".join(match)) for source, text in starts.items() for match in SERVED.findall(text))
-    modules = {re.sub(r"\.py$", "", name).replace("/", "."): source for source, name in stated}
-    own = app.keys[key].partition(":")[0]
-    if modules and own != CALLER and not any(f".{name}".endswith(f".{own}") for name in modules):
-        name, source = next(iter(modules.items()))
-        question = f'the project serves the module {name}, and the spec has "{app.keys[key]}". Which is right?'
-        app.account.declare("setting", key, source).ask(question, Risk.FAILURE)
+def _is_asked(app: FoundApp, question: str) -> bool:
+    return any(entry.detail == question for entry in app.account.questions)
 
 
-def _ask_about_values(app: FoundApp, root: Path) -> None:
-    prefixes = own_prefixes([root.name], app.env)
-    for name, value in app.env.items():
-        entries, prefix = app.account.used_for(f"env.{name}"), PREFIX.match(name)
-        if (
-            entries
-            and re.search(r"\$\{(DATABASE|VALKEY|REDIS)_", value)
-            and prefix
-            and (prefix[1] or "") not in prefixes
-        ):
-            question = "by its name it got the site's database or Valkey. Does it mean that one?"
-        elif entries and "${" not in value and PLACE.search(value) and name != "DJANGO_SETTINGS_MODULE":
-            question = shared_questions.COPIED
-        else:
-            continue
-        app.account.declare("setting", f"env.{name}", entries[0].source).ask(question)
+def _has_entry(app: FoundApp, pattern: str) -> bool:
+    return any(re.search(pattern, entry.name) for entry in app.account.entries)
+
+
+def _question(assumption: Assumption) -> str:
+    return f"the spec assumes that {assumption.claim}. Is that so? Otherwise {assumption.otherwise}"
+
+
+def _mentions(pattern: str, passages: Iterable[Passage]) -> dict[str, Passage]:
+    """The first passage with each of the words."""
+    mentions = dict[str, Passage]()
+    for passage in passages:
+        for match in re.finditer(rf"(?i)\b({pattern})\b", passage.text):
+            mentions.setdefault(match[1].lower().strip(), passage)
+    return mentions

@@ -11,7 +11,7 @@ from colonnade.errors import UserError
 from colonnade.recognition import compose, django, dockerfile, health, web_app
 from colonnade.recognition.access import ask_about_login
 from colonnade.recognition.account import Kind, Risk
-from colonnade.recognition.assumptions import START, ask_about_assumptions
+from colonnade.recognition.assumptions import ask_about_guides
 from colonnade.recognition.compose_file import read_compose
 from colonnade.recognition.databases import ask_about_database
 from colonnade.recognition.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
@@ -26,7 +26,7 @@ from colonnade.recognition.named_folders import ask_about_folders
 from colonnade.recognition.named_ports import ask_about_ports
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
-from colonnade.recognition.premises import ask_about_guides
+from colonnade.recognition.own_values import START, ask_about_own_values
 from colonnade.recognition.project_texts import DOCKERFILE, read_project
 from colonnade.recognition.python_needs import (
     add_needs,
@@ -88,7 +88,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
     ask_about_broker(app, texts, manifests)
     ask_about_state(app, root, texts, manifests)
     ask_about_login(app, texts)
-    ask_about_assumptions(app, root, texts)
+    ask_about_own_values(app, root, texts)
     if "dockerfile" in app.image:
         ask_about_contents(app, root)
     ask_about_settings_files(app, texts)

@@ -9,8 +9,8 @@ from functools import partial
 from typing import Any
 
 from colonnade.recognition.account import question_text
+from colonnade.recognition.assumptions import assumed
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.premises import assumed
 from colonnade.spec.checks.unanswered import MARK
 from colonnade.spec.template import with_servers
 
@@ -43,7 +43,7 @@ def spec_text(starter: str, folder: str, app: FoundApp) -> str:
     head = head.replace('name = "shop" ', f'name = "{name}" ').replace('"shop.example.com" ', f'"{name}.example.com" ')
     head = with_servers(head, SERVERS)
     _, _, after = rest.partition("\n# [balance]")
-    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), *_premises(app), "", f"# [balance]{after}"))
+    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), *_assumptions(app), "", f"# [balance]{after}"))
 
 
 def app_table(app: FoundApp) -> dict[str, Any]:
@@ -106,10 +106,10 @@ def _questions(app: FoundApp) -> Iterator[str]:
         )
 
 
-def _premises(app: FoundApp) -> Iterator[str]:
-    if premises := assumed(app):
+def _assumptions(app: FoundApp) -> Iterator[str]:
+    if assumptions := assumed(app):
         yield from ("", "# What init cannot know from reading.")
-        yield from (f"# assumed: {premise.claim}. If not, {premise.otherwise}" for premise in premises)
+        yield from (f"# assumed: {assumption.claim}. Otherwise {assumption.otherwise}" for assumption in assumptions)
 
 
 def _comment(text: str) -> str:

@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.recognition.account import Entry, question_text
+from colonnade.recognition.assumptions import assumed
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.premises import assumed
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""
@@ -21,8 +21,8 @@ def left_out_lines(app: FoundApp) -> Iterator[str]:
 
 
 def assumed_lines(app: FoundApp) -> Iterator[str]:
-    if premises := assumed(app):
-        yield f"note: the spec lists {len(premises)} assumptions that only you can check"
+    if assumptions := assumed(app):
+        yield f"note: the spec lists {len(assumptions)} assumptions that only you can check"
 
 
 def question_lines(app: FoundApp) -> Iterator[str]:
@@ -40,7 +40,7 @@ def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[
         "spec": str(path),
         "found": app.framework if app else None,
         "notes": list(notes),
-        "assumed": [premise.claim for premise in assumed(app)] if app else [],
+        "assumed": [assumption.claim for assumption in assumed(app)] if app else [],
         "account": [_entry(entry) for entry in entries],
     }
 
