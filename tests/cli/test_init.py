@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.cli import secrets
 from colonnade.cli.init import init
 from colonnade.spec import load, starter
 from tests.recognition.test_django import SET, SQLITE
@@ -76,3 +77,12 @@ def test_beside_a_spec_the_table_is_printed(
     init(tmp_path / "colonnade.toml", Path("-"))
     assert (tmp_path / "colonnade.toml").read_text() == "mine"
     assert capsys.readouterr().out.startswith('[servers]\nlb = { lb1 = "203.0.113.2" }\n')
+
+
+def test_a_secret_for_the_lab_is_said_to_be_in_the_labs_file(tmp_path: Path, monkeypatch, capsys) -> None:
+    (tmp_path / "web.py").write_text("import os\napp = Flask(__name__)\nos.environ['STRIPE_KEY']")
+    init(tmp_path / "colonnade.toml")
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
+    monkeypatch.setattr(secrets, "_value", lambda _: "value")
+    secrets.set_("STRIPE_KEY", tmp_path / "colonnade.toml", "lab")
+    assert capsys.readouterr().err.endswith("STRIPE_KEY is set in .colonnade/lab/colonnade.secrets.age\n")

@@ -90,6 +90,24 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
         flask("") | {"README.md": "pip install -r needs/prod.txt"},
         flask("") | {"README.md": "pip install -r requirements/prod.txt"},
     ),
+    (
+        "DATABASE_REPLICA_URL",
+        "review",
+        NODE | {"db.js": "env.DATABASE_REPLICA_URL"},
+        NODE | {"db.js": "env.DATABASE_URL"},
+    ),
+    (
+        "WORKDIR",
+        "failure",
+        image("WORKDIR /app\nCOPY . .\nWORKDIR /data", Gemfile="gem 'rails'"),
+        image("WORKDIR /tmp\nWORKDIR /app\nCOPY . .", Gemfile="gem 'rails'"),
+    ),
+    (
+        "build",
+        "failure",
+        {"Dockerfile": "FROM ruby\nCMD serve", "ui/package.json": '{"scripts": {"build": "vite"}}'},
+        {"Dockerfile": "FROM ruby\nRUN yarn build\nCMD serve", "ui/package.json": '{"scripts": {"build": "vite"}}'},
+    ),
     ("python-magic", "failure", flask("python-magic==1"), flask("python-magic-bin==1")),
     (
         "Python 3.9",
@@ -194,6 +212,12 @@ def test_it_is_asked_only_with_the_sign(tmp_path: Path, name: str, risk: str, fa
     [
         (compose({"environment": {"POSTGRES_IP": "db"}}, db=POSTGRES), "POSTGRES_IP", "${DATABASE_HOST}"),
         (compose({"environment": {"DATABASE_ENABLE_SSL": "true"}}), "DATABASE_ENABLE_SSL", "false"),
+        (NODE | {"go.mod": "require github.com/lib/pq v1.10.9"}, "PGSSLMODE", "disable"),
+        (
+            compose({"environment": {"CORS_ALLOWED_HOSTS": "http://localhost"}}),
+            "CORS_ALLOWED_HOSTS",
+            "https://${DOMAIN}",
+        ),
         (NODE | {"backend/mix.exs": "{:phoenix, 1}"}, "RELEASE_DISTRIBUTION", "none"),
         (flask("", f"{FLASK}class S(BaseSettings):\n  allowed_hosts: list[str]"), "ALLOWED_HOSTS", '["${DOMAIN}"]'),
         (
@@ -274,3 +298,37 @@ def test_a_module_that_no_spec_takes_is_asked_and_the_spec_loads(tmp_path: Path)
 def test_a_demo_counts_after_the_app(tmp_path: Path) -> None:
     files = {"demo.py": FLASK, "shop/__init__.py": "", "shop/web.py": FLASK}
     assert initialised(tmp_path, files).app["wsgi"] == "shop.web:app"
+
+
+def test_a_health_check_without_a_scheme(tmp_path: Path) -> None:
+    assert initialised(tmp_path, image("HEALTHCHECK CMD curl localhost:80/up")).app["health"] == "/up"
+
+
+def test_a_copied_path_may_have_a_variable(tmp_path: Path) -> None:
+    files = image('COPY config/"${MODE}".exs /app\nCOPY ["config/a.exs", "/app"]') | {"config/a.exs": ""}
+    assert initialised(tmp_path, files).risks == {}
+
+
+def test_djangos_worker_for_rq_needs_no_list_of_apps(tmp_path: Path) -> None:
+    files = django() | {"wiki/jobs.py": "import django_rq\nimport rq"}
+    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker default"}
+
+
+def test_djangos_worker_for_rq_takes_all_queues(tmp_path: Path) -> None:
+    files = django("INSTALLED_APPS = ['django_rq']\nRQ_QUEUES = {'high': A, 'low': A}")
+    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker high low"}
+
+
+def test_djangos_default_port_for_mail_stays_closed(tmp_path: Path) -> None:
+    assert "firewall" not in initialised(tmp_path, django("EMAIL_PORT = 25")).spec
+
+
+@pytest.mark.parametrize(("files", "is_said"), [({}, True), ({"node_modules/a.js": ""}, False)])
+def test_a_build_needs_its_packages(tmp_path: Path, files: Files, is_said: bool) -> None:
+    result = initialised(tmp_path, flask("") | {"package.json": '{"scripts": {"build": "vite"}}'} | files)
+    assert any("npm install" in note for note in result.notes) == is_said
+
+
+def test_the_stage_of_the_dockerfile_in_the_root_is_kept(tmp_path: Path) -> None:
+    files = compose({"build": {"dockerfile": "./Dockerfile", "target": "app"}, "volumes": [".:/app"]})
+    assert initialised(tmp_path, files | {"Dockerfile": "FROM node AS app"}).app["target"] == "app"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import sys
 from pathlib import Path
 from typing import Annotated
@@ -14,6 +15,7 @@ from colonnade.cli.common.options import EnvironmentOption, FileOption, YesOptio
 from colonnade.cli.rotate import rotate
 from colonnade.errors import UserError
 from colonnade.spec import load
+from colonnade.spec.loading import Loaded
 from colonnade.spec.secrets import operator_key as keyring
 from colonnade.spec.secrets import operators
 from colonnade.spec.secrets import store as secrets
@@ -31,7 +33,7 @@ def set_(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = N
     """Set a secret, from a hidden prompt or from stdin: never from the command line, which others can see."""
     loaded = load(file, environment)
     secrets.set_secret(loaded, name, _value(name))
-    typer.echo(f"{name} is set in {loaded.secrets_path.name}", err=True)
+    typer.echo(f"{name} is set in {_file(loaded)}", err=True)
 
 
 @app.command()
@@ -43,7 +45,7 @@ def pull(
     """Set secrets to what their commands in [secrets] print, such as `op read`."""
     loaded = load(file, environment)
     for name, has_changed in pull_secrets(loaded, names or ()).items():
-        typer.echo(f"{name} is {'set' if has_changed else 'unchanged'} in {loaded.secrets_path.name}", err=True)
+        typer.echo(f"{name} is {'set' if has_changed else 'unchanged'} in {_file(loaded)}", err=True)
 
 
 @app.command("list")
@@ -58,7 +60,7 @@ def unset(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = 
     """Delete a secret."""
     loaded = load(file, environment)
     secrets.unset_secret(loaded, name)
-    typer.echo(f"{name} is no longer in {loaded.secrets_path.name}", err=True)
+    typer.echo(f"{name} is no longer in {_file(loaded)}", err=True)
 
 
 @app.command()
@@ -77,7 +79,7 @@ def share(
     """Encrypt the file for a colleague too, who then gets it from you or from version control."""
     loaded = load(file, environment)
     operators.share(loaded, key, name)
-    typer.echo(f"{name or key} can open {loaded.secrets_path.name} as it is now: commit it, or send it", err=True)
+    typer.echo(f"{name or key} can open {_file(loaded)} as it is now: commit it, or send it", err=True)
 
 
 @app.command()
@@ -91,12 +93,10 @@ def unshare(
     loaded = load(file, environment)
     key = operators.key_of(loaded, who)
     if key == keyring.public_key() and not yes:
-        confirm(f"This is your own key: you will not be able to open {loaded.secrets_path.name}. Continue?")
+        confirm(f"This is your own key: you will not be able to open {_file(loaded)}. Continue?")
     name = operators.operators(loaded)[key]
     operators.unshare(loaded, key)
-    typer.echo(
-        f"{name or key} cannot open {loaded.secrets_path.name} from now on, but can still open older copies.", err=True
-    )
+    typer.echo(f"{name or key} cannot open {_file(loaded)} from now on, but can still open older copies.", err=True)
     typer.echo("Replace what is in them: colonnade secrets rotate all, then the values that you have set", err=True)
 
 
@@ -128,3 +128,8 @@ def _value(name: str) -> str:
     except UserError as error:
         hint = f"{error.hint}; encode binary data, for example with base64"
         raise UserError(error.where, f"{name}: the value is {error.problem}", hint) from None
+
+
+def _file(loaded: Loaded) -> str:
+    """The lab's has the same name as the site's, in another folder."""
+    return os.path.relpath(loaded.secrets_path, loaded.path.parent)

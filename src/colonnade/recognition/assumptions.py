@@ -69,7 +69,7 @@ ASSUMPTIONS = (
     Assumption(
         "build step",
         "migrate also sets up an empty database",
-        "import one, or run the project's command for that with exec",
+        "import one with db import, or let migrate create the tables",
         r"initiali[sz]e (the |your )?(database|db)|create (the )?(database )?(tables|schema)|init_?db|db.init",
         lambda app: "migrate" in app.keys and app.framework != "Django",
     ),

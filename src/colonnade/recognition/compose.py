@@ -65,7 +65,7 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
     app.path = build["context"]
     file = as_text(build.get("dockerfile", "Dockerfile"))
     usual = re.sub(r"[.-](dev|development|local)$", "", file)
-    if any(map(is_source, _mounts(service))) and "/" in file and app.path == ".":
+    if any(map(is_source, _mounts(service))) and Path(file).parent.name and app.path == ".":
         usual = "Dockerfile"
     is_replaced = usual != file and (root / app.path / usual).is_file()
     app.put(app.account.declare("service", web, source), "dockerfile", usual if is_replaced else file)

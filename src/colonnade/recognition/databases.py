@@ -24,6 +24,9 @@ JDBC_URL = f"jdbc:postgresql://{PLACE}?user=${{DATABASE_USER}}&password=${{DATAB
 SHORT_SCHEME = re.compile(r"""replace\(["']://["'], *["']ql://|"postgres" *=> *(Ok\(|Self::)""")
 """Code that takes `postgres://` alone."""
 SHORT_URL = f"postgres://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}"
+REPLICA_URL = re.compile(r"\bDATABASE_REPLICA_URL\b")
+WANTS_TLS = re.compile(r"(?m)^(require|\s)\s*github\.com/lib/pq v|\bPGSSLMODE\b")
+"""Go's lib/pq requires it by default. On the site it begins at the proxy on the app's own server."""
 CREATES = re.compile(r"""["'`]CREATE DATABASE |\bcreate_database\(|SQLALCHEMY_BINDS""")
 OTHER_SERVER = re.compile(r"(?i)mysql|mariadb|mongo|sqlalchemy|peewee|sqlmodel|tortoise")
 
@@ -35,6 +38,9 @@ def ask_about_database(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> 
     if migration := first_source(OF_OWNER, texts.schema):
         question = "it changes an extension or a role, which takes the superuser. Can psql --admin run that step?"
         app.account.declare("build step", "rights of the migration", migration).ask(question, Risk.FAILURE)
+    if reader := first_source(REPLICA_URL, texts.served):
+        question = "the site sets it, and replicas lag and refuse writes. Does the app only read there?"
+        app.account.declare("variable", "DATABASE_REPLICA_URL", reader).ask(question)
     # Django's settings for the site name the database, and bring their driver.
     if app.framework != "Django":
         _ask_about_connection(app, texts, manifests)
@@ -53,6 +59,8 @@ def _ask_about_connection(app: FoundApp, texts: ProjectTexts, manifests: Texts) 
     ):
         question = "it names no driver for PostgreSQL, the site's only database. Can the app use it? Then add one"
         app.account.declare("database", "driver", source).ask(question, Risk.FAILURE)
+    if "PGSSLMODE" not in app.env and (client := first_source(WANTS_TLS, manifests | texts.served)):
+        app.put(app.account.declare("setting", "TLS to PostgreSQL", client), "env.PGSSLMODE", "disable")
     forms = {JDBC_URL: first_source(JDBC, texts.instructions), SHORT_URL: first_source(SHORT_SCHEME, texts.code)}
     for url, example in forms.items():
         if example and "DATABASE_URL" not in app.env:

@@ -108,7 +108,7 @@ def _entry(modules: Iterable[Module]) -> Module | None:
 def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, ...], manage: str) -> None:
     """The project's own settings are written for a developer's computer: the site's are in a file beside manage.py."""
     values = own.values
-    texts = {text for module in own.chain for text in texts_in(module.tree)}
+    texts = {text for module in own.chain for text in module.texts}
     spatial = any("postgis" in text or "spatialite" in text for text in texts)
     if spatial:
         add_extension(app, "postgis", app.framework)

@@ -9,7 +9,7 @@ from itertools import islice
 from colonnade.recognition.account import Risk
 from colonnade.recognition.django_files import Settings
 from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.sources import Module, name_of, text_of, texts_in
+from colonnade.recognition.sources import Module, name_of, text_of
 
 OWN_ENGINE = re.compile(r"(?!django\.)\w+\.([\w.]+\.)?(postg\w+|psycopg\w*)|psqlextra\.backend")
 
@@ -21,7 +21,7 @@ def review_databases(app: FoundApp, settings: Settings, modules: tuple[Module, .
     for module in islice(filter(_has_second_database, chain), 1):
         question = "colonnade_settings.py keeps only the default one. Does the app need the others? Then add them there"
         app.account.declare("setting", "DATABASES", settings.path_of(module)).ask(question, Risk.FAILURE)
-    engines = ((module, text) for module in chain for text in texts_in(module.tree) if OWN_ENGINE.fullmatch(text))
+    engines = ((module, text) for module in chain for text in module.texts if OWN_ENGINE.fullmatch(text))
     for module, engine in islice(engines, 1):
         question = f"colonnade_settings.py has Django's own. Does the app need {engine}? Then set it there"
         app.account.declare("setting", "ENGINE", settings.path_of(module)).ask(question, Risk.FAILURE)
@@ -29,6 +29,6 @@ def review_databases(app: FoundApp, settings: Settings, modules: tuple[Module, .
 
 def _has_second_database(module: Module) -> bool:
     table = module.values.get("DATABASES")
-    stores = (n for n in ast.walk(module.tree) if isinstance(n, ast.Subscript) and isinstance(n.ctx, ast.Store))
+    stores = (n for n in module.nodes if isinstance(n, ast.Subscript) and isinstance(n.ctx, ast.Store))
     added = (node.slice for node in stores if name_of(node.value) == "DATABASES")
     return any(text_of(alias) != "default" for alias in (*(table.keys if isinstance(table, ast.Dict) else ()), *added))

@@ -102,14 +102,14 @@ def _has_route_below(module: Module, url: str) -> bool:
 
 def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
     """In an app with logins, a file may be a contract, and an image a private photo."""
-    names = (node.name for module in modules for node in ast.walk(module.tree) if isinstance(node, ast.alias))
+    names = (node.name for module in modules for node in module.nodes if isinstance(node, ast.alias))
     has_files = any(_has_file_field(module) or _uses_media_root(module) for module in modules)
     return has_files and any(LOGIN.fullmatch(name) for name in names)
 
 
 def _uses_media_root(module: Module) -> bool:
     """Routes name it to serve it."""
-    nodes = () if module.path.stem == "urls" else ast.walk(module.tree)
+    nodes = () if module.path.stem == "urls" else module.nodes
     return any(isinstance(node, ast.Attribute) and node.attr == "MEDIA_ROOT" for node in nodes)
 
 
@@ -122,7 +122,7 @@ def _guards_files(module: Module) -> bool:
     if any(name_of(call.func).endswith("FileResponse") for call in module.calls):
         return True
     names = (name_of(call.func) for call in module.calls)
-    return any(GUARDS.search(text) for text in (*names, *texts_in(module.tree)))
+    return any(GUARDS.search(text) for text in (*names, *module.texts))
 
 
 def review_settings(app: FoundApp, settings: Settings) -> None:
@@ -147,7 +147,8 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
         if question:
             entry = app.account.declare("setting", name, settings.source(name))
             entry.ask(f"{question} Set it in colonnade_settings.py", Risk.FAILURE)
-    if "EMAIL_PORT" in settings.values:
+    # 25 is Django's default, and no sign of a mail server.
+    if settings.default("EMAIL_PORT") not in (None, "25"):
         open_mail_port(app, "EMAIL_PORT", settings.default("EMAIL_PORT") or "", settings.source("EMAIL_PORT"))
     _review_debug(app, settings)
     for module in settings.chain:
@@ -178,7 +179,7 @@ def _allowed_hosts(settings: Settings) -> list[str]:
 
 
 def _reads_subdomain(module: Module) -> bool:
-    names = (name_of(node) for node in ast.walk(module.tree) if isinstance(node, ast.Name | ast.Attribute))
+    names = (name_of(node) for node in module.nodes if isinstance(node, ast.Name | ast.Attribute))
     return any(re.search(r"(?i)subdomain|^(ROOT_HOSTCONF|TENANT_MODEL)$", name) for name in names)
 
 
@@ -194,7 +195,7 @@ def _is_off(settings: Settings) -> bool:
 
 
 def _review_debug(app: FoundApp, settings: Settings) -> None:
-    nodes = (node for module in settings.chain for node in ast.walk(module.tree))
+    nodes = (node for module in settings.chain for node in module.nodes)
     tests = (node.test for node in nodes if isinstance(node, ast.If))
     if not _is_off(settings) and any(re.search(r"\bDEBUG\b", ast.unparse(test)) for test in tests):
         question = (

@@ -19,7 +19,7 @@ from colonnade.recognition.volumes import UPLOADS, add_volumes, add_writable, as
 
 NAMES = ("Dockerfile", "Containerfile")
 MANIFESTS = ("package.json", "go.mod", "Gemfile", "composer.json", "mix.exs", "Cargo.toml", "pom.xml")
-PAGE = re.compile(r"https?://[^/\s'\"]+(/[A-Za-z0-9/_.-]+)")
+PAGE = re.compile(r"(?:https?://[^/\s'\"]+|\blocalhost:\d+)(/[A-Za-z0-9/_.-]+)")
 OWNED = re.compile(r"\bchown\s+-R\s+\S+\s+((?:[\w.-][\w./-]*[ \t]*)+)")
 """Folders that the image gives to its user, which writes there."""
 INIT = re.compile(r"(?:\S*(?:tini|dumb-init)\S*(?: -\S*)*|.*\bexec)?")
@@ -105,6 +105,12 @@ def working_folder(app: FoundApp, root: Path) -> str | None:
     stage = _stage(app, root)
     folder = interpolate(dict(stage).get("WORKDIR", ""), _values(stage)).strip("\"' ")
     return folder.rstrip("/") if folder.startswith("/") else None
+
+
+def starts_elsewhere(app: FoundApp, root: Path) -> bool:
+    """Whether the last WORKDIR comes after all that is copied."""
+    order = [name for name, _ in _stage(app, root, None if "dockerfile" in app.image else "Dockerfile")]
+    return order.count("WORKDIR") > 1 and [name for name in order if name in ("COPY", "WORKDIR")][-1] == "WORKDIR"
 
 
 def _values(stage: Stage) -> dict[str, str]:

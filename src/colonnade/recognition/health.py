@@ -31,7 +31,7 @@ def routes(modules: tuple[Module, ...]) -> Iterator[str]:
     mounts = Mounts(modules)
     for module in modules:
         controllers = _controllers(module)
-        for node in ast.walk(module.tree):
+        for node in module.nodes:
             if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                 owner, prefix = controllers.get(node) or (node.name, "")
                 is_guarded = any(GUARD.search(ast.unparse(d).partition("(")[0]) for d in node.decorator_list)
@@ -46,7 +46,7 @@ def routes(modules: tuple[Module, ...]) -> Iterator[str]:
 def _controllers(module: Module) -> dict[ast.AST, tuple[str, str]]:
     """Methods, with their class and the path that one of Litestar's controllers puts before their own."""
     methods = dict[ast.AST, tuple[str, str]]()
-    for node in (node for node in ast.walk(module.tree) if isinstance(node, ast.ClassDef)):
+    for node in (node for node in module.nodes if isinstance(node, ast.ClassDef)):
         path = assigned_values(node.body).get("path")
         prefix = (text_of(path) or "{unknown}").strip("/") if path else ""
         methods |= dict.fromkeys(node.body, (node.name, f"/{prefix}" if prefix else ""))

@@ -13,6 +13,8 @@ from colonnade.recognition.start_scripts import script_of
 
 LABEL = re.compile(r"(?i)^TARGET|^BUILD|VERSION|COMMIT|SHA|HASH|DATE|REVISION|REF$|TAG|BRANCH")
 """Build arguments that the engine sets, or that only describe the image."""
+NODE = re.compile(r"(?i)\b((npm|yarn|pnpm|bun|deno) |precompile|mvnw?\b|gradlew?\b|make )")
+"""What may build a front end."""
 PASSWORD = re.compile(r"(^|_)(PASSWORD|PASSWD|PASS|PWD|SECRET|TOKEN)$")
 
 
@@ -25,6 +27,8 @@ def ask_about_contents(app: FoundApp, root: Path) -> None:
         if not (root / app.path / re.sub(r"[^/]*[$*?\[].*", "", path).lstrip("/")).exists():
             question = "the Dockerfile copies it, and the project lacks it. What makes it? Run that first, or set image"
             app.account.declare("build step", path, source).ask(question, Risk.FAILURE)
+    if not NODE.search(text):
+        _ask_about_front_ends(app, root)
     for name, value in image_values(app, root).items():
         if value and "$" not in value and PASSWORD.search(name) and name not in (*app.env, *app.secrets):
             question = "the image has a value, which is public. Does it protect something? Then add it to secrets"
@@ -41,10 +45,20 @@ def ask_about_contents(app: FoundApp, root: Path) -> None:
             app.account.declare("build step", "migrate", source).ask(question, Risk.FAILURE)
 
 
+def _ask_about_front_ends(app: FoundApp, root: Path) -> None:
+    """The project's CI may build them before the image."""
+    for path in (path for depth in ("", "*/") for path in (root / app.path).glob(f"{depth}package.json")):
+        if re.search(r'"build"\s*:', read_text(path)) and not path.parent.name.startswith(("doc", "website")):
+            question = "the Dockerfile does not run it. Does the app need its files? Then run it before each deploy"
+            app.account.declare("build step", "build", path.relative_to(root).as_posix()).ask(question, Risk.FAILURE)
+
+
 def _copied(text: str) -> list[str]:
     """What COPY takes from the project."""
     arguments = re.findall(r"(?m)^COPY(?!.*(?:--from|<<))(?: +--\S+)* +(.*)", text)
-    return list(dict.fromkeys(path for words in arguments for path in re.findall(r'[^\s",]+', words.strip("[] "))[:-1]))
+    return list(
+        dict.fromkeys(path for words in arguments for path in re.sub(r'^\[|["\],]+(?=\s|$)|"', "", words).split()[:-1])
+    )
 
 
 def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:

@@ -86,7 +86,7 @@ def _prefix(call: ast.Call) -> bool:
 def origin(module: Module, name: str) -> Origin:
     """Where an imported name comes from; `users.router` is `router` of the module `users`."""
     first, _, rest = name.partition(".")
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         if isinstance(node, ast.ImportFrom):
             for alias in node.names:
                 if (alias.asname or alias.name) == first:

@@ -52,7 +52,7 @@ def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
             app.account.declare("setting", "X-Accel-Redirect", source).ask(question, Risk.FAILURE)
     for source in (source for source in texts.templates if source not in known and not OF_VARIABLES.search(source)):
         question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"
-        app.account.declare("file", source, source).ask(question)
+        app.account.declare("file", source, source).ask(question, Risk.FAILURE if ".py" in source else Risk.REVIEW)
     named = {entry.source for entry in app.account.questions if entry.kind == "volume"}
     for source, text in texts.served.items():
         if source not in named and WRITE.search(text):

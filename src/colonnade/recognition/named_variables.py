@@ -59,7 +59,9 @@ TOPICS = {
     r"(URL|URI|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?|SCHEM[AE]|PROTOCOL)$|HTTPS|SSL|SECURE\w*|\w*PROX(Y|IES)": (
         shared_questions.ADDRESS
     ),
-    r"(\w*DIR|DIRECTORY|PATH|FOLDER|ROOT)$|STORAGE": shared_questions.FOLDER,
+    r"(\w*DIR|DIRECTORY|(?<!BASE_)(?<!URL_)(?<!SEARCH_)(?<!CHECK_)(?<!COOKIE_)PATH|FOLDER|ROOT)$|STORAGE": (
+        shared_questions.FOLDER
+    ),
     r"PORT$": shared_questions.PORT,
 }
 """By a word of the name; the first that fits counts."""

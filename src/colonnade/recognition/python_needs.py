@@ -25,7 +25,6 @@ from colonnade.recognition.sources import (
     nearest_files,
     python_files,
     text_of,
-    texts_in,
 )
 from colonnade.recognition.uploads import path_of
 from colonnade.recognition.variables import platform_switches
@@ -73,7 +72,7 @@ def add_needs(app: FoundApp, root: Path) -> None:
 
 def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
     """For an app that reads no variable of the site's database."""
-    urls = ((module, text) for module in modules for text in texts_in(module.tree) if SQLITE.match(text))
+    urls = ((module, text) for module in modules for text in module.texts if SQLITE.match(text))
     for module, url in islice(urls, 1):
         ask_about_sqlite(app.account.declare("database", url, module.path.relative_to(root).as_posix()))
 
@@ -108,7 +107,7 @@ def ask_about_migrations(app: FoundApp, root: Path) -> None:
         entry.ask(shared_questions.MIGRATIONS, Risk.FAILURE)
     for path in (path for path in python_files(root / app.path, SKIPPED - {"migrations"}) if "versions" in path.parts):
         if FIRST_REVISION.search(text := read_text(path)) and not re.search(r"(?i)create.(table|all)", text):
-            question = "it is the first, and creates no table. What sets up an empty database? Run that once with exec"
+            question = "it is the first, and creates no table. What sets up an empty database? Let migrate do that"
             app.account.declare("build step", "migration", path.relative_to(root).as_posix()).ask(
                 question, Risk.FAILURE
             )
@@ -127,7 +126,7 @@ def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> No
 
 
 def _written(module: Module) -> Iterator[ast.expr | None]:
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         match node:
             case ast.Call(ast.Attribute(path, "mkdir"), []):
                 yield path
@@ -181,6 +180,8 @@ def _add_front_end(app: FoundApp, root: Path, path: Path) -> None:
         if name == "build" and path.parent == root / app.path:
             tool = next((tool for lock, tool in LOCKS.items() if path.with_name(lock).is_file()), "npm")
             app.put(entry, "build", f"{tool} run build")
+            if not path.with_name("node_modules").is_dir():
+                app.remarks.append(f"build uses this computer's node_modules: run `{tool} install` before you deploy")
         elif "build" in scripts and name != "build":
             entry.leave_out("the script build is the usual one")
         else:

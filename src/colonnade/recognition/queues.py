@@ -9,7 +9,7 @@ from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts, Texts, first_source
 
 CACHE_URL = re.compile(r"\bREDIS_URL\b")
-CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|huey|dramatiq|\b(django.)?rq\b|bullmq")
+CACHE_CLIENT = re.compile(r"(?im)(?<![a-z])(io)?redi[sx]|valkey|django.q|\b(django.)?rq\b|bullmq")
 ROUTES = re.compile(r"(?i)\b(celery_(task_)?|task_)routes\b")
 
 

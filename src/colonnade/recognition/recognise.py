@@ -41,7 +41,7 @@ from colonnade.recognition.services import add_queue
 from colonnade.recognition.settings_files import ask_about_settings_files
 from colonnade.recognition.several_workers import ask_about_state
 from colonnade.recognition.site_values import database_url
-from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules, texts_in
+from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions
 from colonnade.recognition.start_scripts import script_of
@@ -145,7 +145,7 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
             question = f"{error.problem}. Which commands, variables and volumes does it have?"
             app.account.declare("file", name, name).ask(question, Risk.FAILURE)
     add_variables(app, root, app_variables)
-    read_examples(app, root, {text for module in modules for text in texts_in(module.tree)})
+    read_examples(app, root, {text for module in modules for text in module.texts})
     add_needs(app, root)
     add_outside_settings(app, root, modules)
     ask_about_writes(app, root, modules)

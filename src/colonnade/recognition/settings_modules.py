@@ -74,6 +74,6 @@ def settings_chain(folder: Path, name: str) -> tuple[Module, ...]:
 
 
 def _starred(module: Module) -> Iterator[str]:
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         if isinstance(node, ast.ImportFrom) and node.names[0].name == "*":
             yield absolute(module, node)

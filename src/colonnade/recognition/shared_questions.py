@@ -1,7 +1,7 @@
 """Questions that several rules ask. Entries with the same question share a line, and get one answer."""
 
 COMMAND = "the project runs it, and the site does not. Does it belong in processes, jobs, migrate or collect?"
-TASK = "nothing runs it on the site. Does it belong in collect, migrate or jobs, or once in exec?"
+TASK = "nothing runs it on the site. Does it belong in build, collect, migrate or jobs, or once in exec?"
 OF_IMAGE = (
     "the project installs, builds or runs it, and the site does not. Does the app need it? "
     "Then use dockerfile, or set build or migrate"

@@ -20,8 +20,8 @@ BY_NAME = (
     (rf"{CACHE}_?(?:URL|URI|LOCATION)|(?:CELERY|RESULT)_BACKEND|CELERY_BROKER", "${REDIS_URL}"),
     (r"(?<!USE_)(?<!ABLE_)(?<!MOCK_)(?<!FAKE_)(?<!WITH_)(?<!SKIP_)(?<!NO_)REDIS", "${REDIS_URL}"),
     *((rf"(?:REDIS|VALKEY)_?(?:{names})", f"${{VALKEY_{part}}}") for part, names in PARTS.items() if part != "NAME"),
-    (r"ALLOWED_HOSTS?", "${DOMAIN}"),
-    (r"CSRF_TRUSTED_ORIGINS|SITE_URL", "https://${DOMAIN}"),
+    (r"(?<!CORS_)ALLOWED_HOSTS?", "${DOMAIN}"),
+    (r"CSRF_TRUSTED_ORIGINS|CORS_ALLOWED_HOSTS|SITE_URL", "https://${DOMAIN}"),
 )
 """After any prefix."""
 BY_OWN_NAME = (

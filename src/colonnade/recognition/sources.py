@@ -34,8 +34,16 @@ class Module:
     tree: ast.Module
 
     @cached_property
+    def nodes(self) -> tuple[ast.AST, ...]:
+        return tuple(ast.walk(self.tree))
+
+    @cached_property
+    def texts(self) -> tuple[str, ...]:
+        return tuple(n.value for n in self.nodes if isinstance(n, ast.Constant) and isinstance(n.value, str))
+
+    @cached_property
     def calls(self) -> tuple[ast.Call, ...]:
-        return tuple(node for node in ast.walk(self.tree) if isinstance(node, ast.Call))
+        return tuple(node for node in self.nodes if isinstance(node, ast.Call))
 
     @property
     def imports_own_folder(self) -> bool:

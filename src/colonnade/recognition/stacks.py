@@ -10,6 +10,7 @@ from colonnade.recognition.dockerfile import (
     ask_about_unused_start,
     image_values,
     manifest_folder,
+    starts_elsewhere,
     working_folder,
 )
 from colonnade.recognition.documents import read_text
@@ -89,8 +90,8 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_prisma(project, schema)
     if re.search(r'"next"\s*:', project.text("package.json")):
         add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
-    if project.path != manifest_folder(app, root) and app.commands:
-        question = f"commands and folders count from the image's WORKDIR. Is that where the image has {project.path}?"
+    if app.commands and (project.path != manifest_folder(app, root) or starts_elsewhere(app, root)):
+        question = "commands and folders count from the image's last WORKDIR. Is the app there?"
         project.declare("setting", "WORKDIR", ".").ask(question, Risk.FAILURE)
 
 

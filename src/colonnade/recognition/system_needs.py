@@ -17,6 +17,7 @@ NOT_AT_RUN_TIME = re.compile(
     r"-dev$|^(build-|python|py3-|postgres|libpq|libc\d|musl|linux-|netcat|ca-cert|apt-|nginx|supervisor|node|redis)"
     r"|wsgi|gunicorn|apache|virtualenv"
     r"|^(gcc|g\+\+|make|cargo|rust|pkg-?conf(ig)?|curl|wget|git|bash|tini|dumb-init|gosu|su-exec|tzdata|gnupg|npm)$"
+    r"|^(vim|nano|less|procps|sudo)$"
     r"|docker|certbot"
 )
 """Compilers, tools of a container, and what wheels or the servers have."""

@@ -15,7 +15,6 @@ from colonnade.recognition.sources import (
     read_file,
     read_module,
     text_of,
-    texts_in,
 )
 from colonnade.spec.sqlite_files import sqlite_url
 
@@ -34,7 +33,7 @@ def unshared_uploads(root: Path) -> str | None:
     """The same for an app's folder, of which few files are read."""
     paths = [path for path in python_files(root) if any(name.encode() in read_file(path) for name in NAMES)]
     modules = [module for path in paths if (module := read_module(root, path))]
-    is_elsewhere = any(text.startswith("storages.") for module in modules for text in texts_in(module.tree))
+    is_elsewhere = any(text.startswith("storages.") for module in modules for text in module.texts)
     return None if is_elsewhere else uploads_folder(modules)
 
 
@@ -47,7 +46,7 @@ def sqlite_url_in_uploads(root: Path, folder: str) -> str | None:
 def _settings(module: Module) -> Iterator[ast.expr]:
     """What the settings are given: `NAME = …`, `app.config["NAME"] = …`, `update(NAME=…)`."""
     yield from (value for name, value in module.values.items() if name in NAMES)
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         if isinstance(node, ast.Assign):
             for target in node.targets:
                 if isinstance(target, ast.Subscript) and text_of(target.slice) in NAMES:

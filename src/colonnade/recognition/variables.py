@@ -71,7 +71,7 @@ def platform_switches(module: Module) -> list[str]:
 
 def dialects(module: Module) -> Iterator[str]:
     """URLs that name a driver for SQLAlchemy; its asynchronous engines take no other ones."""
-    yield from texts_in(module.tree)
+    yield from module.texts
     if any(name_of(call.func).endswith("create_async_engine") for call in module.calls):
         yield "postgresql+asyncpg://"
 
@@ -79,7 +79,7 @@ def dialects(module: Module) -> Iterator[str]:
 def _switches(module: Module) -> dict[ast.AST, str]:
     """Nodes below `if env.bool("NAME", False):`, also where a name holds that value."""
     switches = dict[ast.AST, str]()
-    for node in (node for node in ast.walk(module.tree) if isinstance(node, ast.If)):
+    for node in (node for node in module.nodes if isinstance(node, ast.If)):
         test = module.values.get(name_of(node.test), node.test)
         switch = next(_of_call(test), None) if isinstance(test, ast.Call) else None
         if isinstance(test, ast.Call) and switch and not switch.required:
@@ -92,7 +92,7 @@ def _switches(module: Module) -> dict[ast.AST, str]:
 def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
     optional = frozenset(_looked_for(module))
     defaults, needed = _defaults(module), frozenset(_needed(module))
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         if isinstance(node, ast.Subscript):
             # A WSGI request's `environ` is another one.
             if name_of(node.value) == "os.environ" and isinstance(node.ctx, ast.Load) and text_of(node.slice):
@@ -110,18 +110,18 @@ def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
 
 def _defaults(module: Module) -> dict[ast.AST, ast.expr]:
     """`os.getenv("NAME") or "default"`."""
-    choices = (node for node in ast.walk(module.tree) if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
+    choices = (node for node in module.nodes if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
     return {value: choice.values[-1] for choice in choices for value in choice.values[:-1]}
 
 
 def _needed(module: Module) -> Iterator[ast.AST]:
     """Expressions that fail for None, as in `os.getenv("NAME").split()`, unless a condition guards them."""
     tested = set[str]()
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         match node:
             case ast.If(test) | ast.IfExp(test) | ast.BoolOp(ast.And(), [test, *_]):
                 tested.update(texts_in(test))
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         match node:
             case ast.Attribute(ast.Call() as call) | ast.Call(ast.Name("int" | "float"), [ast.Call() as call]):
                 if not tested.intersection(texts_in(call)):
@@ -135,7 +135,7 @@ def literal(node: ast.expr | None) -> str | None:
 
 def _looked_for(module: Module) -> Iterator[str | None]:
     """`if "NAME" in os.environ`."""
-    for node in ast.walk(module.tree):
+    for node in module.nodes:
         if isinstance(node, ast.Compare) and name_of(node.comparators[0]) == "os.environ":
             yield text_of(node.left)
 

@@ -12,7 +12,7 @@ from colonnade.recognition.sources import Module, name_of, text_of, texts_in
 
 SCHEDULES = ("beat_schedule", "CELERY_BEAT_SCHEDULE", "CELERYBEAT_SCHEDULE")
 BY_MANAGE = {
-    "django_rq": "rqworker default",
+    "django_rq": "rqworker",
     "django_dramatiq": "rundramatiq",
     "django_q": "qcluster",
     "huey": "run_huey",
@@ -24,12 +24,21 @@ BY_MANAGE = {
 def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[str] = ()) -> None:
     """`installed` are Django's INSTALLED_APPS."""
     names = {name.partition(".")[0] for name in installed}
+    if app.framework == "Django":
+        names |= _imports(modules) & {"django_rq"}
     _celery(app, modules, "django_celery_beat" in names)
-    for name, command in BY_MANAGE.items():
+    for name, command in (BY_MANAGE | {"django_rq": f"rqworker {_queues(modules)}"}).items():
         if name in names:
             app.processes["queue" if "queue" not in app.processes else name] = f"python manage.py {command}"
     if not names & set(BY_MANAGE):
         _without_django(app, modules)
+
+
+def _queues(modules: Iterable[Module]) -> str:
+    """Those of django-rq. Its worker takes only the ones that are named."""
+    tables = (module.values.get("RQ_QUEUES") for module in modules)
+    names = (text_of(key) for table in tables if isinstance(table, ast.Dict) for key in table.keys)
+    return " ".join(dict.fromkeys(filter(None, names))) or "default"
 
 
 def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
@@ -81,12 +90,12 @@ def _configures_celery(module: Module) -> bool:
 def _has_schedule(module: Module) -> bool:
     if any(name_of(call.func).endswith(".add_periodic_task") for call in module.calls):
         return True
-    assigned = (node for node in ast.walk(module.tree) if isinstance(node, ast.Name | ast.Attribute))
+    assigned = (node for node in module.nodes if isinstance(node, ast.Name | ast.Attribute))
     return any(name_of(node).rpartition(".")[2] in SCHEDULES for node in assigned if isinstance(node.ctx, ast.Store))
 
 
 def _without_django(app: FoundApp, modules: tuple[Module, ...]) -> None:
-    actors = [m.name for m in modules if any(_decorated(node, "actor") for node in ast.walk(m.tree))]
+    actors = [m.name for m in modules if any(_decorated(node, "actor") for node in m.nodes)]
     if actors:
         app.processes["queue"] = f"dramatiq {' '.join(actors)}"
     elif "rq" in _imports(modules):
@@ -106,7 +115,7 @@ def _decorated(node: ast.AST, name: str) -> bool:
 
 def _imports(modules: Iterable[Module]) -> frozenset[str]:
     """Top packages that the project imports."""
-    nodes = [node for module in modules for node in ast.walk(module.tree)]
+    nodes = [node for module in modules for node in module.nodes]
     plain = {alias.name.partition(".")[0] for node in nodes if isinstance(node, ast.Import) for alias in node.names}
     named = {
         str(node.module).partition(".")[0] for node in nodes if isinstance(node, ast.ImportFrom) and not node.level
