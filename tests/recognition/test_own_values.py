@@ -108,6 +108,18 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
         {"Dockerfile": "FROM ruby\nCMD serve", "ui/package.json": '{"scripts": {"build": "vite"}}'},
         {"Dockerfile": "FROM ruby\nRUN yarn build\nCMD serve", "ui/package.json": '{"scripts": {"build": "vite"}}'},
     ),
+    (
+        "settings",
+        "failure",
+        django() | {"Dockerfile": "FROM python\nENV DJANGO_SETTINGS_MODULE=live.settings"},
+        django() | {"Dockerfile": "FROM python\nENV DJANGO_SETTINGS_MODULE=wiki.settings"},
+    ),
+    (
+        "of bot",
+        "failure",
+        compose({"ports": ["3000"]}, bot={"build": ".", "command": "node bot.js", "ports": ["81"]}),
+        compose({"ports": ["3000"]}, bot={"build": ".", "command": "node bot.js"}),
+    ),
     ("python-magic", "failure", flask("python-magic==1"), flask("python-magic-bin==1")),
     (
         "Python 3.9",
@@ -332,3 +344,26 @@ def test_a_build_needs_its_packages(tmp_path: Path, files: Files, is_said: bool)
 def test_the_stage_of_the_dockerfile_in_the_root_is_kept(tmp_path: Path) -> None:
     files = compose({"build": {"dockerfile": "./Dockerfile", "target": "app"}, "volumes": [".:/app"]})
     assert initialised(tmp_path, files | {"Dockerfile": "FROM node AS app"}).app["target"] == "app"
+
+
+@pytest.mark.parametrize(
+    ("read", "gets_it"),
+    [
+        ("'CHAT_CHANNEL_URL'", False),
+        ("'IMAGE_DB_URL', 'https://images.example'", False),
+        ("'CHANNEL_URL'", True),
+        ("'TASKS_CELERY_BROKER_URL'", True),
+    ],
+)
+def test_a_link_gets_no_url_with_the_sites_password(tmp_path: Path, read: str, gets_it: bool) -> None:
+    assert ("_URL}" in str(initialised(tmp_path, flask("", f"{FLASK}os.getenv({read})")).app)) == gets_it
+
+
+def test_an_app_without_a_static_folder_serves_its_own(tmp_path: Path) -> None:
+    files = {"app.py": "app = Flask('a', static_folder=None)", "static/a.css": ""}
+    assert "static" not in initialised(tmp_path, files).app
+
+
+def test_a_variable_is_not_its_own_switch(tmp_path: Path) -> None:
+    source = f"{FLASK}if os.getenv('RELAY'):\n  relay = os.environ['RELAY']"
+    assert "only if" not in initialised(tmp_path, flask("", source)).text

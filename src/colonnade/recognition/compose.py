@@ -200,6 +200,11 @@ def _add_worker(
     runs_once = is_awaited or service.get("restart") in ("no", "false")
     if add_process(app, name, command, source, "once" if runs_once else "always").state == "left out":
         return
+    if service.get("ports"):
+        question = (
+            "it has a port, and processes get no requests. Does it serve visitors? Then give it a table in [apps]"
+        )
+        app.account.declare("port", f"of {name}", source).ask(question, Risk.FAILURE)
     if own_entrypoint and app.image and app.image.get("entrypoint") != "":
         question = 'its command starts through the entry point of the app. Is that right? If not, set entrypoint = ""'
         app.account.declare("setting", f"{name}.entrypoint", source).ask(question)

@@ -82,12 +82,12 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
 def installed(root: Path, app: FoundApp) -> tuple[str, ...]:
     """INSTALLED_APPS, as far as they are texts."""
     folder = root / app.path
-    names = [m.values for m in settings_chain(folder, _project_settings(app))]
+    names = [m.values for m in settings_chain(folder, project_settings(app))]
     lists = ("INSTALLED_APPS", "DJANGO_APPS", "THIRD_PARTY_APPS", "LOCAL_APPS")
     return installed_apps(values[name] for values in names for name in lists if name in values)
 
 
-def _project_settings(app: FoundApp) -> str:
+def project_settings(app: FoundApp) -> str:
     text = app.files[PurePosixPath(app.path) / SITE_SETTINGS]
     named = re.search(r"^from (\S+) import \*", text, re.MULTILINE)
     return named[1] if named else ""

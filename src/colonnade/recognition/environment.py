@@ -164,6 +164,8 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     name, value = variable.name, variable.value or ""
     if name in SET or name in ("PORT", "HOME", "PATH"):
         entry.leave_out("the site sets it")
+    elif variable.switch == name:
+        entry.leave_out(NOT_SET)
     elif variable.switch and variable.required:
         entry.ask(f"it is read only if {variable.switch} is on. If you turn that on, add it to env or secrets")
     elif not variable.required and not (variable.is_example and value == app.uploads):

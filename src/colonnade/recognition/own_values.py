@@ -7,6 +7,7 @@ from pathlib import Path
 
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
+from colonnade.recognition.django import project_settings
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.health import HEALTH
 from colonnade.recognition.project_texts import ProjectTexts, first_source
@@ -25,6 +26,7 @@ START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 HOST = re.compile(r"([\w-]+):\d|(?:-h|--host)[ =]([\w-]+)")
 CADDY_SITE = re.compile(r"\{\$SERVER_NAME\b")
+STATED_SETTINGS = re.compile(r"""\bDJANGO_SETTINGS_MODULE["']?[=: ]+["']?([a-z_][\w.]*)""")
 PLACE = re.compile(r"^/\w|\w://|\w@\w|^[\w-]+(\.[\w-]+)*\.[a-z]{2,}(:\d+)?$")
 """A path, a URL, a mail address or a host."""
 UNHEALTHY = re.compile(r"(?i)\b503\b|service_?unavailable|\bselect 1\b|\b(prisma|db|repo)\.\w")
@@ -50,6 +52,7 @@ def ask_about_own_values(app: FoundApp, root: Path, texts: ProjectTexts) -> None
         else:
             app.conventions.add(key)
     _ask_about_entry_point(app, root, texts)
+    _ask_about_settings(app, texts)
     _ask_about_values(app, root)
     _ask_about_health(app, texts)
     if "SERVER_NAME" in app.env and (source := first_source(CADDY_SITE, texts.deployment)):
@@ -84,6 +87,15 @@ def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> No
         name, source = next(iter(modules.items()))
         question = f'the project serves the module {name}, and the spec has "{app.keys[key]}". Which is right?'
         app.account.declare("setting", key, source).ask(question, Risk.FAILURE)
+
+
+def _ask_about_settings(app: FoundApp, texts: ProjectTexts) -> None:
+    """manage.py names the developer's, and a deployment may name others."""
+    stated = {name: source for source, text in texts.deployment.items() for name in STATED_SETTINGS.findall(text)}
+    if app.framework == "Django" and stated and (own := project_settings(app)) not in stated:
+        name, source = next(iter(stated.items()))
+        question = f"the project deploys with {name}, and colonnade_settings.py imports {own}. Which is right?"
+        app.account.declare("setting", "settings", source).ask(question, Risk.FAILURE)
 
 
 def _ask_about_values(app: FoundApp, root: Path) -> None:

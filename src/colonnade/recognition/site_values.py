@@ -67,11 +67,20 @@ def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | No
         return OFF.get(value, value if value.lower() in ("false", "0", "no", "off") else "disable")
     for pattern, reference in BY_NAME:
         if re.fullmatch(rf"(?:\w+_)?(?:{pattern})", name):
-            return _shaped(reference, value)
+            return (
+                None if reference.endswith("_URL}") and _is_link(name, value, prefixes) else _shaped(reference, value)
+            )
     for pattern, reference in BY_OWN_NAME:
         if (match := re.fullmatch(rf"(\w+_)??(?:{pattern})", name)) and (match[1] or "") in prefixes:
             return None if _is_foreign_url(value or "") else _shaped(reference, value)
     return None
+
+
+def _is_link(name: str, value: str | None, prefixes: Collection[str]) -> bool:
+    """Pages may show a variable such as TELEGRAM_CHANNEL_URL, and the site's URLs have passwords."""
+    vague = re.fullmatch(r"(\w+?_)??(CACHE|BROKER|RESULT|CHANNEL)_?UR[LI]", name)
+    is_foreign = vague and (vague[1] or "") not in prefixes and not re.search(r"CELERY|DRAMATIQ|REDIS|VALKEY", name)
+    return bool(is_foreign or re.match(r"https?://", value or ""))
 
 
 def _shaped(reference: str, stated: str | None) -> str | None:

@@ -176,7 +176,10 @@ def _path(root: Path, module: Module) -> str:
 
 def _static(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module]) -> None:
     """Where the framework itself would serve them at /static."""
-    folder = entry.home.path.parent / (text_of(argument(entry.call, 9, "static_folder")) or "static")
+    stated = argument(entry.call, 9, "static_folder")
+    if isinstance(stated, ast.Constant) and stated.value is None:
+        return
+    folder = entry.home.path.parent / (text_of(stated) or "static")
     if entry.kind not in ("APIFlask", "Flask"):
         mounts = (
             call for module in modules for call in module.calls if name_of(call.func).endswith(("mount", "Mount"))
