@@ -20,7 +20,7 @@ NOT_FOR_OPERATORS = re.compile(
     r"|\blocal(ly)?\b|troubleshoot|\bfaq\b|backup|\bmac(os)?\b|windows|\bwsl|kubernetes|helm|\bk8s\b|agents|claude"
 )
 """These three are searched in a file's path and the headings above a passage."""
-BLOCKS = MarkdownIt().enable("table").disable("inline")
+BLOCKS = MarkdownIt().disable("inline")
 UNDERLINE = re.compile(r"""(?m)^([~^*#"+])\1{3,}[ \t]*$""")
 LINK = re.compile(r"""\[([^][]{1,80})\]\((https?://[^\s)]+)|`([^`<]{1,80})<(https?://[^\s>]+)>|(https?://[^\s)>"`]+)""")
 TO_GUIDE = re.compile(r"(?i)\b(install\w*|deployment|deploying|self.?host\w*|setup|getting.started)\b")
@@ -41,7 +41,7 @@ class Passage:
 
 
 def passages(source: str, text: str) -> Iterator[Passage]:
-    """Paragraphs, cells and blocks of code. reStructuredText is close enough to Markdown once its headings are."""
+    """Paragraphs and blocks of code. reStructuredText is close enough to Markdown once its headings are."""
     tokens = BLOCKS.parse(UNDERLINE.sub("----", text) if source.endswith(".rst") else text)
     headings, title = dict[str, str](), None
     for before, token in pairwise((Token("", "", 0), *tokens)):
