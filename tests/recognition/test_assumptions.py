@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.cli.init import init
+from colonnade.components.nginx.options import NginxOptions
+from colonnade.model.vault import Vault
 from tests.recognition.projects import NODE, compose, django, initialised, write
 
 GUIDE = "# Shop\n\n## Deployment\n\n{}\n"
@@ -92,3 +94,10 @@ def test_the_projects_own_guide_on_the_web_is_named(tmp_path: Path) -> None:
 def test_a_command_of_any_program_is_asked(tmp_path: Path, block: str, asked: list[str]) -> None:
     result = initialised(tmp_path, NODE | {"README.md": GUIDE.format(f"```\n{block}\n```")})
     assert [name for name in result.risks if name[0] == "`"] == asked
+
+
+def test_the_figures_are_those_of_the_site(tmp_path: Path) -> None:
+    text = initialised(tmp_path, compose({"environment": {"SECRET_KEY": "x"}})).text
+    web = NginxOptions()
+    assert f"below {web.max_body.removesuffix('m')} MB and {web.timeout:g} s" in text
+    assert f"of {len(Vault(bytes(32), '', '').password('any'))} characters" in text

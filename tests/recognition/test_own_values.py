@@ -207,8 +207,8 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
     (
         "/srv/shop",
         "data loss",
-        compose({"volumes": ["./shop:/srv/shop"]}),
-        compose({"volumes": ["./shop:/srv/shop"]}) | {"shop/a.rb": ""},
+        compose({"volumes": ["./shop:/srv/shop"]}) | {"shop/uploaded.py": ""},
+        compose({"volumes": ["./shop:/srv/shop"]}) | {"shop/__init__.py": ""},
     ),
 ]
 

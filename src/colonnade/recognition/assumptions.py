@@ -131,7 +131,8 @@ ASSUMPTIONS = (
         "service",
         "it needs only PostgreSQL, Valkey and servers on the ports 80 and 443",
         "open the port in [firewall] egress; the service runs elsewhere",
-        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse|clamav|imap|mqtt|keycloak",
+        r"(elastic|open|meili)search|solr|typesense|rabbitmq|kafka|minio|memcached|mongodb|clickhouse"
+        r"|clamav|imap|mqtt|keycloak",
     ),
     Assumption(
         "process",

@@ -19,7 +19,7 @@ from colonnade.recognition.processes import DEVELOPMENT, SERVER, add_process, ad
 from colonnade.recognition.services import add_service, role_of
 from colonnade.recognition.site_values import by_name, by_url
 from colonnade.recognition.variables import Variable, is_secret
-from colonnade.recognition.volumes import UPLOADS, add_volumes, is_source
+from colonnade.recognition.volumes import add_volumes, is_source
 
 FILES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
 READ = ("build", "image", "command", "entrypoint", "environment", "env_file", "volumes", "profiles", "restart")
@@ -40,7 +40,6 @@ NO_PLACE = {
     "working_dir": "commands start in the image's WORKDIR, or in the folder of a Python app",
 }
 """Keys of a service, and why."""
-CODE = ("py", "rb", "go", "ts", "ex", "rs")
 DEVELOPMENT_STAGE = re.compile(r"dev(elop(ment)?)?|local|test")
 
 
@@ -253,22 +252,13 @@ def _has_image_of(service: Service, web: Service) -> bool:
 
 
 def _with_source(root: Path, service: Service) -> Service:
-    """A mounted folder that has code is the source, whatever its name."""
-
-    def marked(mount: str) -> str:
+    """A mounted package of Python is the source, whatever its name."""
+    volumes = dict(service.get("volumes", {}))
+    for key, mount in volumes.items():
         origin, _, rest = mount.partition(":")
-        is_code = origin.startswith(".") and any(any((root / origin).glob(f"*.{ending}")) for ending in CODE)
-        return (
-            f".:{rest}"
-            if is_code and not UPLOADS.search(origin) and not re.search("conf|setting|plugin", origin)
-            else mount
-        )
-
-    return (
-        {**service, "volumes": {key: marked(mount) for key, mount in service["volumes"].items()}}
-        if service.get("volumes")
-        else service
-    )
+        if origin.startswith(".") and (root / origin / "__init__.py").is_file():
+            volumes[key] = f".:{rest}"
+    return service | {"volumes": volumes} if volumes else service
 
 
 def _mounts(service: Service) -> list[str]:

@@ -15,9 +15,9 @@ DEPLOYMENT = re.compile(r"(?i)deploy|production|host(ing|ed)?\b|\bvps\b|heroku|d
 INSTALLATION = re.compile(
     r"(?i)install|set.?up|setting up|docker|start|config|\brun|usage|requi|first|cron|proxy|admin"
 )
-NOT_FOR_OPERATORS = re.compile(
+OTHER_TOPIC = re.compile(
     r"(?i)contribut|develop|\bdev\b|\btest|change|release|upgrad|updating|migrating|blog|news\b|licen|\badr\b"
-    r"|\blocal(ly)?\b|troubleshoot|\bfaq\b|backup|\bmac(os)?\b|windows|\bwsl|kubernetes|helm|\bk8s\b|agents|claude"
+    r"|\blocal(ly)?\b|troubleshoot|\bfaq\b|backup|\bmac(os)?\b|windows|\bwsl|kubernetes|helm|\bk8s\b"
 )
 """These three are searched in a file's path and the headings above a passage."""
 BLOCKS = MarkdownIt().disable("inline")
@@ -51,10 +51,10 @@ def passages(source: str, text: str) -> Iterator[Passage]:
             own = "" if token is title and (before.tag, source[:6].upper()) == ("h1", "README") else token.content
             headings = {tag: words for tag, words in headings.items() if tag < before.tag} | {before.tag: own}
             continue
-        # A page may be named "Development and deployment", and a section for developers is often above the rest.
+        # The innermost heading decides: "In production" may be below "Development".
         parts = [re.sub(r"[_/]", " ", part) for part in (source, *headings.values())]
-        last = next((p for p in reversed(parts) if DEPLOYMENT.search(p) or NOT_FOR_OPERATORS.search(p)), "")
-        is_of_deployment = bool(DEPLOYMENT.search(last)) and not NOT_FOR_OPERATORS.search(parts[0])
+        last = next((p for p in reversed(parts) if DEPLOYMENT.search(p) or OTHER_TOPIC.search(p)), "")
+        is_of_deployment = bool(DEPLOYMENT.search(last)) and not OTHER_TOPIC.search(parts[0])
         if token.map and token.content and (is_of_deployment or (not last and any(map(INSTALLATION.search, parts)))):
             is_code = token.type in ("fence", "code_block")
             yield Passage("code" if is_code else "prose", token.content, source, token.map[0] + 1, is_of_deployment)

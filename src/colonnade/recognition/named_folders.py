@@ -26,6 +26,7 @@ WRITE = re.compile(
     r"""|\bopen\([^()\n]+, *["'][wa]b?["']"""
 )
 """Calls that write, and those that make a library write uploads or assets."""
+SETTINGS_FILE = re.compile(r"\w\.(toml|ya?ml|json|ini|conf|cfg|py)$")
 MOUNTED_FILE = "the project mounts this file, and the site does not. Does the app need it in the release?"
 OF_VARIABLES = re.compile(r"(^|[/.])env([.-](example|sample|template|dist))?$")
 """A template whose variables are asked one by one."""
@@ -38,17 +39,11 @@ def ask_about_folders(app: FoundApp, texts: ProjectTexts) -> None:
             is_kept = app.uploads and folder.endswith(f"/{app.uploads.lstrip('/')}")
             if not (folder in known or is_kept or OF_SERVICE.match(folder) or _is_of_release(folder)):
                 known.add(folder)
-                question = (
-                    MOUNTED_FILE
-                    if re.search(r"\w\.(toml|ya?ml|json|ini|conf|cfg|py)$", folder)
-                    else shared_questions.FOLDER
-                )
+                question = MOUNTED_FILE if SETTINGS_FILE.search(folder) else shared_questions.FOLDER
                 app.account.declare("volume", folder, source).ask(question, Risk.FAILURE)
     for source, text in texts.served.items():
         if "X-Accel-Redirect" in text and "/-/uploads/" not in text:
-            question = (
-                "nginx sends only files below /-/uploads/ for the app. Can the app name that, or send them itself?"
-            )
+            question = "nginx sends only files below /-/uploads/. Can the app name that, or send its files itself?"
             app.account.declare("setting", "X-Accel-Redirect", source).ask(question, Risk.FAILURE)
     for source in (source for source in texts.templates if source not in known and not OF_VARIABLES.search(source)):
         question = "it is a template, and the site has no copy. Does the app need one in the release, or variables?"

@@ -29,12 +29,8 @@ def ask_about_ports(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> Non
     if manifest := first_source(LDAP, manifests):
         question = "does the app use a directory? Then open its port in [firewall] egress"
         app.account.declare("port", "for LDAP", manifest).ask(question)
-    for source, text in texts.deployment.items():
-        # The image has its own proxy.
-        for port in (
-            LOOPBACK.findall(text)[:1] if app.image and source.rpartition("/")[2] in _dockerfiles(texts) else ()
-        ):
-            app.account.declare("port", port, source).ask(shared_questions.PORT, Risk.FAILURE)
+    if app.image:
+        _ask_about_inner_proxy(app, texts.deployment)
     for name in (name for name in app.env if _is_second_port(app, name)):
         for entry in app.account.used_for(f"env.{name}")[:1]:
             app.account.declare("setting", f"env.{name}", entry.source).ask(shared_questions.PORT, Risk.FAILURE)
@@ -48,5 +44,9 @@ def _is_second_port(app: FoundApp, name: str) -> bool:
     return name.endswith("_PORT") and value.isdigit() and not is_known
 
 
-def _dockerfiles(texts: ProjectTexts) -> str:
-    return "\n".join(text for source, text in texts.deployment.items() if DOCKERFILE.search(source))
+def _ask_about_inner_proxy(app: FoundApp, deployment: Texts) -> None:
+    """The Dockerfile names the configuration of one that runs in the image."""
+    dockerfiles = "\n".join(text for source, text in deployment.items() if DOCKERFILE.search(source))
+    for source, text in deployment.items():
+        if source.rpartition("/")[2] in dockerfiles and (port := LOOPBACK.search(text)):
+            app.account.declare("port", port[1], source).ask(shared_questions.PORT, Risk.FAILURE)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
+from colonnade.recognition.deployment_files import FOR_DEVELOPERS
 from colonnade.recognition.django import project_settings
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.health import HEALTH
@@ -92,6 +93,7 @@ def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> No
 def _ask_about_settings(app: FoundApp, texts: ProjectTexts) -> None:
     """manage.py names the developer's, and a deployment may name others."""
     stated = {name: source for source, text in texts.deployment.items() for name in STATED_SETTINGS.findall(text)}
+    stated = {name: source for name, source in stated.items() if not FOR_DEVELOPERS.search(name)}
     if app.framework == "Django" and stated and (own := project_settings(app)) not in stated:
         name, source = next(iter(stated.items()))
         question = f"the project deploys with {name}, and colonnade_settings.py imports {own}. Which is right?"

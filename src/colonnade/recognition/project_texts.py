@@ -20,7 +20,8 @@ from colonnade.release.build.ignore import is_environment
 Texts = dict[str, str]
 """By the path from the project's folder, the nearest first."""
 GUIDE = re.compile(
-    r"(?i)README(\.\w+)?|(?=.*(install|deploy|config|docker|host|environment|setup|production|start|admin.guide)).*\.(mdx?|rst|adoc)"
+    r"(?i)README(\.\w+)?"
+    r"|(?=.*(install|deploy|config|docker|host|environment|setup|production|start|admin.guide)).*\.(mdx?|rst|adoc)"
 )
 PAGE = re.compile(r"(?i)((.*/)?(docs?|documentation|wiki|guides?)/.*|[^/]*)\.(mdx?|rst)")
 """It is a guide too if a heading says so."""
