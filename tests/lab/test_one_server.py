@@ -212,6 +212,8 @@ def test_a_rehearsal_catches_a_migration_that_fails_only_on_real_rows(site: LabS
 
 
 def test_its_apps_move_to_servers_of_their_own(site: LabSite) -> None:
+    # `lab up` deploys this folder, and the live release is one from CI's clone.
+    site.run("deploy", "-e", "lab")
     spec = tomlkit.parse(site.spec.read_text())
     servers = spec["servers"]
     servers["db"] = servers.pop("all")
