@@ -54,11 +54,9 @@ def _check_zone(name: str) -> None:
     try:
         ZoneInfo(name)
     except (KeyError, OSError, ValueError):
-        # A computer without a database of time zones cannot tell.
-        if zones := available_timezones():
-            hint = nearest(name, zones)
-            hint = hint if hint.endswith("?") else "`timedatectl list-timezones` lists them"
-            raise ScheduleError(f"there is no time zone {name}", hint) from None
+        hint = nearest(name, available_timezones())
+        hint = hint if hint.endswith("?") else "`timedatectl list-timezones` lists them"
+        raise ScheduleError(f"there is no time zone {name}", hint) from None
 
 
 def _weekdays(text: str) -> set[int]:
