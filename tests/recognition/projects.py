@@ -76,3 +76,18 @@ def initialised(folder: Path, files: dict[str, str]) -> Result:
             assert part in table, entry
             table = table[part]
     return Result(spec, path.read_text(), document["account"], document["notes"])
+
+
+def flask(requirements: str, source: str = FLASK) -> dict[str, str]:
+    return {"app.py": source, "requirements.txt": requirements}
+
+
+def image(steps: str, **files: str) -> dict[str, str]:
+    return {"Dockerfile": f"FROM node\nEXPOSE 80\n{steps}\nCMD serve", **files}
+
+
+def assert_only_faulty_is_asked(
+    folder: Path, name: str, risk: str, faulty: dict[str, str], sound: dict[str, str]
+) -> None:
+    assert initialised(folder / "faulty", faulty).risks.get(name) == risk
+    assert name not in initialised(folder / "sound", sound).risks

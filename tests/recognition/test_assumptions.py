@@ -22,7 +22,7 @@ GUIDE = "# Shop\n\n## Deployment\n\n{}\n"
         ("nothing runs in the background", NODE | {"Procfile": "worker: node work.js"}),
         ("nothing runs on a schedule", NODE | {"Procfile": "clock: node clock.js"}),
         ("needs no migration", NODE | {"Procfile": "release: node migrate.js"}),
-        ("need not be told its address", django()),
+        ("needs no setting for its address", django()),
         ("needs no key", compose({"environment": {"JWT_SECRET": "x"}})),
     ],
 )

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.recognition.projects import FLASK, NODE, compose, django, initialised
+from tests.recognition.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 Files = dict[str, str]
 DELETES = f"{FLASK}@app.delete('/notes')\ndef clear(): ...\n"
@@ -74,8 +74,7 @@ CASES: list[tuple[str, str, Files, Files]] = [
 
 @pytest.mark.parametrize(("name", "risk", "faulty", "sound"), CASES, ids=[case[0] for case in CASES])
 def test_it_is_asked_without_evidence(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
-    assert initialised(tmp_path / "faulty", faulty).risks.get(name) == risk
-    assert name not in initialised(tmp_path / "sound", sound).risks
+    assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
 
 
 @pytest.mark.parametrize(

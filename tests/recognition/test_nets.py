@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.recognition.projects import FLASK, NODE, compose, django, initialised
+from tests.recognition.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 RAILS = {"Gemfile": "gem 'rails'\n"}
 PRISMA = {"prisma/schema.prisma": "model A {}", "prisma/migrations/1/migration.sql": ""}
@@ -91,8 +91,7 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
 @pytest.mark.parametrize("name", PAIRS)
 def test_only_the_project_with_the_fault_is_asked(tmp_path: Path, name: str) -> None:
     risk, faulty, sound = PAIRS[name]
-    assert initialised(tmp_path / "faulty", faulty).risks.get(name) == risk
-    assert name not in initialised(tmp_path / "sound", sound).risks
+    assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
 
 
 def test_a_switch_that_lets_everybody_in_is_not_copied(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.recognition.projects import FLASK, NODE, compose, django, initialised
+from tests.recognition.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 Files = dict[str, str]
 FIELD = {"wiki/models.py": "scan = models.FileField(upload_to='scans/%Y')"}
@@ -63,8 +63,7 @@ def cache(backend: str) -> Files:
     ],
 )
 def test_state_of_one_process_is_asked(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
-    assert initialised(tmp_path / "faulty", faulty).risks.get(name) == risk
-    assert name not in initialised(tmp_path / "sound", sound).risks
+    assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
 
 
 def test_sqlite_is_asked_once(tmp_path: Path) -> None:

@@ -96,7 +96,7 @@ ASSUMPTIONS = (
     ),
     Assumption(
         "variable",
-        "the app need not be told its address",
+        "the app needs no setting for its address",
         'give it "https://${DOMAIN}" in env',
         r"(base|public|external|site|root).url",
         lambda app: "${DOMAIN}" not in str(app.env) and not _is_asked(app, shared_questions.ADDRESS),

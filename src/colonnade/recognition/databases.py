@@ -8,7 +8,7 @@ from colonnade.recognition import shared_questions
 from colonnade.recognition.account import Risk
 from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.project_texts import ProjectTexts, Texts, first_source
-from colonnade.recognition.site_values import PLACE
+from colonnade.recognition.site_values import AFTER_SCHEME, PLACE
 from colonnade.recognition.volumes import IN_FILE, ask_about_sqlite
 
 DRIVER = re.compile(
@@ -23,7 +23,7 @@ JDBC = re.compile(r"\bDATABASE_URL\b.*jdbc:")
 JDBC_URL = f"jdbc:postgresql://{PLACE}?user=${{DATABASE_USER}}&password=${{DATABASE_PASSWORD}}"
 SHORT_SCHEME = re.compile(r"""replace\(["']://["'], *["']ql://|"postgres" *=> *(Ok\(|Self::)""")
 """Code that takes `postgres://` alone."""
-SHORT_URL = f"postgres://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}"
+SHORT_URL = f"postgres://{AFTER_SCHEME}"
 REPLICA_URL = re.compile(r"\bDATABASE_REPLICA_URL\b")
 WANTS_TLS = re.compile(r"(?m)^(require|\s)\s*github\.com/lib/pq v|\bPGSSLMODE\b")
 """Go's lib/pq requires it by default. On the site it begins at the proxy on the app's own server."""

@@ -62,10 +62,11 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
         )
         question = f"{doubt}, and {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
         app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
-    if re.search(rf"(?m)^os\.environ\['{SETTINGS}'\] =", ast.unparse(entry.tree)):
+    code = ast.unparse(entry.tree)
+    if re.search(rf"(?m)^os\.environ\['{SETTINGS}'\] =", code):
         question = f"it overwrites the variable, so workers ignore {SITE_SETTINGS}. Can it use os.environ.setdefault?"
         app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
-    if re.search(r"(?m)^from configurations\b", ast.unparse(entry.tree)):
+    if re.search(r"(?m)^from configurations\b", code):
         question = f"its class overwrites what {SITE_SETTINGS} sets, also SECRET_KEY. Can those move into a subclass?"
         app.account.declare("setting", "django-configurations", web.source).ask(question, Risk.EXPOSURE)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")

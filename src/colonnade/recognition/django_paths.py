@@ -20,8 +20,7 @@ def review_static_files(app: FoundApp, settings: Settings, modules: tuple[Module
     _review_static_root(app, settings)
     for module in filter(_has_static_route, modules):
         question = "nginx answers all of /static/, so they are hidden. Can their files go into STATICFILES_DIRS?"
-        source = module.path.relative_to(settings.root).as_posix()
-        app.account.declare("setting", "routes below /static/", source).ask(question, Risk.FAILURE)
+        app.account.declare("setting", "routes below /static/", settings.path_of(module)).ask(question, Risk.FAILURE)
 
 
 def review_written_paths(app: FoundApp, settings: Settings) -> None:

@@ -124,11 +124,12 @@ def _values(stage: Stage) -> dict[str, str]:
 
 def review_start(app: FoundApp, root: Path, source: str) -> None:
     """What the CMD and the ENTRYPOINT of this Dockerfile run each time a worker starts."""
-    instructions = dict(_stage(app, root, source))
+    stage = _stage(app, root, source)
+    instructions = dict(stage)
     command, entry_point = (_words(instructions.get(name, "")) for name in ("CMD", "ENTRYPOINT"))
-    _ask_about_prepared(app, _stage(app, root, source), source)
+    _ask_about_prepared(app, stage, source)
     if instructions and not (command or entry_point or "entrypoint" in app.image):
-        _review_inherited_start(app, root, _stage(app, root, source), source)
+        _review_inherited_start(app, root, stage, source)
     if "command" not in app.keys:
         _review_steps(app, "CMD", f"{command}\n{_script(app, root, command)}", source)
     else:
@@ -136,7 +137,7 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
     if "entrypoint" in app.image:
         _review_steps(app, "entrypoint", _script(app, root, str(app.image["entrypoint"])), source)
         return
-    script = _script(app, root, _origin(_stage(app, root, source), entry_point))
+    script = _script(app, root, _origin(stage, entry_point))
     _review_steps(app, "ENTRYPOINT", script, source)
     # Every command of the spec starts through it.
     takes_commands = RUNS_ARGUMENTS.search(f"{script} {entry_point}") or INIT.fullmatch(entry_point)

@@ -13,7 +13,7 @@ from colonnade.recognition.found_app import FoundApp
 from colonnade.recognition.health import HEALTH
 from colonnade.recognition.project_texts import ProjectTexts, first_source
 from colonnade.recognition.site_values import CACHE, DATABASE, own_prefixes
-from colonnade.recognition.start_scripts import script_of
+from colonnade.recognition.start_scripts import start_script
 from colonnade.recognition.web_app import CALLER
 
 OF_DJANGO = re.compile(r"(python manage\.py|django-admin) (migrate|collectstatic) ")
@@ -23,7 +23,6 @@ SERVED = re.compile(
     r"""(?m)\b(?:gunicorn|uvicorn|daphne|hypercorn|granian)\b.*?[ "']([a-z_][\w.]*):[a-z_]\w*(?=[\s"'(]|$)"""
     r"""|^(?:wsgi-file|module|wsgi_app) *= *["']?([\w./]+)"""
 )
-START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 FILE = re.compile(r"(?<![^\s=])[\w.][\w./-]*\.(?:py|sh|ini|toml|ya?ml)(?!\S)")
 HOST = re.compile(r"([\w-]+):\d|(?:-h|--host)[ =]([\w-]+)")
 CADDY_SITE = re.compile(r"\{\$SERVER_NAME\b")
@@ -76,10 +75,7 @@ def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> No
     key = next((key for key in ("wsgi", "asgi") if key in app.keys), None)
     if key is None:
         return
-    starts = {
-        source: f"{text}\n{script_of(' '.join(START.findall(text)), [(root / source).parent, root])}"
-        for source, text in texts.deployment.items()
-    }
+    starts = {source: f"{text}\n{start_script(root, source, text)}" for source, text in texts.deployment.items()}
     starts |= {source: text for source, text in texts.code.items() if "gunicorn" in source}
     stated = ((source, "".join(match)) for source, text in starts.items() for match in SERVED.findall(text))
     modules = {re.sub(r"\.py$", "", name).replace("/", "."): source for source, name in stated}

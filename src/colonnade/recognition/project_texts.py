@@ -82,7 +82,8 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     paths = [path for path in paths if not MIGRATION.search(path)]
     pages = [p for p in paths if (GUIDE.fullmatch(p) or PAGE.fullmatch(p)) and not NOT_FOR_OPERATORS.search(p)]
     pages = sorted(pages, key=lambda path: not GUIDE.fullmatch(path))[:MOST_GUIDES]
-    parts = [passage for path in pages for passage in passages(path, _text(root / path)[:LONGEST_GUIDE])]
+    prose = {path: _text(root / path) for path in pages}
+    parts = [passage for path in pages for passage in passages(path, prose[path][:LONGEST_GUIDE])]
     of_deployment = {passage.source for passage in parts if passage.is_of_deployment or "services:" in passage.text}
     guides = [path for path in pages if GUIDE.fullmatch(path) or path in of_deployment]
     templates = [path for path in paths if TEMPLATE.fullmatch(path)]
@@ -91,7 +92,7 @@ def read_project(root: Path, deployment_files: list[str]) -> ProjectTexts:
     # The values of these are secret.
     names = {name: "\n".join(re.findall(r"(?m)^(?:export )?\w+=", _text(root / name))) for name in OWN_VARIABLES}
     return ProjectTexts(
-        {path: _for_operators(_text(root / path)) for path in guides} | names,
+        {path: _for_operators(prose[path]) for path in guides} | names,
         {path: _text(root / path) for path in templates[:MOST_GUIDES]},
         {path: _text(root / path) for path in deployment_files[:MOST_GUIDES] if not FOR_DEVELOPERS.search(path)},
         {path: re.sub(r"(?m)^[ \t]*(#(?!\[)|//|\*).*", "", _text(root / path)) for path in code[:MOST]},

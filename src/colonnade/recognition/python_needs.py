@@ -100,12 +100,12 @@ def ask_about_unparsed(app: FoundApp, root: Path, modules: Collection[Module]) -
 
 def ask_about_migrations(app: FoundApp, root: Path) -> None:
     """For scripts of a tool that init does not know, or in a place where it does not look."""
-    folders = (path.parent for path in python_files(root / app.path, SKIPPED - {"migrations"}))
-    scripts = (folder for folder in folders if folder.name in ("migrations", "alembic"))
+    paths = list(python_files(root / app.path, SKIPPED - {"migrations"}))
+    scripts = (path.parent for path in paths if path.parent.name in ("migrations", "alembic"))
     if "migrate" not in app.keys and (folder := next(scripts, None)):
         entry = app.account.declare("build step", "migrations", folder.relative_to(root).as_posix())
         entry.ask(shared_questions.MIGRATIONS, Risk.FAILURE)
-    for path in (path for path in python_files(root / app.path, SKIPPED - {"migrations"}) if "versions" in path.parts):
+    for path in (path for path in paths if "versions" in path.parts):
         if FIRST_REVISION.search(text := read_text(path)) and not re.search(r"(?i)create.(table|all)", text):
             question = "it is the first, and creates no table. What sets up an empty database? Let migrate do that"
             app.account.declare("build step", "migration", path.relative_to(root).as_posix()).ask(

@@ -29,5 +29,5 @@ def ask_about_broker(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> No
         app.account.declare("setting", "queues of Celery", source).ask(question, Risk.FAILURE)
     is_connected = re.search(r"\$\{(REDIS|VALKEY)_", str(app.env)) or first_source(CACHE_URL, texts.code)
     if not is_connected and (source := first_source(CACHE_CLIENT, manifests)):
-        question = "the code does not name REDIS_URL, and localhost has no Valkey. Does the app use it? How is it told?"
+        question = "the code does not name REDIS_URL, and localhost has no Valkey. Does the app use it? How is it set?"
         app.account.declare("database", "connection to Valkey", source).ask(question, Risk.FAILURE)

@@ -26,7 +26,7 @@ from colonnade.recognition.named_folders import ask_about_folders
 from colonnade.recognition.named_ports import ask_about_ports
 from colonnade.recognition.named_steps import ask_about_steps
 from colonnade.recognition.named_variables import ask_about_variables
-from colonnade.recognition.own_values import START, ask_about_own_values
+from colonnade.recognition.own_values import ask_about_own_values
 from colonnade.recognition.project_texts import DOCKERFILE, read_project
 from colonnade.recognition.python_needs import (
     add_needs,
@@ -44,7 +44,7 @@ from colonnade.recognition.site_values import database_url
 from colonnade.recognition.sources import DEVELOPERS, named_from, read_modules
 from colonnade.recognition.spec_text import app_table
 from colonnade.recognition.stacks import add_conventions
-from colonnade.recognition.start_scripts import script_of
+from colonnade.recognition.start_scripts import start_script
 from colonnade.recognition.variables import dialects, variables
 from colonnade.recognition.workers import add_workers, ask_about_commands
 from colonnade.spec import user_text
@@ -79,7 +79,7 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
         texts.deployment[entry.source] = "\n".join(comments)
     for source in (source for source in texts.deployment if DOCKERFILE.search(source) and not app.image):
         # The site starts the app without the image's script, which may set variables.
-        script = script_of(" ".join(START.findall(texts.deployment[source])), [(root / source).parent, root])
+        script = start_script(root, source, texts.deployment[source])
         texts.deployment[source] += "".join(f"\n{line}" for line in re.findall(r"\bexport \w+=", script))
     list_unread(app, files)
     manifests = read_manifests(app, root)

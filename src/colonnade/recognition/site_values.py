@@ -43,6 +43,7 @@ KEYWORDS = re.compile(r"(?i)(?=.*\bhost=[\w-]+(?:[:; ]|$))(?=.*\b(?:dbname=|user
 """With a host that has no dot, which is a service of the project."""
 LIBPQ = ("host", "port", "user", "password", "dbname")
 PLACE = "${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
+AFTER_SCHEME = f"${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}"
 LOCAL = re.compile(r"(?:^|[/@,])(?:localhost|127\.0\.0\.1|host\.docker\.internal)\b")
 
 
@@ -128,7 +129,7 @@ def _by_keywords(value: str) -> str:
 def database_url(texts: Iterable[str]) -> str | None:
     """With the driver that the first of these URLs names, as `postgresql+asyncpg://`; None where none does."""
     dialect = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
-    return f"{dialect}://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}" if dialect else None
+    return f"{dialect}://{AFTER_SCHEME}" if dialect else None
 
 
 def part_of(name: str) -> tuple[str, str]:

@@ -14,6 +14,7 @@ from colonnade.recognition.documents import as_table, as_text, read_document, re
 
 MOST_SCRIPTS = 20
 PACKAGE_SCRIPT = re.compile(r"\b(?:npm|pnpm|yarn|bun)(?: run)? ([\w:-]+)")
+START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
 SHELL = re.compile(
     r"(echo|printf|set|unset|export|local|cd|exit|return|sleep|shift|trap|test|true|false|wait|read|break|continue"
     r"|eval|head|fi|done|esac|case|for|function|source|cat|grep|pg_isready|nc|EOF|\w+\(\))(\s|$)|[^a-z./]|\w+\+?=|\S+\)|\S*$(?<!\w)"
@@ -30,6 +31,11 @@ def script_of(command: str, folders: Sequence[Path]) -> str:
                 texts.append(re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;>\n]*$)", "", script))
             seen.add(name)
     return "\n".join(texts[1:])
+
+
+def start_script(root: Path, source: str, text: str) -> str:
+    """What the Dockerfile or Procfile with this text runs to start the app."""
+    return script_of(" ".join(START.findall(text)), [(root / source).parent, root])
 
 
 def steps_in(script: str) -> list[str]:

@@ -12,7 +12,7 @@ from colonnade.recognition.sources import Module, name_of, text_of, texts_in
 
 SCHEDULES = ("beat_schedule", "CELERY_BEAT_SCHEDULE", "CELERYBEAT_SCHEDULE")
 BY_MANAGE = {
-    "django_rq": "rqworker",
+    "django_rq": "rqworker {queues}",
     "django_dramatiq": "rundramatiq",
     "django_q": "qcluster",
     "huey": "run_huey",
@@ -27,9 +27,10 @@ def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[
     if app.framework == "Django":
         names |= _imports(modules) & {"django_rq"}
     _celery(app, modules, "django_celery_beat" in names)
-    for name, command in (BY_MANAGE | {"django_rq": f"rqworker {_queues(modules)}"}).items():
+    for name, command in BY_MANAGE.items():
         if name in names:
-            app.processes["queue" if "queue" not in app.processes else name] = f"python manage.py {command}"
+            key = "queue" if "queue" not in app.processes else name
+            app.processes[key] = f"python manage.py {command.format(queues=_queues(modules))}"
     if not names & set(BY_MANAGE):
         _without_django(app, modules)
 
