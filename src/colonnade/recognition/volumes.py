@@ -9,7 +9,7 @@ from pathlib import PurePosixPath
 from colonnade.recognition.account import Entry, Risk
 from colonnade.recognition.found_app import FoundApp
 
-OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs|mod")
+OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
 ASSETS = re.compile(r"static(files)?|assets")
 """Of the release too, unless the app saves files there."""
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
