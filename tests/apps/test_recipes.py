@@ -15,6 +15,7 @@ from colonnade.spec import load
 from tests.sites import ROOT, VAULT, design_of
 
 RECIPES = ROOT / "docs/recipes"
+PAGE = RECIPES / "packaged-apps.md"
 NAMES = sorted(path.parent.name for path in RECIPES.glob("*/colonnade.toml"))
 each_recipe = pytest.mark.parametrize("name", NAMES)
 
@@ -26,9 +27,9 @@ def site(name: str) -> Site:
 def test_each_of_them_has_a_lab_test() -> None:
     """Also those without a folder, because `init` writes their spec."""
     tests = "".join(file.read_text() for file in ROOT.glob("tests/lab/test_recipes*.py"))
-    pages = {page.stem for page in RECIPES.glob("*.md")}
-    assert pages > set(NAMES)
-    assert [name for name in pages if f"def test_{name}_" not in tests] == []
+    pages = {page.stem for page in RECIPES.glob("*.md") if page != PAGE}
+    assert pages and NAMES
+    assert [name for name in (*pages, *NAMES) if f"def test_{name}_" not in tests] == []
 
 
 @each_recipe
@@ -60,7 +61,7 @@ def test_its_variables_are_filled_in(name: str) -> None:
 
 @each_recipe
 def test_its_page_leads_to_its_spec(name: str) -> None:
-    page = (RECIPES / f"{name}.md").read_text()
+    page = PAGE.read_text()
     assert f"]({name}/colonnade.toml)" in page
     assert site(name).domain in page
 

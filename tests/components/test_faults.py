@@ -41,7 +41,7 @@ def of(name: str, component: str, fault: str) -> list[Fault]:
 
 @cache
 def documented() -> frozenset[tuple[str, str]]:
-    rows = list(ROW.finditer((ROOT / "docs/drill-faults.md").read_text()))
+    rows = list(ROW.finditer((ROOT / "docs/contributing/drill-faults.md").read_text()))
     return frozenset(
         (component, fault)
         for row in rows

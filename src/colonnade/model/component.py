@@ -1,4 +1,4 @@
-"""The contract of a component: see docs/components.md."""
+"""The contract of a component: see docs/contributing/components.md."""
 
 from __future__ import annotations
 

@@ -15,7 +15,8 @@ class Fault:
     component: str
     name: str
     """kill, freeze, stop, cut, cut-peers, cut-in, cut-out, fill-disk, stall-disk, squeeze-memory, jump-clock, pause.
-    A component's second daemon is named after it: stop-sentinel, freeze-patroni. All are in docs/drill-faults.md."""
+    A component's second daemon is named after it: stop-sentinel, freeze-patroni.
+    All faults are in docs/contributing/drill-faults.md."""
     server: str
     text: str
     """What is done, in words: `SIGKILL to PostgreSQL's first process`."""

@@ -1,1 +1,4 @@
-"""Checkers: one for each workload, a history in, a finding out. Pure; docs/drill-checkers.md says what each proves."""
+"""Checkers: one for each workload, a history in, a finding out. Pure.
+
+docs/contributing/drill-checkers.md says what each proves.
+"""
