@@ -76,9 +76,13 @@ def trust(bucket: dict) -> ssl.SSLContext:
 
 
 def signed(bucket: dict, method: str, host: str, path: str, query: str, body: bytes, now: str) -> dict[str, str]:
-    """Headers with AWS's signature, version 4."""
+    """Return the request's headers with AWS's signature, version 4."""
     content, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{bucket['region']}/s3/aws4_request"
     headers = {"host": host, "x-amz-content-sha256": content, "x-amz-date": now}
+    if body:
+        # A bucket with object lock demands this header, and AWS demands that it is signed. Names are signed sorted.
+        digest = base64.b64encode(hashlib.md5(body, usedforsecurity=False).digest()).decode()
+        headers = {"content-md5": digest, **headers}
     names, lines = ";".join(headers), "".join(f"{name}:{value}\n" for name, value in headers.items())
     request = f"{method}\n{path}\n{query}\n{lines}\n{names}\n{content}"
     text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
@@ -88,7 +92,4 @@ def signed(bucket: dict, method: str, host: str, path: str, query: str, body: by
     signature = hmac.digest(key, text.encode(), "sha256").hex()
     access = f"Credential={bucket['access_key']}/{scope}"
     headers["authorization"] = f"AWS4-HMAC-SHA256 {access},SignedHeaders={names},Signature={signature}"
-    if body:
-        # A bucket with object lock demands it.
-        headers["content-md5"] = base64.b64encode(hashlib.md5(body, usedforsecurity=False).digest()).decode()
     return headers
