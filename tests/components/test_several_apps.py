@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.model.app import App
+from colonnade.errors import UserError
+from colonnade.model.app import App, Job, Process
 from colonnade.model.resources import File
 from tests.sites import design_of, designed, example
 
@@ -83,3 +84,15 @@ def test_no_app_can_stand_in_for_another() -> None:
     assert wanted["8001"] in web - notes
     assert wanted["8101"] in notes - web
     assert not {server.name, server.address} & (web | notes)
+
+
+def test_two_apps_with_jobs_share_the_program_that_runs_jobs() -> None:
+    jobs = (Job("tick", "true", "hourly"),)
+    design = design_of(replace(example("trio"), apps=(replace(WEB, jobs=jobs), replace(API, jobs=jobs))))
+    assert [file.path for _, file in design.servers["a"].all(File)].count("/etc/colonnade/apps/run-job") == 1
+
+
+def test_two_names_that_give_one_unit_are_refused() -> None:
+    apps = (replace(WEB, processes=(Process("mail", "true"),)), replace(API, name="web-mail"))
+    with pytest.raises(UserError, match=r"two parts of the spec need .*colonnade-web-mail@\.service"):
+        design_of(replace(example("trio"), apps=apps))

@@ -12,6 +12,7 @@ from colonnade.components import discover
 from colonnade.design.monitored_units import monitored_units
 from colonnade.design.plan_notes import plan_notes
 from colonnade.design.ports import with_ports
+from colonnade.design.repeated_resources import without_repeats
 from colonnade.design.start_order import phases
 from colonnade.design.tier_alerts import tier_rules
 from colonnade.model.component import Component
@@ -86,7 +87,7 @@ def _servers(layout: Layout, ranked: Iterable[Component]) -> dict[str, ServerDes
     for component in ranked:
         for server in filter(component.on, servers):
             parts[server.name].append((component.name, _sorted(component.resources(layout, server))))
-    return {server.name: ServerDesign(server, tuple(parts[server.name])) for server in servers}
+    return {server.name: ServerDesign(server, without_repeats(server, parts[server.name])) for server in servers}
 
 
 def _sorted(resources: Iterable[Resource]) -> tuple[Resource, ...]:
