@@ -17,6 +17,10 @@ OTHER_ERROR = 99
 """All that is no matter of missing backups: no answer, a wrong key, a wrong passphrase."""
 
 
+class WrongPassphrase(UserError):
+    """The passphrase on the servers does not open the backups."""
+
+
 @dataclass(frozen=True)
 class Backup:
     server: str
@@ -93,5 +97,5 @@ def _unreadable(server: str, message: str) -> UserError:
     if "CryptoError" in message or "FormatError" in message:
         hint = f"set {PASSPHRASE} to the one they were made with: it is on the recovery sheet"
         # The message quotes what it took for text: nothing for a terminal.
-        return UserError(server, "the passphrase does not open the backups", hint)
+        return WrongPassphrase(server, "the passphrase does not open the backups", hint)
     return UserError(server, "the backups cannot be read", "colonnade logs -u 'colonnade-backup*'", detail=message)

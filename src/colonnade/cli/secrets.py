@@ -29,10 +29,18 @@ app = typer.Typer(no_args_is_help=True, help="Manage the encrypted values that t
 
 
 @app.command("set")
-def set_(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+def set_(
+    name: Name,
+    file: FileOption = SPEC,
+    environment: EnvironmentOption = None,
+    replace_passphrase: Annotated[
+        bool,
+        typer.Option("--replace-passphrase", help="Replace BACKUP_PASSPHRASE, which opens the backups."),
+    ] = False,
+) -> None:
     """Set a secret, from a hidden prompt or from stdin: never from the command line, which others can see."""
     loaded = load(file, environment)
-    secrets.set_secret(loaded, name, _value(name))
+    secrets.set_secret(loaded, name, _value(name), replace_passphrase=replace_passphrase)
     typer.echo(f"{name} is set in {_file(loaded)}", err=True)
 
 

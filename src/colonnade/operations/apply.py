@@ -21,6 +21,7 @@ from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.backups.bucket import bucket_error
 from colonnade.backups.new_bucket import require_bucket
+from colonnade.backups.passphrase import require_same_passphrase
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
@@ -58,6 +59,7 @@ async def apply(
             require_same_members(site, state.actual)
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
+            await require_same_passphrase(state.design, state.fleet, plan)
             untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
             await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
             async with lock_site(session, state.fleet, "apply", record="apply", subject=_changed_keys(session, state)):
@@ -99,6 +101,7 @@ async def apply_under_lock(session: Session) -> None:
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back")
         if (plan := state.plan()).changes:
+            await require_same_passphrase(state.design, state.fleet, plan)
             await execute(session, state, plan)
 
 

@@ -57,7 +57,7 @@ def test_a_bucket_that_is_silent_costs_no_write(site: LabSite, bucket: Storage) 
 
 
 def with_passphrase(site: LabSite, passphrase: str) -> None:
-    site.run("secrets", "set", "BACKUP_PASSPHRASE", "-e", "lab", stdin=passphrase)
+    site.run("secrets", "set", "BACKUP_PASSPHRASE", "--replace-passphrase", "-e", "lab", stdin=passphrase)
 
 
 def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storage) -> None:

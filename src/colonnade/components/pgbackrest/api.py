@@ -1,7 +1,14 @@
 """What other code may import of this component."""
 
 from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
-from colonnade.components.pgbackrest.configuration import CONFIG, RESTORES, SHEET_KEPT, STATE, bucket_lines
+from colonnade.components.pgbackrest.configuration import (
+    BACKUP_CONFIG,
+    CONFIG,
+    RESTORES,
+    SHEET_KEPT,
+    STATE,
+    bucket_lines,
+)
 from colonnade.components.pgbackrest.options import (
     PASSPHRASE,
     PUSH_WAL,
@@ -14,6 +21,7 @@ from colonnade.components.pgbackrest.options import (
 )
 
 __all__ = [
+    "BACKUP_CONFIG",
     "CONFIG",
     "COPY_SOCKETS",
     "INFO",

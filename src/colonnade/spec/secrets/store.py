@@ -112,24 +112,40 @@ def list_names(loaded: Loaded) -> tuple[str, ...]:
     return tuple(sorted(open_contents(loaded).values))
 
 
-def set_secret(loaded: Loaded, name: str, value: str) -> None:
-    """Sets one secret, anew or for the first time. Raises UserError for a name or value no process could have."""
+def set_secret(loaded: Loaded, name: str, value: str, *, replace_passphrase: bool = False) -> None:
+    """Sets one secret, anew or for the first time.
+
+    Raises UserError for a name or value that no process could have, and for another passphrase of the backups.
+    """
     if not re.fullmatch(VARIABLE, name):
         raise UserError(
             "", f"{name!r} cannot be a secret's name", f"a name has {RULES[VARIABLE]}", exit_code=Exit.USAGE
         )
     if not value or "\0" in value:
         raise UserError("", f"{name}: the value is empty or has a zero byte", "give some text", exit_code=Exit.USAGE)
+    if not replace_passphrase:
+        _require_same_passphrase(loaded, {name: value})
     change(loaded, lambda old: _newer(_with_value(old, name, value)))
 
 
 def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
     """Returns the names whose values are new. Without any the file stays as it is, and so do colleagues' copies."""
+    _require_same_passphrase(loaded, values)
     present = open_contents(loaded).values
     changed = {name: value for name, value in values.items() if present.get(name) != value}
     if changed:
         change(loaded, lambda old: _newer(old.model_copy(update={"values": {**old.values, **changed}})))
     return set(changed)
+
+
+def _require_same_passphrase(loaded: Loaded, values: Mapping[str, str]) -> None:
+    """Raises UserError if the values would replace the passphrase with which the backups are encrypted."""
+    if PASSPHRASE in values and open_contents(loaded).values.get(PASSPHRASE) not in (None, values[PASSPHRASE]):
+        environment = f" -e {loaded.environment}" if loaded.environment else ""
+        problem = f"{PASSPHRASE} has another value, and the backups are encrypted with it; no secret was changed"
+        command = f"colonnade secrets set{environment} {PASSPHRASE} --replace-passphrase"
+        hint = f"keep the passphrase; to enter the passphrase of a recovery sheet, or for a new bucket: {command}"
+        raise UserError(loaded.secrets_path.name, problem, hint)
 
 
 def _newer(contents: Contents) -> Contents:
@@ -144,7 +160,7 @@ def _with_value(contents: Contents, name: str, value: str) -> Contents:
 def unset_secret(loaded: Loaded, name: str) -> None:
     """Forgets one secret. Raises UserError when it is not set, or when backups could not be read without it."""
     if name == PASSPHRASE:
-        raise UserError(loaded.secrets_path.name, f"{name} opens the backups", "keep it as long as there are any")
+        raise UserError(loaded.secrets_path.name, f"{name} cannot be removed: the backups are encrypted with it")
     names = list_names(loaded)
     if name not in names:
         raise UserError(loaded.secrets_path.name, f"the secret {name} is not set", nearest(name, names))
