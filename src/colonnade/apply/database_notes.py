@@ -40,7 +40,7 @@ async def database_notes(layout: Layout, fleet: Fleet, actual: Mapping[str, Actu
 
 
 def differences(app: App, locale: str | None, created: Iterable[str]) -> Iterator[str]:
-    table = f"[apps.{app.name}.database]"
+    table = f"[apps.{app.spec_name}.database]"
     if app.database.locale and app.database.locale.lower() != (locale or "").lower():
         yield (
             f"the database of {app.name} sorts text by {locale or 'code point'} and keeps that order: locale = "

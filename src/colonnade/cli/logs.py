@@ -12,6 +12,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.app_option import selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_time
@@ -63,7 +64,8 @@ def logs(
 
         asyncio.run(print_request(session, request, begin, output, write))
         return
-    tail = _tail(session, Selection(role, app, unit, tuple(on or ())), begin, lines, follow)
+    stored_name = selected_app(session.site, app).name if app else None
+    tail = _tail(session, Selection(role, stored_name, unit, tuple(on or ())), begin, lines, follow)
     _until_interrupted(session, tail, write)
 
 

@@ -53,7 +53,7 @@ def scale(
 def _parse_targets(loaded: Loaded, words: list[str], remove: list[str]) -> list[Target]:
     if not (words or remove):
         raise UserError("", "nothing to scale", "colonnade scale app=3", exit_code=Exit.USAGE)
-    apps = [app.name for app in loaded.site.apps]
+    apps = [app.spec_name for app in loaded.site.apps]
     return [parse_target(word, apps, loaded.listed) for word in words]
 
 

@@ -58,7 +58,7 @@ def memory_rows(layout: Layout, server: Server) -> Iterator[Row]:
 def _apps(layout: Layout) -> Iterator[Row]:
     for app in layout.site.apps:
         fitting = fitting_workers(layout, app)
-        reason = f"`colonnade scale {app.name}.workers=auto` gives {fitting.value}: {fitting.reason}"
+        reason = f"`colonnade scale {app.spec_name}.workers=auto` gives {fitting.value}: {fitting.reason}"
         yield Row(f"workers of {app.name}", str(app.workers), reason)
     pools = 2 * len(layout.with_role(Role.APP))
     for name, share in budgets(layout).items():

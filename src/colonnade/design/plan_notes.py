@@ -32,9 +32,9 @@ def connection_notes(layout: Layout) -> tuple[Note, ...]:
 
     def note(app: App) -> Note:
         budget = budgets(layout)[app.name]
-        text = f"{app.name} may have {budget.limit} of {total} connections to the database"
+        text = f"{app.spec_name} may have {budget.limit} of {total} connections to the database"
         pooled = "" if app.database.pool == "session" else f", up to {budget.pool * pools} of them in pools"
-        return Note("info", f"{text}{pooled}; connections in [apps.{app.name}.database] changes that")
+        return Note("info", f"{text}{pooled}; connections in [apps.{app.spec_name}.database] changes that")
 
     return tuple(map(note, layout.site.apps))
 
@@ -50,9 +50,9 @@ def worker_notes(layout: Layout, values: Values) -> Iterator[Note]:
     """Where the default leaves most of the app servers unused."""
     for app in layout.site.apps:
         fitting = fitting_workers(layout, app).value
-        if f"apps.{app.name}.workers" not in values and fitting >= 2 * app.workers:
-            text = f"{app.name} has {app.workers} workers on each app server, and there is room for {fitting}"
-            yield Note("info", f"{text}: colonnade scale {app.name}.workers=auto")
+        if f"apps.{app.spec_name}.workers" not in values and fitting >= 2 * app.workers:
+            text = f"{app.spec_name} has {app.workers} workers on each app server, and there is room for {fitting}"
+            yield Note("info", f"{text}: colonnade scale {app.spec_name}.workers=auto")
 
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:

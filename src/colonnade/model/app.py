@@ -137,6 +137,7 @@ class App:
     """One web application. Exactly one of `asgi`, `wsgi`, `command` is set; with an `image` at most `command`."""
 
     name: str
+    """The name of all that servers have of the app: database, cache, units, metrics. It is `stored_as` of the spec."""
     path: Path
     asgi: str | None = None
     wsgi: str | None = None
@@ -198,6 +199,18 @@ class App:
     drill: Pages = field(default_factory=Pages)
     position: int = 0
     """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""
+    renamed_to: str | None = None
+    """The name of its table in the spec, where that is not `name`. It must never reach a server."""
+
+    @property
+    def spec_name(self) -> str:
+        """The NAME of its `[apps.NAME]`."""
+        return self.renamed_to or self.name
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names that mean this app on a command line. Alerts and older scripts have the stored name."""
+        return (self.renamed_to, self.name) if self.renamed_to else (self.name,)
 
     @property
     def cache_port(self) -> int:

@@ -53,7 +53,7 @@ def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Ta
     if unmeasured := [server.name for server in layout.with_role(Role.APP) if server.name not in layout.facts]:
         problem = "the size is not known on this computer; nothing was changed"
         raise UserError(", ".join(unmeasured), problem, "colonnade plan", exit_code=Exit.USAGE)
-    apps = {app.name: app for app in layout.site.apps}
+    apps = {app.spec_name: app for app in layout.site.apps}
 
     def counted(target: Target) -> Target:
         if not target.app or target.count:

@@ -14,7 +14,7 @@ def selected_app(site: Site, name: str | None) -> App:
     """The named one, or the only one."""
     apps = selected_apps(site, name)
     if len(apps) > 1:
-        names = " or ".join(app.name for app in apps)
+        names = " or ".join(app.spec_name for app in apps)
         raise UserError("--app", "the site has several apps", f"--app {names}", exit_code=Exit.USAGE)
     return apps[0]
 
@@ -23,11 +23,12 @@ def selected_apps(site: Site, name: str | None) -> tuple[App, ...]:
     """The named one, or all; at least one."""
     if not site.apps:
         raise UserError(site.name, "there is no app", "add [apps.NAME] with a path and asgi or wsgi")
-    apps = {app.name: app for app in site.apps}
+    apps = {known: app for app in site.apps for known in app.names}
     if name is None:
         return site.apps
     if name not in apps:
-        raise UserError(name, "there is no such app", nearest(name, apps), exit_code=Exit.USAGE)
+        hint = nearest(name, (app.spec_name for app in site.apps))
+        raise UserError(name, "there is no such app", hint, exit_code=Exit.USAGE)
     return (apps[name],)
 
 

@@ -28,12 +28,12 @@ async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: boo
 
 def app_with_uploads(site: Site, name: str | None) -> App:
     """The one that is named, or the only one."""
-    apps = [app for app in apps_with_uploads(site) if name in (None, app.name)]
+    apps = [app for app in apps_with_uploads(site) if name in (None, *app.names)]
     if not apps:
         hint = 'add uploads = "media" to the spec, and apply'
         raise UserError(name or site.name, "has no folder for uploaded files", hint, exit_code=Exit.USAGE)
     if len(apps) > 1:
-        hint = f"--app {' or --app '.join(app.name for app in apps)}"
+        hint = f"--app {' or --app '.join(app.spec_name for app in apps)}"
         raise UserError(site.name, "several apps have uploaded files", hint, exit_code=Exit.USAGE)
     return apps[0]
 

@@ -9,13 +9,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from colonnade.components import discover
 from colonnade.components.app.api import REFERENCES, unknown
 from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.private_apps import private_host, private_url, url_variable
-from colonnade.spec.checks import app_hosts, images, uploads
+from colonnade.spec.checks import app_hosts, app_names, images, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
 from colonnade.spec.paths import is_folder, resolve
@@ -33,16 +32,11 @@ LARGEST_PAGE = 14_000
 
 def problems(apps: Mapping[str, AppTable], folder: Path, domain: str) -> Iterator[Problem]:
     """Everything wrong with the applications of a spec in `folder`."""
-    reserved = {name for component in discover().values() for name in component.reserved_names}
-    urls = tuple(url_variable(name) for name, app in apps.items() if app.private)
+    private = {name: app for name, app in apps.items() if app.private}
+    urls = tuple(url_variable(known) for name, app in private.items() for known in (name, app.stored_as) if known)
+    yield from app_names.problems(apps)
     for name, app in apps.items():
         keys = ("apps", name)
-        if name in reserved or name.startswith("pg_"):
-            hint = "choose another name: a database is named after it"
-            yield Problem(keys, "the database or the cache uses this name itself", hint, at_key=True)
-        if name.removesuffix("_replica") in apps.keys() - {name}:
-            text = f"{name.removesuffix('_replica')} reads its replicas under this name"
-            yield Problem(keys, text, "choose another name: both would have the same database", at_key=True)
         yield from images.problems(app, keys, folder)
         yield from _start(app, keys)
         yield from _folders(app, keys, folder)
@@ -150,7 +144,7 @@ def _is_json(text: str) -> bool:
 def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -> tuple[App, ...]:
     """The applications in the order of the file. `timeout` is for those that have none of their own."""
     built = [_app(name, app, folder, i, timeout) for i, (name, app) in enumerate(apps.items())]
-    urls = tuple((url_variable(app.name), private_url(app)) for app in built if app.private)
+    urls = tuple((url_variable(name), private_url(app)) for app in built if app.private for name in app.names)
     return tuple(
         replace(app, hosts=(private_host(app.name, site),) if app.private else app.hosts, private_urls=urls)
         for app in built
@@ -158,11 +152,12 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -
 
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
-    converted = {"path", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
+    converted = {"path", "stored_as", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
     tables = {"processes", "jobs", "database", "cache", "uploads", "drill"}
     plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     return App(
-        name=name,
+        name=app.stored_as or name,
+        renamed_to=None if app.stored_as in (None, name) else name,
         path=resolve(app.path, folder),
         image=_image(app) if images.in_image(app) else None,
         hosts=app.host,

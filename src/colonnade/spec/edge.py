@@ -75,7 +75,8 @@ def _closed_metrics(spec: SpecTable) -> Iterator[AccessRule]:
     """Nobody passes: monitors ask the workers themselves. No rule of the spec has a dot in its name."""
     for name, app in spec.apps.items():
         if app.metrics and not app.private:
-            yield AccessRule(f"metrics.{name}", Scope(app.host or (spec.domain,), (_decoded(app.metrics),)), (), (), ())
+            scope = Scope(app.host or (spec.domain,), (_decoded(app.metrics),))
+            yield AccessRule(f"metrics.{app.stored_as or name}", scope, (), (), ())
 
 
 def redirects(spec: SpecTable) -> dict[str, Redirect]:

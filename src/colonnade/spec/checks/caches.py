@@ -16,13 +16,13 @@ def problems(site: Site) -> Iterator[Problem]:
     for app in site.apps:
         if app.cache.queue and app.cache.policy not in (None, "noeviction"):
             text = f"{app.cache.policy} drops keys, and queue = true promises that none is dropped"
-            yield Problem(("apps", app.name, "cache", "policy"), text, "remove one of the two")
+            yield Problem(("apps", app.spec_name, "cache", "policy"), text, "remove one of the two")
         if app.cache.notifications and not (
             set("KE") & set(app.cache.notifications) and app.cache.notifications.strip("KE")
         ):
             text = "expected K or E, and a class of events: otherwise Valkey sends nothing"
             yield Problem(
-                ("apps", app.name, "cache", "notifications"), text, '"Ex" for keys that expire, "KEA" for all'
+                ("apps", app.spec_name, "cache", "notifications"), text, '"Ex" for keys that expire, "KEA" for all'
             )
 
 
@@ -33,7 +33,9 @@ def _ports(site: Site) -> Iterator[Problem]:
         first = ports.setdefault(app.cache_port, app.name)
         if first != app.name:
             text = f"its cache would have the port of {first}'s, {app.cache_port}"
-            yield Problem(("apps", app.name), text, "choose another name: the port is derived from it", at_key=True)
+            yield Problem(
+                ("apps", app.spec_name), text, "choose another name: the port is derived from it", at_key=True
+            )
 
 
 def _memory(site: Site) -> Iterator[Problem]:

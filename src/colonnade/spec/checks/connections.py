@@ -12,7 +12,7 @@ from colonnade.spec.checks.problems import Problem
 def problems(site: Site) -> Iterator[Problem]:
     least, needed, total = least_limit(site), needed_connections(site), stated_connections(site)
     for app in site.apps:
-        keys = ("apps", app.name, "database", "connections")
+        keys = ("apps", app.spec_name, "database", "connections")
         if app.database.connections and app.database.connections < least:
             yield Problem(keys, f"expected at least {least} for this many app servers", "raise it, or remove it")
         elif app.database.connections and total and needed > total:

@@ -37,21 +37,23 @@ def problems(site: Site) -> Iterator[Problem]:
     for app in site.apps:
         if app.database.locale and not LOCALE.fullmatch(app.database.locale):
             text = f'expected a language, then perhaps a region and options in order, got "{app.database.locale}"'
-            yield Problem(("apps", app.name, "database", "locale"), text, '"en-US", "de-u-co-phonebk" or "und-u-kn"')
+            yield Problem(
+                ("apps", app.spec_name, "database", "locale"), text, '"en-US", "de-u-co-phonebk" or "und-u-kn"'
+            )
 
 
 def _extensions(site: Site) -> Iterator[Problem]:
     with_cron = [app.name for app in site.apps if CRON in app.database.extensions]
     for app in site.apps:
         for index, name in enumerate(app.database.extensions):
-            keys = ("apps", app.name, "database", "extensions", index)
+            keys = ("apps", app.spec_name, "database", "extensions", index)
             if name not in extensions():
                 yield Problem(keys, f'Debian has no extension "{name}" for PostgreSQL {VERSION}', _instead_of(name))
             elif name in UNUSABLE:
                 yield Problem(keys, f"{name} {UNUSABLE[name]}", "remove it")
             elif name == CRON and app.name != with_cron[0]:
                 text = f"{CRON} works in one database, and {with_cron[0]} has it"
-                yield Problem(keys, text, f"run the statements from [apps.{app.name}.jobs]")
+                yield Problem(keys, text, f"run the statements from [apps.{app.spec_name}.jobs]")
 
 
 def _instead_of(name: str) -> str:

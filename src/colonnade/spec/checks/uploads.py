@@ -24,7 +24,7 @@ def notes(apps: Iterable[App]) -> Iterator[Note]:
 
 
 def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
-    urls = dict[str, str]()
+    urls, by_stored_name = dict[str, str](), {app.stored_as or name: name for name, app in apps.items()}
     for name, app in apps.items():
         if app.uploads is None:
             continue
@@ -34,12 +34,13 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
         for variable, value in app.env.items():
             if url := sqlite_url(value, app.uploads.path):
                 yield Problem(("apps", name, "env", variable), f"{url} {SQLITE}", "use ${DATABASE_URL}")
-        for other in apps.keys() & {f"{name}_uploads", f"{name}_uploads_blocks"}:
+        database = f"{app.stored_as or name}_uploads"
+        for other in by_stored_name.keys() & {database, f"{database}_blocks"}:
             text = f"the uploads of {name} have a database of this name"
-            yield Problem(("apps", other), text, "take another", at_key=True)
-        if NAME in apps:
+            yield Problem(("apps", by_stored_name[other]), text, "take another", at_key=True)
+        if NAME in by_stored_name:
             text = f"the app {NAME} has the names that the units of uploaded files need"
-            yield Problem(keys, text, f"give [apps.{NAME}] another name")
+            yield Problem(keys, text, f"give [apps.{by_stored_name[NAME]}] another name")
         url = app.uploads.url
         if url and url in urls:
             yield Problem(keys, f"{urls[url]} has its uploads under {url} too", "choose another url")

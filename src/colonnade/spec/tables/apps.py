@@ -143,6 +143,12 @@ class AppTable(Table):
     """One app. Exactly one of asgi, wsgi and command starts it, or an image does."""
 
     path: Line = Field(examples=["."], description="folder of the app, relative to the spec")
+    stored_as: str | None = Field(
+        default=None,
+        pattern=APP_NAME,
+        examples=["blog"],
+        description="the first name of a renamed app, under which the servers keep its data; its name when not set",
+    )
     asgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.main:app"], description="ASGI app")
     wsgi: str | None = Field(default=None, pattern=CALLABLE, examples=["shop.wsgi:app"], description="WSGI app")
     command: Line | None = Field(
