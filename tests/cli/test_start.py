@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from importlib.metadata import version
 from pathlib import Path
 
 import pytest
@@ -15,12 +14,13 @@ from colonnade.cli import main
 from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import Exit
+from colonnade.version import VERSION
 from tests.cli.interrupt import interrupt
 
 
 def test_it_says_which_version_it_is() -> None:
     result = CliRunner().invoke(build(VERBS), ["--version"])
-    assert (result.exit_code, result.output) == (0, f"colonnade {version('colonnade')}\n")
+    assert (result.exit_code, result.output) == (0, f"colonnade {VERSION}\n")
 
 
 def test_ctrl_c_before_the_verb_is_loaded_is_no_traceback(
