@@ -10,8 +10,8 @@ from tests.docs.command_parser import complaint
 from tests.docs.pages import BLOCK, INLINE_CODE, PAGES, ROOT, name
 
 QUOTED = re.compile(r"`(colonnade [^`]+)`")
-# In a block: at the start of a line, or after a prompt, a pipe, `&&`, `$(` or `try:`.
-IN_BLOCK = re.compile(r"(?:^ *|\$ +|\| |&& |\$\(|try: )(colonnade (?!\S+ ─).+)", re.MULTILINE)
+# In a block: at the start of a line, or after a prompt, a pipe, `&&`, `$(`, `until` or `try:`.
+IN_BLOCK = re.compile(r"(?:^ *|\$ +|\| |&& |\$\(|until |try: )(colonnade (?!\S+ ─).+)", re.MULTILINE)
 # In a message without backticks: a known verb anywhere, or any word where a hint names nothing but a command.
 IN_MESSAGE = re.compile(
     rf"(?<![\w`/.-])colonnade (?:{'|'.join(VERBS)})\b.*|(?:^|(?<=: )|(?<=run ))colonnade [a-z-]+(?: -.*)?$",

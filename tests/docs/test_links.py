@@ -3,7 +3,7 @@
 import re
 from functools import cache
 
-from tests.docs.pages import BLOCK, PAGES, ROOT, name, prose
+from tests.docs.pages import BLOCK, PAGES, ROOT, name, prose, table_rows
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 
@@ -44,6 +44,18 @@ def test_broken_links_are_found(tmp_path):
         "```sh\n# three\n```\n"
     )
     assert broken_links(page) == ["#three", "missing.md"]
+
+
+def test_the_index_lists_every_page():
+    """The site's navigation comes from it. Runbooks and design notes have lists of their own."""
+    index = ROOT / "docs/README.md"
+    listed = {
+        (index.parent / LINK.findall(row[0])[0]).resolve() for row in table_rows(index.read_text()) if "](" in row[0]
+    }
+    pages = {
+        page for page in PAGES if page.is_relative_to(index.parent) and page.parent.name not in ("runbooks", "design")
+    }
+    assert [name(page) for page in pages - listed - {index}] == []
 
 
 def test_every_page_is_linked():

@@ -5,6 +5,8 @@ import textwrap
 import tomllib
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from colonnade.errors import UserError
 from colonnade.spec import load
@@ -21,8 +23,9 @@ servers.lb.lb1 = { address = "10.0.0.11", public = "203.0.113.2" }
 servers.lb.lb2 = { address = "10.0.0.12", public = "203.0.113.3" }
 """
 APP = 'apps.web = { path = ".", asgi = "shop.main:app" }\n'
+KEY = Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()
 SPECS = [
-    pytest.param(textwrap.dedent(block), id=name(page))
+    pytest.param(textwrap.dedent(block).replace("ssh-ed25519 AAAAC3Nza…", KEY), id=name(page))
     for page in PAGES
     for language, block in BLOCK.findall(page.read_text())
     if language == "toml"
@@ -34,6 +37,7 @@ def load_text(text, folder):
     for app in table.get("apps", {}).values():
         (folder / app.get("path", ".")).mkdir(exist_ok=True)
     (folder / "Dockerfile").write_text("FROM scratch\n")
+    (folder / "maintenance.html").write_text("<p>Back soon.</p>\n")
     for certificate in re.findall(r'"(.+\.pem)"', text):
         (folder / certificate).write_text(VAULT.ca_certs)
     if "name" in table and "apps" in table:
@@ -47,6 +51,12 @@ def load_text(text, folder):
 def test_spec_is_valid(text, tmp_path):
     loaded = load_text(text, tmp_path)
     assert [note.text for note in loaded.notes if "new name" in note.text] == []
+
+
+def test_no_spec_escapes_in_a_block_of_another_language():
+    table = re.compile(r"^ *\[[a-z.]+\]$", re.MULTILINE)
+    blocks = [(page, *block) for page in PAGES for block in BLOCK.findall(page.read_text())]
+    assert [name(page) for page, language, text in blocks if language != "toml" and table.search(text)] == []
 
 
 def test_a_wrong_part_is_found(tmp_path):
