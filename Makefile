@@ -1,12 +1,13 @@
 # Each target makes what it needs on a fresh Debian 12 or 13 machine; afterwards the command is .venv/bin/colonnade.
 BIN := .venv/bin
 DEMO := examples/guestbook/colonnade.toml
+DOCS_VENV := build/docs/venv
 SCRIPTS := $(shell grep -l '^#!.venv.bin.python' scripts/*)
 
 # Without compiled files each test process would compile everything again: 10 s each.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help demo demo-down check check-changed test test-area test-long test-all which-area golden pictures lock setup setup-lab setup-test unit types lint format imports
+.PHONY: help demo demo-down check check-changed test test-area test-long test-all which-area golden docs pictures lock setup setup-lab setup-test unit types lint format imports
 
 help: ## show this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -41,12 +42,21 @@ golden: setup ## write the generated docs and the golden files anew; read their 
 	@$(BIN)/python scripts/reference
 	@$(BIN)/python scripts/golden
 
+docs: setup $(DOCS_VENV)/bin/zensical ## the manual as a web site with search, in build/docs/site
+	@scripts/docs $(DOCS_VENV)/bin/zensical
+
+# The generator has a venv of its own, so that nobody else has to install it.
+$(DOCS_VENV)/bin/zensical: docs/site/requirements.lock | setup
+	@$(BIN)/python -m venv --clear $(DOCS_VENV)
+	@$(DOCS_VENV)/bin/pip --disable-pip-version-check -q -q install --require-hashes -r $<
+
 pictures: setup-test ## take docs/pictures from a running `make demo`: terminal, dashboard, a drill's report (root)
 	@scripts/architecture $(DEMO)
 	@scripts/pictures $(DEMO)
 
-lock: setup ## renew the pins in requirements.lock
+lock: setup ## renew the pins in requirements.lock and docs/site/requirements.lock
 	@scripts/lock
+	@scripts/lock docs
 
 setup:
 	@scripts/setup
