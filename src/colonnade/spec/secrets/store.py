@@ -143,7 +143,7 @@ def _require_same_passphrase(loaded: Loaded, values: Mapping[str, str]) -> None:
     if PASSPHRASE in values and open_contents(loaded).values.get(PASSPHRASE) not in (None, values[PASSPHRASE]):
         environment = f" -e {loaded.environment}" if loaded.environment else ""
         problem = f"{PASSPHRASE} has another value, and the backups are encrypted with it; no secret was changed"
-        command = f"colonnade secrets set{environment} {PASSPHRASE} --replace-passphrase"
+        command = f"colonnade secrets set {PASSPHRASE} --replace-passphrase" + environment
         hint = f"keep the passphrase; to enter the passphrase of a recovery sheet, or for a new bucket: {command}"
         raise UserError(loaded.secrets_path.name, problem, hint)
 
