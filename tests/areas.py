@@ -130,6 +130,11 @@ AREAS = {
     ),
     "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "release/build/static_files onhost/collect"),
     "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
+    "restores": Area(
+        _in("restore", "programs"),
+        "components/pgbackrest/programs/choose_ components/pgbackrest/programs/fetch- "
+        "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox restore/server_programs",
+    ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
         _in("lab/scaling", "scaling") + _in("lab", "two_debians"),

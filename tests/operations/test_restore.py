@@ -1,7 +1,8 @@
 """The order of a restore, and what it leaves behind when it fails."""
 
-from datetime import UTC, datetime
-from types import SimpleNamespace
+import asyncio
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -9,12 +10,18 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
 from colonnade.operations import restore, restore_beside, restore_from_bucket
 from colonnade.operations.apply import Applied
+from colonnade.operations.operator import Operator
+from colonnade.operations.session import load_session
+from colonnade.remote.connection import Remote, Result
+from colonnade.restore.recovery_target import Goal, RecoveryTarget
 from colonnade.restore.replace_database import Archived, DatabaseReplacement
 from colonnade.spec import load
 from colonnade.spec.secrets.store import set_secret
 from tests.sites import example
 
-MOMENT, TARGET = datetime(2026, 1, 1, tzinfo=UTC), SimpleNamespace(options=("--type=time",))
+MOMENT = datetime(2026, 1, 1, tzinfo=UTC)
+TARGET = RecoveryTarget(("--type=time",), "last-segment", MOMENT)
+MARKED = replace(TARGET, warnings=("warning: backup F has a corrupt page",))
 TO = ("restore", "--to", "2026-01-01 00:00 UTC")
 PREPARATION = [
     *("site_lock", "recorded_run", "_plan", "unfinished_restore", "primary_by_files", "primary_by_files"),
@@ -33,9 +40,9 @@ def replace_steps(steps, module):
 @pytest.fixture
 def in_place(steps):
     replace_steps(steps, restore)
-    steps.note(restore, "_plan", restore.RestorePlan(MOMENT, TARGET, None, []))
+    steps.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), TARGET, None, []))
     steps.note(restore, "unfinished_restore")
-    steps.note(restore, "require_all_wal")
+    steps.note(restore, "find_target")
     steps.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: f"maintenance {state}")
     steps.note(restore, "record_restore", label=lambda _, past: "finished" if past.is_finished else "begun")
     steps.note(DatabaseReplacement, "archive", Archived(1, "0/1"))
@@ -47,7 +54,7 @@ def test_the_page_is_up_while_the_database_is_replaced(in_place):
     assert " is back at " in in_place.run(*TO, "--yes")
     assert in_place.events == [
         *PREPARATION,
-        *("require_all_wal", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
+        *("find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
         "maintenance off",
         *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
         *END,
@@ -59,6 +66,13 @@ def test_nothing_changes_before_the_confirmation(in_place):
         in_place.run(*TO)
     assert caught.value.exit_code == Exit.NEEDS_CONFIRMATION
     assert in_place.events == [*PREPARATION[:5], *END]
+
+
+def test_a_marked_backup_is_named_before_the_confirmation(in_place):
+    in_place.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), MARKED, None, []))
+    with pytest.raises(UserError):
+        in_place.run(*TO)
+    assert "backup F has a corrupt page" in in_place.capsys.readouterr().err
 
 
 def test_the_site_serves_again_if_the_last_commits_cannot_be_archived(in_place):
@@ -79,10 +93,11 @@ def test_a_partly_restored_database_keeps_its_mark_and_the_page(in_place):
     in_place.note(DatabaseReplacement, "run", UserError("b", "the restore failed"))
     with pytest.raises(UserError, match="the restore failed"):
         in_place.run(*TO, "--yes")
-    assert in_place.events == [*PREPARATION, "require_all_wal", "begun", "run", "end unmounted_uploads", *END]
+    assert in_place.events == [*PREPARATION, "find_target", "begun", "run", "end unmounted_uploads", *END]
 
 
-def test_new_servers_are_applied_restored_and_deployed(steps):
+@pytest.fixture
+def from_nothing(steps):
     bucket = 'bucket = "b-1"\nendpoint = "s3.example.com"\nregion = "eu"\naccess_key = "KEY"\nsecret_key = "SECRET"\n'
     steps.spec.write_text(f"{steps.spec.read_text()}\n[backups]\n{bucket}")
     for name in ("KEY", "SECRET"):
@@ -93,6 +108,13 @@ def test_new_servers_are_applied_restored_and_deployed(steps):
     steps.note(restore_from_bucket, "read_backups", ["one"])
     steps.note(restore_from_bucket.ReleaseStore, "load")
     steps.note(restore_from_bucket, "deploy")
+    steps.note(restore_from_bucket, "find_target", TARGET)
+    steps.note(restore_from_bucket, "back_up")
+    return steps
+
+
+def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
+    steps = from_nothing
     applied, back = steps.run("restore", "--from-nothing", "--yes").splitlines()
     assert "nothing to do" in applied
     assert " is back, after " in back
@@ -100,18 +122,52 @@ def test_new_servers_are_applied_restored_and_deployed(steps):
         "site_lock",
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_backups", "primary_by_files"),
-        *("unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
-        *("end recorded_run", "end site_lock", "load", "deploy"),
+        *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
+        "b: systemctl start --no-block colonnade-backup",
+        *("end recorded_run", "end site_lock", "load", "deploy", "back_up"),
     ]
 
 
-def test_a_copy_is_made_on_a_replica_after_the_primary_has_archived(steps):
+@pytest.mark.parametrize("target", [MARKED, replace(TARGET, archived=datetime.now(UTC) + timedelta(days=1))])
+def test_a_warning_about_the_bucket_needs_a_second_confirmation(from_nothing, target):
+    from_nothing.note(restore_from_bucket, "find_target", target)
+    session = load_session(from_nothing.spec, None, Operator(log=from_nothing.events.append, confirm=print))
+    asyncio.run(restore_from_bucket.restore_from_bucket(session))
+    assert from_nothing.capsys.readouterr().out == "Go on?\n" * 2
+    warning = next(event for event in from_nothing.events if event.startswith("warning: "))
+    assert from_nothing.events.index(warning) < from_nothing.events.index("marked")
+
+
+@pytest.fixture
+def beside(steps):
     steps.connect(restore_beside)
-    for name in ("read_backups", "read_past_restores", "require_within", "require_all_wal"):
+    for name in ("read_backups", "require_within"):
         steps.note(restore_beside, name)
-    steps.note(restore_beside, "target_at", TARGET)
+    steps.note(restore_beside, "read_past_restores", ())
+    steps.note(restore_beside, "find_target", TARGET)
     steps.note(restore_beside, "find_primary", lambda _, fleet: fleet.remotes["a"])
     steps.note(restore_beside, "find_replica", lambda _, fleet: fleet.remotes["c"])
-    assert steps.run(*TO, "--beside") == "last commit in it: done\nread it: colonnade psql --beside\n"
-    commands = [event.replace(restore_beside.ROOT, "") for event in steps.events if ": " in event]
-    assert commands == ["a: /archive", "c: /beside start --type=time"]
+
+    def answer(remote, words, stdin, receive):
+        receive(b"progress: replays WAL\n")
+        receive(b"noon\n")
+        return 0, b""
+
+    steps.note(Remote, "stream", answer, lambda remote, words, *_: f"{remote.server.name}: {words}")
+    return steps
+
+
+def test_a_copy_is_made_on_a_replica_after_the_primary_has_archived(beside):
+    assert beside.run(*TO, "--beside") == "last commit in it: noon\nread it: colonnade psql --beside\n"
+    commands = [event.replace(restore_beside.ROOT, "") for event in beside.events if ": " in event]
+    assert commands[:2] == ["a: /archive", "c: /beside start --type=time 2>&1"]
+
+
+def test_a_copy_that_an_older_program_has_paused_too_early_is_removed(beside):
+    def answer(remote, words):
+        return Result(int(words == restore_beside.HAS_STOPPED), b"", b"")
+
+    beside.note(Remote, "run", answer, lambda remote, words: words)
+    with pytest.raises(UserError, match="paused before the moment"):
+        beside.run(*TO, "--beside")
+    assert beside.events[-1].endswith("/beside stop")

@@ -12,7 +12,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.operations.database_servers import find_replica
 from colonnade.operations.opening import open_operation
-from colonnade.operations.restore_beside import archive_wal
+from colonnade.operations.restore_beside import NO_COPY, archive_wal
 from colonnade.operations.session import Session
 from colonnade.release.build.bundle import Bundle
 from colonnade.release.deploy import Releases
@@ -20,6 +20,7 @@ from colonnade.release.rehearsal import Rehearsed, rehearse_migration
 from colonnade.release.server_steps import AppServers
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.restore.server_programs import run_with_progress
 
 REHEARSAL = f"{ROOT}/rehearsal"
 
@@ -56,12 +57,13 @@ async def rehearse(
 @asynccontextmanager
 async def _copy(session: Session, fleet: Fleet) -> AsyncIterator[Remote]:
     replica = await find_replica(session, fleet)
-    await replica.require(f"test -x {REHEARSAL}", "was set up by an older colonnade", hint="colonnade apply")
+    # Without this program the copy would reach other databases.
+    await replica.require(f"test -x {ROOT}/fetch-wal", "was set up by an older colonnade", hint="colonnade apply")
     await archive_wal(session, fleet)
     session.log(f"restores the database on {replica.server.name}, beside the running one")
     try:
         start = f"{REHEARSAL} start {replica.server.address}"
-        await replica.require(start, "the copy could not be created", hint="colonnade backup list")
+        await run_with_progress(replica, start, session.log, NO_COPY, "colonnade backup list")
         yield replica
     finally:
         await replica.run(f"{REHEARSAL} stop")

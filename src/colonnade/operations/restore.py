@@ -18,15 +18,10 @@ from colonnade.release.server_steps import AppServers
 from colonnade.remote.fleet import Fleet
 from colonnade.restore.moments import describe_length, describe_moment, require_within
 from colonnade.restore.past_restores import read_past_restores, record_restore
-from colonnade.restore.recovery_target import (
-    PastRestore,
-    RecoveryTarget,
-    restore_to_undo,
-    target_at,
-    target_before,
-)
-from colonnade.restore.replace_database import DatabaseReplacement, require_all_wal, restore_commands
+from colonnade.restore.recovery_target import Goal, PastRestore, RecoveryTarget, goal_at, goal_before, restore_to_undo
+from colonnade.restore.replace_database import UNPROTECTED, DatabaseReplacement, restore_commands
 from colonnade.restore.restore_releases import AppRelease, Choice, changed_since, match_release
+from colonnade.restore.server_programs import find_target
 from colonnade.uploads.mounts import unmounted_uploads
 
 
@@ -50,11 +45,15 @@ class RestoreRequest:
 
 @dataclass(frozen=True)
 class RestorePlan:
-    moment: datetime
+    goal: Goal
     target: RecoveryTarget
     unfinished: PastRestore | None
     """The last restore, if it failed."""
     changes: list[tuple[Releases, AppRelease]]
+
+    @property
+    def moment(self) -> datetime:
+        return self.goal.moment
 
 
 @dataclass(frozen=True)
@@ -101,7 +100,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
                     await switch_maintenance(site, fleet, "off", apps)
                     raise
             # After a failure from here on the page stays: a partly restored database must not serve.
-            await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target.options))
+            await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target))
         # The database is whole. If its release fails below, a deploy may be what helps.
         await mark_restore(databases, None)
         if begun and not begun.is_undo:
@@ -121,15 +120,14 @@ async def _plan(session: Session, fleet: Fleet, databases: Fleet, request: Resto
     backups, past = await read_backups(session.site, databases), await read_past_restores(databases)
     if request.moment:
         require_within(request.moment, backups, datetime.now(UTC))
-        moment, target = request.moment, target_at(session.site, backups, past, request.moment)
+        goal = goal_at(past, request.moment)
     else:
-        last = restore_to_undo(session.site, past)
-        moment, target = last.at, target_before(session.site, backups, past, last)
-    await require_all_wal(session.site, databases, target)
+        goal = goal_before(restore_to_undo(session.site, past))
+    target = await find_target(next(iter(databases.remotes.values())), goal)
     servers = (AppServers(session.layout(), fleet, app) for app in session.site.apps)
     all_releases = [Releases(steps, session.visitor_cas, session.log) for steps in servers if steps.apps]
     unfinished = past[-1] if past and not past[-1].is_finished else None
-    return RestorePlan(moment, target, unfinished, await changed_since(all_releases, moment))
+    return RestorePlan(goal, target, unfinished, await changed_since(all_releases, goal.moment))
 
 
 def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
@@ -138,6 +136,8 @@ def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
         f"The database goes back to {describe_moment(plan.moment)}. What was written in the {lost} since then is lost.",
         *(f"  {change.describe(request.release)}" for _, change in plan.changes),
         "Visitors get the maintenance page meanwhile.",
+        *((UNPROTECTED,) if plan.target.is_earlier_database else ()),
+        *plan.target.warnings,
     ]
     return "\n".join(lines)
 
@@ -154,7 +154,7 @@ async def _record_last_commit(
             raise
         replacement.log(f"warning: {error.where}: {error.problem}")
     # What the storage did not take may have been dropped meanwhile.
-    await require_all_wal(replacement.layout.site, replacement.fleet, plan.target)
+    await find_target(replacement.fleet.remotes[replacement.primary], plan.goal)
     if not end:
         return None
     is_undo = request.moment is None

@@ -7,14 +7,18 @@ from datetime import UTC, datetime
 
 from colonnade.backups.listing import read_backups
 from colonnade.components.pgbackrest.api import ROOT
+from colonnade.errors import UserError
 from colonnade.model.site import Role
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.restore.moments import describe_moment, require_within
 from colonnade.restore.past_restores import read_past_restores
-from colonnade.restore.recovery_target import target_at
-from colonnade.restore.replace_database import require_all_wal
+from colonnade.restore.recovery_target import goal_at
+from colonnade.restore.server_programs import find_target, run_with_progress
+
+NO_COPY = "the copy could not be created"
+HAS_STOPPED = f"test -x {ROOT}/fetch-wal || journalctl -I -u colonnade-beside -q --grep 'recovery stopping'"
 
 
 async def restore_beside(session: Session, moment: datetime) -> str:
@@ -23,13 +27,19 @@ async def restore_beside(session: Session, moment: datetime) -> str:
         backups, past = await read_backups(session.site, fleet), await read_past_restores(fleet)
         require_within(moment, backups, datetime.now(UTC))
         await archive_wal(session, fleet)
-        target = target_at(session.site, backups, past, moment)
-        await require_all_wal(session.site, fleet, target)
         replica = await find_replica(session, fleet)
+        target = await find_target(replica, goal_at(past, moment))
+        for warning in target.warnings:
+            session.log(warning)
         session.log(f"restores {describe_moment(moment)} on {replica.server.name}, beside the running database")
         start = f"{ROOT}/beside start {shlex.join(target.options)}"
-        output = await replica.require(start, "the copy could not be created", hint="colonnade backup list")
-    return output.decode().strip()
+        newest = await run_with_progress(replica, start, session.log, NO_COPY, "colonnade backup list")
+        # The program of an older release takes any pause of replay for the target.
+        if (await replica.run(HAS_STOPPED)).status:
+            await replica.run(f"{ROOT}/beside stop")
+            problem = "replay has paused before the moment, so the copy was removed"
+            raise UserError(replica.server.name, problem, "colonnade apply, and run the command again")
+    return newest
 
 
 async def end_beside(session: Session) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from colonnade.apply.unfinished_restore import mark_restore
@@ -14,13 +15,22 @@ from colonnade.errors import UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
 from colonnade.operations.apply import Applied, apply
+from colonnade.operations.backup import back_up
 from colonnade.operations.database_servers import database_fleet, primary_by_files
 from colonnade.operations.deploy import Deployed, deploy
 from colonnade.operations.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
-from colonnade.restore.replace_database import DatabaseReplacement, recover_commands
+from colonnade.restore.moments import describe_moment
+from colonnade.restore.recovery_target import RecoveryTarget
+from colonnade.restore.replace_database import UNPROTECTED, DatabaseReplacement, recover_commands
+from colonnade.restore.server_programs import find_target
 from colonnade.uploads.mounts import unmounted_uploads
+
+COMMAND = "colonnade restore --from-nothing"
+# A site that runs archives a segment at least every five minutes.
+STILL_RUNNING = timedelta(minutes=7)
+MAY_RUN = "warning: the old servers may still run. After this restore the bucket refuses their WAL and their backups"
 
 
 async def restore_from_bucket(
@@ -50,12 +60,38 @@ async def restore_from_bucket(
         if not await read_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
         primary = await primary_by_files(databases) or next(iter(databases.remotes))
-        replacement = DatabaseReplacement(session.layout(), databases, primary, session.log)
+        target = await find_target(databases.remotes[primary], None)
+        _confirm_target(session, target, yes)
+        replacement = DatabaseReplacement(session.layout(), databases, primary, session.log, COMMAND)
         async with unmounted_uploads(session.site, fleet):
-            await mark_restore(databases, "colonnade restore --from-nothing")
-            await replacement.run(recover_commands(databases.remotes, primary))
+            await mark_restore(databases, COMMAND)
+            await replacement.run(recover_commands(databases.remotes, primary, target))
         await mark_restore(databases, None)
+        session.log(UNPROTECTED)
+        # It runs during the deploy, and also if the deploy fails.
+        await databases.remotes[primary].run("systemctl start --no-block colonnade-backup")
     await _deploy_saved(session, primary, on_live)
+    await _await_backup(session)
+
+
+def _confirm_target(session: Session, target: RecoveryTarget, yes: bool) -> None:
+    """Says from when on commits are lost. Asks again if there is more to say than the first question did."""
+    session.log(f"The archive ends at {describe_moment(target.archived)}. Later commits are lost.")
+    is_recent = datetime.now(UTC) - target.archived < STILL_RUNNING
+    warnings = (*target.warnings, *((MAY_RUN,) if is_recent else ()))
+    for warning in warnings:
+        session.log(warning)
+    if warnings and not yes:
+        session.operator.confirm("Go on?")
+
+
+async def _await_backup(session: Session) -> None:
+    session.log("The site serves. Waiting for its first backup.")
+    try:
+        await back_up(session)
+    except UserError as error:
+        # A key that can only read must not fail a recovery.
+        session.log(f"warning: new writes cannot be restored until `colonnade backup now` succeeds: {error}")
 
 
 async def _deploy_saved(session: Session, server: str, on_live: Callable[[Deployed], None]) -> None:

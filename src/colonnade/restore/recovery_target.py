@@ -1,16 +1,14 @@
-"""Which backup and which timeline lead to a moment. Pure.
+"""Which state of the database a restore is to reach. Pure.
 
 After each restore PostgreSQL writes a new timeline. What was written before it on the old one stays in the archive.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
-from colonnade.backups.listing import Backup
-from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Site
 
@@ -34,39 +32,62 @@ class PastRestore:
 
 
 @dataclass(frozen=True, slots=True)
-class RecoveryTarget:
-    repository: int
-    """pgBackRest's number, from 1."""
-    backup: Backup
-    next_wal: str
-    """First segment of the next backup; empty when there is none yet."""
-    timeline: str
-    kind: str
-    """pgBackRest's --type: time or lsn."""
-    value: str
+class Goal:
+    """An earlier state of the database."""
+
+    moment: datetime
+    ended: int | None = None
+    """The timeline of that moment, if a later restore has ended it."""
+    position: str | None = None
+    """In the WAL, where the state is more exact than the moment."""
+
+    @property
+    def request(self) -> tuple[str, ...]:
+        """Options for `choose-backup`."""
+        ended = (f"--ended={self.ended}",) if self.ended else ()
+        return (f"--moment={self.moment.timestamp()}", *ended, *(("--undo",) if self.position else ()))
 
     @property
     def options(self) -> tuple[str, ...]:
-        """For `pgbackrest restore`."""
-        return (
-            f"--repo={self.repository}",
-            f"--set={self.backup.label}",
-            f"--target-timeline={self.timeline}",
-            f"--type={self.kind}",
-            f"--target={self.value}",
-        )
+        """Options for `pgbackrest restore`."""
+        if self.position:
+            return ("--type=lsn", f"--target={self.position}")
+        return ("--type=time", f"--target={self.moment.astimezone(UTC):%Y-%m-%d %H:%M:%S.%f+00}")
 
 
-def target_at(
-    site: Site, backups: Sequence[Backup], restores: Iterable[PastRestore], moment: datetime
-) -> RecoveryTarget:
-    """The database as it was at this moment, also where a later restore has gone back behind it."""
+@dataclass(frozen=True, slots=True)
+class RecoveryTarget:
+    """A backup, and the way from there to a goal or to the end of the archive."""
+
+    options: tuple[str, ...]
+    """For `pgbackrest restore`."""
+    last_segment: str
+    archived: datetime
+    """When the last segment on that way was archived."""
+    is_earlier_database: bool = False
+    """The backup is from before a `restore --from-nothing`."""
+    warnings: tuple[str, ...] = ()
+
+
+def parse_target(output: str, goal: Goal | None) -> RecoveryTarget:
+    """Reads the answer of `choose-backup`."""
+    choice, *warnings = output.splitlines()
+    repository, label, timeline, last_segment, archived, database = choice.split()
+    backup = (f"--repo={repository}", f"--set={label}", f"--target-timeline={timeline}")
+    options = (*backup, *(goal.options if goal else ("--type=default",)))
+    at = datetime.fromtimestamp(int(archived), UTC)
+    return RecoveryTarget(options, last_segment, at, database == "earlier", tuple(warnings))
+
+
+def goal_at(restores: Iterable[PastRestore], moment: datetime) -> Goal:
+    """Returns the database as it was at this moment, also where a later restore has gone back behind it."""
     past = sorted(restores, key=lambda restore: restore.at)
-    ended = next((restore.timeline for restore in past if restore.at > moment), None)
-    backup = _newest_before(moment, backups, [restore for restore in past if restore.at <= moment])
-    timeline = "latest" if ended is None else str(ended)
-    text, next_wal = f"{moment:%Y-%m-%d %H:%M:%S.%f+00}", _next_wal(backup, moment, backups)
-    return RecoveryTarget(_repository(site, backup), backup, next_wal, timeline, "time", text)
+    return Goal(moment, next((restore.timeline for restore in past if restore.at > moment), None))
+
+
+def goal_before(restore: PastRestore) -> Goal:
+    """Returns the last commit before this restore."""
+    return Goal(restore.at, restore.timeline, restore.position)
 
 
 def restore_to_undo(site: Site, restores: Iterable[PastRestore]) -> PastRestore:
@@ -84,36 +105,3 @@ def restore_to_undo(site: Site, restores: Iterable[PastRestore]) -> PastRestore:
 
 def _is_next_attempt(first: PastRestore, second: PastRestore) -> bool:
     return not first.is_finished and first.is_undo == second.is_undo and second.at - first.at < AGAIN
-
-
-def target_before(
-    site: Site, backups: Sequence[Backup], restores: Iterable[PastRestore], last: PastRestore
-) -> RecoveryTarget:
-    """The last commit before this restore."""
-    backup = _newest_before(last.at, backups, [restore for restore in restores if restore.at < last.at])
-    next_wal = _next_wal(backup, last.at, backups)
-    return RecoveryTarget(_repository(site, backup), backup, next_wal, str(last.timeline), "lsn", last.position)
-
-
-def _newest_before(moment: datetime, backups: Sequence[Backup], restores: Iterable[PastRestore]) -> Backup:
-    """Not one of what an earlier restore has left behind."""
-    fitting = [
-        backup
-        for backup in backups
-        if backup.end <= moment and not any(restore.to < backup.end <= restore.at for restore in restores)
-    ]
-    if not fitting:
-        raise UserError("", f"no backup leads to {moment:%Y-%m-%d %H:%M:%S} UTC", "colonnade backup list")
-    return max(fitting, key=lambda backup: backup.end)
-
-
-def _next_wal(backup: Backup, moment: datetime, backups: Sequence[Backup]) -> str:
-    later = [other for other in backups if other.server == backup.server and other.end > moment]
-    return min(later, key=lambda other: other.end).first_wal if later else ""
-
-
-def _repository(site: Site, backup: Backup) -> int:
-    """The number under which every database server knows it."""
-    if site.option(BackupOptions).bucket:
-        return 1
-    return 1 + [server.name for server in backup_servers(site)].index(backup.server)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -9,17 +10,19 @@ from functools import partial
 
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
 from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
-from colonnade.components.pgbackrest.api import ROOT, backup_servers
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA
+from colonnade.components.pgbackrest.api import ROOT
+from colonnade.components.shared.postgres.paths import DATA
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
+from colonnade.model.probe import Reading
 from colonnade.model.progress import Log, server_lines
-from colonnade.model.site import Site, apps_with_uploads
+from colonnade.model.site import apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait, progress_of
+from colonnade.remote.waiting import REPORT_EVERY, Wait, progress_of
 from colonnade.restore.recovery_target import RecoveryTarget
+from colonnade.restore.server_programs import PROGRESS, WARNING, log_report
 from colonnade.uploads.mounts import skip_numbers
 
 UNIT = "colonnade-restore"
@@ -29,7 +32,10 @@ READY = 300.0
 FOLLOW = 60.0
 GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
 STOP = f"systemctl stop {GUARDS} '{UNIT}.*' patroni"
+JOURNAL = f"journalctl -I -u {UNIT} -o cat --no-pager"
 EMPTY = f"find {DATA} -mindepth 1 -delete"
+UNPROTECTED = "What the site writes afterwards can be restored only once the next backup has ended."
+"""After a restore that gives the database a new identifier."""
 
 
 @dataclass(frozen=True)
@@ -40,16 +46,24 @@ class Archived:
     position: str
 
 
-def restore_commands(members: Iterable[str], primary: str, options: Iterable[str]) -> dict[str, str]:
+def restore_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
     """Every member replays to the same position, so that the replicas need no copy of the primary's data."""
-    words = shlex.join(options)
+    words = shlex.join(target.options)
+    if target.is_earlier_database:
+        # With its former identifier the database would let the lost servers into the bucket again.
+        return _with_new_identity(members, primary, f"{words} --target-action=promote")
     action = {name: "promote" if name == primary else "shutdown" for name in members}
     return {name: f"{ROOT}/restore {words} --target-action={action[name]}" for name in members}
 
 
-def recover_commands(members: Iterable[str], primary: str) -> dict[str, str]:
-    """To the last commit in the archive, wherever that is; the replicas copy the primary's data afterwards."""
-    return {name: f"{ROOT}/restore --type=default" if name == primary else EMPTY for name in members}
+def recover_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
+    """Returns the commands that restore the last commit in the archive, and shut the lost servers out of it."""
+    return _with_new_identity(members, primary, shlex.join(("--reach", target.last_segment, *target.options)))
+
+
+def _with_new_identity(members: Iterable[str], primary: str, words: str) -> dict[str, str]:
+    """The replicas copy the primary's data afterwards."""
+    return {name: f"{ROOT}/restore --new-identity {words}" if name == primary else EMPTY for name in members}
 
 
 @dataclass(frozen=True)
@@ -60,6 +74,8 @@ class DatabaseReplacement:
     primary: str
     """The server that is to be it."""
     log: Log
+    way_back: str = "colonnade restore --undo"
+    """What to try when a server's restore fails."""
 
     @property
     def replicas(self) -> tuple[str, ...]:
@@ -103,21 +119,27 @@ class DatabaseReplacement:
     async def _follow(self) -> None:
         """If a failover began shortly after the moment, PostgreSQL gives the new timeline a wrong beginning.
 
-        Replicas then follow the old one to its end. They get a copy of the primary's data.
+        Replicas then follow the old one to its end. They get a copy of the primary's data. So does a replica that
+        streams and does not replay, because the WAL demands a higher limit than it has.
         """
-        if astray := await self._start(self.replicas, FOLLOW):
+        primary = await run_probes(self.layout, self.fleet, (self.primary,))
+        if astray := await self._start(self.replicas, FOLLOW, _position(primary[self.primary])):
             self.log(f"{' and '.join(astray)}: copies the data of {self.primary}")
             await self._run(f"{STOP}; {EMPTY}", astray)
             await self.start(astray)
 
-    async def _start(self, names: tuple[str, ...], within: float) -> tuple[str, ...]:
-        """Those that neither lead nor stream after so many seconds without progress. UserError if one does not say."""
+    async def _start(self, names: tuple[str, ...], within: float, position: int = 0) -> tuple[str, ...]:
+        """Returns the servers that do not lead or stream, with WAL up to the position, after so many seconds without
+        progress. Raises UserError if a server does not say."""
         await self._run(start_command(self.layout), names)
         wait = Wait(within, 0.5, server_lines(self.log))
         while True:
             readings = await run_probes(self.layout, self.fleet, names)
-            waiting = tuple(name for name in names if role_of(readings[name]) not in ("primary", "streaming"))
-            if not waiting or not await wait.pause(progress_of(readings)):
+            running = [name for name in names if role_of(readings[name]) in ("primary", "streaming")]
+            lags = {name: position - _position(readings[name]) for name in running}
+            behind = {name: f"replays WAL: {lag:,} bytes left" for name, lag in lags.items() if lag > 0}
+            waiting = tuple(name for name in names if name not in running or name in behind)
+            if not waiting or not await wait.pause(progress_of(readings) | behind):
                 break
         if silent := [name for name in waiting if is_unknown(readings[name])]:
             raise UserError(
@@ -130,27 +152,24 @@ class DatabaseReplacement:
 
         async def replace(remote: Remote) -> None:
             run = f"systemd-run --quiet --wait --collect --unit={UNIT} {commands[remote.server.name]}"
-            if (await remote.run(run)).status:
-                detail = (await remote.run(f"journalctl -I -u {UNIT} -o cat -n 12 --no-pager")).text
-                raise UserError(remote.server.name, "the restore failed", "colonnade restore --undo", detail=detail)
+            restoring = asyncio.ensure_future(remote.run(run))
+            while not (await asyncio.wait([restoring], timeout=REPORT_EVERY))[0]:
+                await self._log_last(remote, PROGRESS)
+            if restoring.result().status:
+                detail = (await remote.run(f"{JOURNAL} -n 12")).text
+                raise UserError(remote.server.name, "the restore failed", self.way_back, detail=detail)
+            await self._log_last(remote, WARNING)
             self.log(f"{remote.server.name} is restored")
 
         await self.fleet.run_or_raise(replace, commands)
+
+    async def _log_last(self, remote: Remote, kind: str) -> None:
+        log_report(remote, (await remote.run(f"{JOURNAL} -n 1 --grep '^{kind}'")).text.strip(), self.log)
 
     async def _run(self, command: str, names: tuple[str, ...]) -> dict[str, bytes]:
         return await self.fleet.require(command, f"failed: {command}", names)
 
 
-async def require_all_wal(site: Site, fleet: Fleet, target: RecoveryTarget) -> None:
-    """Raises UserError when the moment cannot be reached: the storage was away, and WAL was dropped."""
-
-    async def has_all(remote: Remote) -> bool:
-        gap_command = f"{AS_POSTGRES} {ROOT}/watch gap {target.backup.last_wal} {target.next_wal}"
-        return (await remote.run(gap_command)).status == 0
-
-    # A restore takes each segment from whichever server has it.
-    answers, _ = await fleet.run_on(has_all, fleet.reached(backup_servers(site)))
-    if not any(answers.values()):
-        problem = "WAL is missing between the last backup and this moment"
-        hint = "colonnade backup list; for a moment from now on: colonnade backup now"
-        raise UserError("--to", problem, hint)
+def _position(readings: tuple[Reading, ...]) -> int:
+    """Returns how far a primary has written WAL, or a replica has replayed it."""
+    return max((reading.facts.wal or 0 for reading in readings), default=0)

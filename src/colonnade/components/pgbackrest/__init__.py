@@ -22,6 +22,7 @@ from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.postgres.disk import reserve
 from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloading
+from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
 from colonnade.components.shared.programs import json_settings, program, shell_programs
@@ -74,6 +75,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from shell_programs(
         "pgbackrest",
         ROOT,
+        "replay",
+        "fetch-wal",
         *PROGRAMS,
         *(("verify-uploads",) if apps_with_uploads(layout.site) else ()),
         STANZA=STANZA,
@@ -87,12 +90,18 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         REHEARSAL_PORT=REHEARSAL_PORT,
         # Not the backup's own: this server may lack the library of an extension that was removed since.
         PRELOAD=str(with_preloading(layout.site, layout.site.option(PatroniOptions).settings)[PRELOAD]),
+        # Nor its size: the backup may be that of a larger server.
+        SHARED_BUFFERS=f"{memory_parameters(layout, server)['shared_buffers'].value}MB",
+        SPOOL=SPOOL,
+        # Seconds for which replay may make no progress.
+        PATIENCE=600,
         METRICS=VERIFICATION,
         SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
         CHOICE=f"{SPOOL}/repositories",
         # Segments: a quarter of what may wait.
         BACKLOG=reserve(layout) // 4 >> 24,
     )
+    yield File(f"{ROOT}/choose-backup", program("pgbackrest", "choose_backup.py"), mode=0o755)
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
     certificates = [layout.certificate(name, server) for name in ("postgres", "patroni")]

@@ -50,7 +50,7 @@ def archive_configuration(layout: Layout, server: Server, only: Server | None = 
         if only in (None, keeper)
         for line in _repository(layout, server, keeper, f"repo{number}")
     ]
-    options += [*COMMON, *_tls_server(layout, server), *_archiving(layout, server)]
+    options += [*COMMON, *_tls_server(layout, server), *_archiving(layout, server), *_restoring(layout, server)]
     return _text(options, _member(layout, server, server, 1))
 
 
@@ -61,6 +61,14 @@ def _archiving(layout: Layout, server: Server) -> Lines:
     # One process at the default level falls behind a bulk load.
     yield f"process-max={min(8, max(2, layout.size(server).cpus // 2))}"
     yield "compress-level=1"
+
+
+def _restoring(layout: Layout, server: Server) -> Lines:
+    cores = layout.size(server).cpus
+    # Decrypting, decompressing and checksums take a core for each file. Beyond 16 the disk is the limit.
+    yield from ("", "[global:restore]", f"process-max={min(16, cores)}")
+    # PostgreSQL replays with one process, so a few keep ahead of it.
+    yield from ("", "[global:archive-get]", f"process-max={min(4, cores)}")
 
 
 def backup_configuration(layout: Layout, server: Server) -> str:

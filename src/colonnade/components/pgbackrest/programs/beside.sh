@@ -6,13 +6,16 @@ set -eu
 . "${0%/*}/sandbox"
 name_copy beside
 
+[ "$1" != start ] || lock_copy
 systemctl stop "$UNIT-end.timer" 2>/dev/null || true
 remove_copy
 [ "$1" = start ] || exit 0
 shift
+# Nobody must read a copy that has not reached its moment.
+trap remove_copy EXIT
 restore_copy "$@" --target-action=pause
-start_copy
-await_copy "SELECT pg_get_wal_replay_pause_state()" paused
+replay_copy is_paused
 # Nobody needs it for longer, and it takes room.
 systemd-run --quiet --unit="$UNIT-end" --on-active=1d "$0" stop
 ask "SELECT pg_last_xact_replay_timestamp()"
+trap - EXIT

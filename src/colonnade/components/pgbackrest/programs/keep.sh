@@ -12,7 +12,8 @@ ls)
     # After the loss of all servers, the release that was live then stays until its database is back.
     id=$(setpriv --reuid=postgres --regid=postgres --init-groups psql -h "$SOCKETS" -d postgres \
         -Atqc "SELECT system_identifier FROM pg_control_system()")
-    if ! ask --stanza="$STANZA" --output=json info | grep -q "\"system-id\":$id"; then
+    # The last database is the current one. The others are those of lost servers, which may have returned.
+    if ! ask --stanza="$STANZA" --output=json info | grep -o '"system-id":[0-9]*' | tail -n 1 | grep -q ":$id$"; then
         echo "the bucket has no backups of this database" >&2
         exit 1
     fi

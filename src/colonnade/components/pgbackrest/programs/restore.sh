@@ -1,44 +1,87 @@
 #!/bin/sh
 # managed by colonnade: change colonnade.toml and apply, not this file
-# restore OPTIONS: replaces the data of this server by an earlier state, while Patroni is stopped; the options are pgBackRest's.
+# restore [--new-identity] [--reach SEGMENT] OPTIONS: replaces the data of this server by an earlier state, while Patroni is
+# stopped; the options are pgBackRest's.
 # --target-action=promote makes data for the next primary, --target-action=shutdown the same for a replica.
+# --reach fails unless replay gets to that segment. --new-identity shuts all other servers out of the repository.
 set -eu
-. "${0%/*}/settings"
-as_postgres() { setpriv --reuid=postgres --regid=postgres --init-groups "$@"; }
-control() { as_postgres "$BIN/pg_controldata" "$DATA" | sed -n "s/^$1: *//p"; }
+. "${0%/*}/replay"
+# shellcheck disable=SC2034
+FOLDER=$DATA
+identity=old segment='' expected="shut down"
+[ "$1" != --new-identity ] || { identity=new && shift; }
+[ "$1" != --reach ] || { segment=$2 && shift 2; }
+case $* in *--target-action=shutdown*) expected="shut down in recovery" ;; esac
 
-! systemctl --quiet is-active patroni || { echo "Patroni runs" >&2; exit 1; }
+# The state alone says nothing before recovery has ended: it is that of the backup.
+is_promoted() { [ ! -e "$DATA/recovery.signal" ] && [ "$(control "Database cluster state")" = "in production" ]; }
+
+# Runs PostgreSQL until it is promoted, or has shut down at the target. Fails if it ends otherwise.
+# It runs alone: nobody can connect, and no replica has to confirm a commit. What it would archive is left to the primary:
+# with a lost server that takes minutes.
+# A promotion writes the limits into the WAL, and a replica that allows less stops there. So they are Patroni's lowest.
+run_postgres() {
+    setpriv --reuid=postgres --regid=postgres --init-groups "$BIN/postgres" -D "$DATA" -c listen_addresses= \
+        -c unix_socket_directories="$DATA" -c hba_file="$HBA" -c hot_standby=off -c ssl=off -c archive_command= \
+        -c restore_command="${0%/*}/fetch-wal get $DATA $SPOOL %f %p" -c update_process_title=on \
+        -c synchronous_standby_names= -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off \
+        -c max_logical_replication_workers=0 -c shared_buffers="$SHARED_BUFFERS" -c huge_pages=try \
+        -c max_connections=25 -c superuser_reserved_connections=0 -c reserved_connections=0 -c max_worker_processes=2 \
+        -c max_wal_senders=3 -c max_locks_per_transaction=32 -c max_prepared_transactions="$prepared" &
+    postmaster=$!
+    trap 'kill -QUIT $postmaster' EXIT
+    ! await_replay $postmaster is_promoted || kill -INT $postmaster
+    # The last checkpoint.
+    await_replay $postmaster false || true
+    trap - EXIT
+    wait $postmaster
+}
+
+# Gives the database a new system identifier, as pg_createsubscriber does, and makes it the repository's current database.
+# pgBackRest then refuses WAL and backups from servers with the former identifier, whichever programs they run.
+renew_identity() {
+    if ! echo | as_postgres pgbackrest repo-put --raw write-trial; then
+        echo "warning: the bucket takes no writes, so the old servers are not shut out of it: keep them off"
+        return
+    fi
+    as_postgres pgbackrest repo-rm write-trial
+    python3 -IS -c 'import struct, sys, time; sys.stdout.buffer.write(struct.pack("=Q", int(time.time() * 2**32)))' |
+        dd of="$DATA/global/pg_control" conv=notrunc status=none
+    # Forced, because the file's checksum is wrong now. The database was shut down cleanly.
+    as_postgres "$BIN/pg_resetwal" --force "$DATA" >/dev/null 2>&1 || fail "pg_resetwal has failed"
+    # It leaves wal_level=minimal, with which Patroni could not start the database.
+    run_postgres || fail "PostgreSQL does not start with its new identifier"
+    as_postgres pgbackrest --stanza="$STANZA" --lock-path="$SPOOL/identity" --no-online stanza-upgrade
+}
+
+! systemctl --quiet is-active patroni || fail "Patroni runs"
 # Left by a PostgreSQL that was killed: only Patroni would have started another.
 rm -f "$DATA/postmaster.pid"
-as_postgres pgbackrest --stanza="$STANZA" --delta "$@" restore
+restore_files --delta "$@"
 # Patroni would put the settings of that time in force.
 rm -f "$DATA/patroni.dynamic.json"
-# PostgreSQL alone: nobody can connect, and no replica has to confirm a commit. What it would archive is left to the primary:
-# with a lost server that takes minutes.
-setpriv --reuid=postgres --regid=postgres --init-groups "$BIN/postgres" -D "$DATA" -c listen_addresses= \
-    -c unix_socket_directories="$DATA" -c hba_file="$HBA" -c hot_standby=off -c ssl=off -c archive_command= \
-    -c synchronous_standby_names= -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off &
-# The state alone says nothing before recovery has ended: it is that of the backup.
-until { [ ! -e "$DATA/recovery.signal" ] && [ "$(control "Database cluster state")" = "in production" ]; } || ! kill -0 $! 2>/dev/null; do
-    sleep 0.2
+# Only this limit matters to replay, and only if the WAL has prepared transactions.
+prepared=0
+until run_postgres; do
+    demanded=$(control "max_prepared_xacts setting")
+    [ "$demanded" -gt "$prepared" ] || fail "PostgreSQL has ended before the target"
+    prepared=$demanded
 done
-kill -INT $! 2>/dev/null || true
-wait $! || true
-case $(control "Database cluster state") in
-"shut down")
+[ "$(control "Database cluster state")" = "$expected" ] || fail "PostgreSQL has ended before the target"
+
+if [ "$expected" = "shut down" ]; then
+    [ -z "$segment" ] || require_replayed "$segment"
     # Replicas ask the primary for the history of every timeline, also of those that restores have left behind.
     timeline=2
     while name=$(printf '%08X.history' $timeline) && [ -e "$DATA/pg_wal/$name" ] ||
         as_postgres pgbackrest --stanza="$STANZA" archive-get "$name" "$DATA/pg_wal/$name"; do
         timeline=$((timeline + 1))
     done
-    ;;
-"shut down in recovery")
+    [ $identity = old ] || renew_identity
+else
     # A replica would replay what is beyond the moment. It gets the last segment from the primary instead.
     end=$(control "Minimum recovery ending location")
     last=$(printf '%08X%08X' "0x${end%/*}" $((0x${end#*/} >> 24)))
     cd "$DATA/pg_wal"
     find . -name '????????????????????????' -printf '%f\n' | awk -v last="$last" 'substr($0, 9) "" >= last ""' | xargs rm -f
-    ;;
-*) exit 1 ;;
-esac
+fi

@@ -1,6 +1,6 @@
 #!/bin/sh
 # managed by colonnade: change colonnade.toml and apply, not this file
-# verify [now]: restores the newest backup beside the running database and checks every page and index. METRICS has the result.
+# verify [now]: restores the newest good backup beside the running database and checks every page and index. METRICS has the result.
 # Without `now` only on a replica: the primary has enough to do.
 set -eu
 . "${0%/*}/sandbox"
@@ -20,16 +20,16 @@ colonnade_backup_lost_seconds ${lost-0}
 END
     mv "$METRICS.part" "$METRICS"
 }
+lock_copy
 trap 'status=$?; remove_copy; report $((status == 0))' EXIT
 
 remove_copy
 began=$(date +%s)
-restore_copy --type=default
-start_copy
-await_copy "SELECT pg_is_in_recovery()" f
+restore_newest
 recovery=$(($(date +%s) - began))
 newest=$(ask "SELECT extract(epoch FROM coalesce(pg_last_xact_replay_timestamp(), checkpoint_time))::bigint FROM pg_control_checkpoint()")
 lost=$((began > newest ? began - newest : 0))
+echo "progress: checks all tables and indexes"
 as_postgres "$BIN/pg_amcheck" -h "$SOCKET" --all --install-missing --jobs=1
 [ ! -e "${0%/*}/verify-uploads" ] || . "${0%/*}/verify-uploads"
 systemctl stop "$UNIT"
