@@ -115,3 +115,9 @@ def test_a_unit_on_a_busy_server_is_waited_for_and_reported(
 def test_an_error_of_the_progress_command_is_no_progress():
     assert units.progress({"progress": "echo 'Connection refused' >&2 | cat"}) == ""
     assert units.progress({"progress": "echo '3 of 9 GB'"}) == "3 of 9 GB"
+
+
+def test_a_service_whose_file_is_removed_does_not_stay_failed(agent: Agent) -> None:
+    paths = [str(agent.path(name)) for name in ("job.service", "worker@.service", "web.env")]
+    assert agent.act({"op": "remove", "component": "test", "paths": paths})[0]["ok"]
+    assert ["systemctl", "reset-failed", "job.service", "worker@*.service"] in agent.systemctl

@@ -150,6 +150,9 @@ def remove(step: dict, manifest: dict) -> None:
     for path in step["paths"]:
         manifest["files"].pop(path, None)
         manifest["programs"].pop(path, None)
+    # A removed app's mount or job can fail as it loses its database. systemd would report that until a reboot.
+    if services := [os.path.basename(path).replace("@.", "@*.") for path in step["paths"] if path.endswith(".service")]:
+        run(["systemctl", "reset-failed", *services])
     run(DAEMON_RELOAD)
 
 
