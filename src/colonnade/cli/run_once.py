@@ -32,6 +32,6 @@ def run_once(
 def job_command(app: App, name: str) -> Invocation:
     job = next((job for job in app.jobs if job.name == name), None)
     if job is None:
-        hint = nearest(name, [job.name for job in app.jobs]) or f"add it under [apps.{app.name}.jobs]"
+        hint = nearest(name, [job.name for job in app.jobs]) or f"add it under [apps.{app.spec_name}.jobs]"
         raise UserError(name, f"{app.name} has no such job", hint, exit_code=Exit.USAGE)
     return Invocation(run_now(app, job), partial(claim_properties, app))

@@ -77,7 +77,7 @@ class DeployKey:
         asked = selected_apps(self.site, name)
         if apps := tuple(app for app in asked if self.public in app.deploy_keys):
             return apps
-        table = f"[apps.{asked[0].name if len(asked) == 1 else 'NAME'}]"
+        table = f"[apps.{asked[0].spec_name if len(asked) == 1 else 'NAME'}]"
         hint = f'an operator adds deploy_keys = ["{self.public}"] there, and runs colonnade apply'
         raise UserError(VARIABLE, f"this key is not among the deploy_keys of {table}", hint)
 

@@ -31,7 +31,7 @@ def require_rehearsable(session: Session, apps: Sequence[App]) -> list[App]:
         problem = "a rehearsal restores a backup, and the site makes none"
         raise UserError("backups.days", problem, "set days = 14 in [backups], and apply", exit_code=Exit.USAGE)
     if not (migrating := [app for app in apps if app.migrate]):
-        hint = f"set migrate in [apps.{apps[0].name}]"
+        hint = f"set migrate in [apps.{apps[0].spec_name}]"
         raise UserError("--rehearse", "there is no migration to rehearse", hint, exit_code=Exit.USAGE)
     return migrating
 

@@ -95,7 +95,7 @@ class Collection:
 
 def require_success(app: App, server: Server, answer: dict[str, Any]) -> None:
     """UserError that says what to try. No server has lost its release by then."""
-    where, printed = f"apps.{app.name}.collect", answer["printed"]
+    where, printed = f"apps.{app.spec_name}.collect", answer["printed"]
     if answer["bytes"] > MOST:
         problem = f"it made more than {MOST >> 20} MB in {app.static} on {server.name}, and was ended"
         raise UserError(where, problem, "check that it copies no uploads, sources or packages there", detail=printed)

@@ -97,8 +97,8 @@ class HealthGate:
                     raise NeverHealthy(reason)
             if is_over:
                 hint = (
-                    f"make {self.app.health} answer 2xx or 3xx; or in [apps.{self.app.name}] set health to another "
-                    "path or start to more seconds, then colonnade apply"
+                    f"make {self.app.health} answer 2xx or 3xx; or in [apps.{self.app.spec_name}] set health to "
+                    "another path or start to more seconds, then colonnade apply"
                 )
                 raise NeverHealthy(f"{problem}, for {within:.0f} s", hint)
             await wait.pause()

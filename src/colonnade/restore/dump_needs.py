@@ -25,13 +25,13 @@ def require_extensions(app: App, dump: str, names: Collection[str]) -> None:
     if missing := [name for name in names if name not in extensions_of(app) and not extensions()[name].needs_no_key]:
         line = f"extensions = {json.dumps([*app.database.extensions, *missing])}"
         problem = f"needs extensions that {app.name} does not have: {', '.join(missing)}; nothing was changed"
-        raise UserError(dump, problem, f"write {line} in [apps.{app.name}.database], then colonnade apply")
+        raise UserError(dump, problem, f"write {line} in [apps.{app.spec_name}.database], then colonnade apply")
 
 
 def sort_order_warnings(app: App, dump: str, theirs: str | None, ours: str) -> Iterator[str]:
     """`theirs` is the dump's locale, if it names one. `ours` is ICU's name, or empty for code points."""
     here = f"{app.name} will sort by {ours or 'code point (Zoe before adam)'}"
-    table = f"[apps.{app.name}.database]"
+    table = f"[apps.{app.spec_name}.database]"
     if theirs is None and not ours:
         yield f'{dump} does not say how it sorted text, and {here}. Most hosts sort as locale = "en-US" in {table} does'
     elif theirs is not None and (wanted := icu_name(theirs)).lower() != icu_name(ours).lower():

@@ -158,7 +158,7 @@ def _more_servers(evidence: Evidence, tier: Role) -> tuple[str | None, str]:
 
 def _more_workers(evidence: Evidence, wanted: int) -> tuple[str | None, str]:
     if evidence.app.workers < (workers := min(wanted, MOST_WORKERS)):
-        return f"colonnade scale {evidence.app.name}.workers={workers}", ""
+        return f"colonnade scale {evidence.app.spec_name}.workers={workers}", ""
     return _more_servers(evidence, Role.APP)
 
 

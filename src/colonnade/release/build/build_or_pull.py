@@ -22,7 +22,7 @@ def build_or_pull(
     app: App, image: ContainerImage, machine: str, cache: Path, secrets: dict[str, str], log: Callable[[str], None]
 ) -> tuple[Engine, dict[str, Any]]:
     """The engine that has the image, and what it says of it."""
-    where, platform = image.key(app.name), engines.PLATFORMS.get(machine, machine)
+    where, platform = image.key(app.spec_name), engines.PLATFORMS.get(machine, machine)
     if image.dockerfile:
         engine, name = _build(app, image, machine, cache, secrets, log)
     else:
@@ -37,7 +37,7 @@ def build_or_pull(
 
 def check_image(app: App, image: ContainerImage, machine: str) -> None:
     """UserError where this computer could not build it. Builds nothing."""
-    where = image.key(app.name)
+    where = image.key(app.spec_name)
     engines.installed(where)
     if image.dockerfile:
         engines.require_platform(where, machine, _builds_across(app, image))
@@ -51,7 +51,7 @@ def _build(
     secrets: dict[str, str],
     log: Callable[[str], None],
 ) -> tuple[Engine, str]:
-    where = image.key(app.name)
+    where = image.key(app.spec_name)
     engine = engines.installed(where)[0]
     options = [f"--tag=localhost/colonnade-{app.name}", f"--file={app.path / str(image.dockerfile)}"]
     options += engines.require_platform(where, machine, _builds_across(app, image))

@@ -85,10 +85,10 @@ def _run(app: App, folder: Path) -> None:
             check=False,
         )
     except subprocess.TimeoutExpired as error:
-        raise UserError(f"apps.{app.name}.build", f"did not end within {LIMIT} s: {app.build}") from error
+        raise UserError(f"apps.{app.spec_name}.build", f"did not end within {LIMIT} s: {app.build}") from error
     if done.returncode:
         raise UserError(
-            f"apps.{app.name}.build",
+            f"apps.{app.spec_name}.build",
             f"failed with status {done.returncode}: {app.build}",
             f"it runs in a copy of {app.path}: run it there yourself first",
             detail=shown(done.stdout.decode(errors="replace").splitlines()),

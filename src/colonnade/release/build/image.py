@@ -31,7 +31,7 @@ def build_image(
     app: App, image: ContainerImage, machine: str, cache: Path, secrets: dict[str, str], log: Callable[[str], None]
 ) -> tuple[Layer, ...]:
     """Builds or pulls the image, and makes layers of its files. `machine` is the servers' processor."""
-    where, began = image.key(app.name), perf_counter()
+    where, began = image.key(app.spec_name), perf_counter()
     engine, document = build_or_pull(app, image, machine, cache, secrets, log)
     if warning := size_warning(document.get("Size", 0)):
         log(f"warning: {app.name}: {warning}")
@@ -68,7 +68,7 @@ def layers(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree
 
 def _static(app: App, path: str, config: ImageConfig, tree: ImageTree) -> Iterator[Member]:
     """Links as what they lead to."""
-    where, folder = f"apps.{app.name}.static", tree.resolve(config.absolute(path))
+    where, folder = f"apps.{app.spec_name}.static", tree.resolve(config.absolute(path))
     if not tree.has_folder(folder):
         raise UserError(where, f"the image has no folder /{folder}", "name one that it has; see what its WORKDIR is")
     for name in tree.below(folder):
@@ -84,7 +84,7 @@ def _make_writable(app: App, path: str, config: ImageConfig, tree: ImageTree) ->
         return  # The unit has an empty folder there.
     folder = tree.resolve(name)
     if RUNTIME.match(f"/{folder}/"):
-        where = f"apps.{app.name}.writable"
+        where = f"apps.{app.spec_name}.writable"
         raise UserError(where, f"/{name} is a link to /{folder} in this image", f'write "/{folder}"')
     content = [tree.members[below] for below in tree.below(folder)] or [Member(folder, b"", folder=True)]
     tree.put(Member(folder, b"", target=f"{WRITABLE}/{folder}"))

@@ -152,7 +152,7 @@ def _check_name(app: App, entry: str, member: Member) -> None:
     if defined is not None:
         close = get_close_matches(name, defined, n=1, cutoff=0.4)
         hint = f'did you mean "{module}:{close[0]}"?' if close else f"name what the module defines: {module}:…"
-        where = f"apps.{app.name}.{'asgi' if app.asgi else 'wsgi'}"
+        where = f"apps.{app.spec_name}.{'asgi' if app.asgi else 'wsgi'}"
         raise UserError(where, f'"{entry}": {member.name} defines no {name}', hint)
 
 
@@ -174,7 +174,7 @@ def check_entry(app: App, members: tuple[Member, ...], installed: Path | None) -
     if installed is not None and any((installed / file).is_file() for file in files):
         return
     raise UserError(
-        f"apps.{app.name}.{'asgi' if app.asgi else 'wsgi'}",
+        f"apps.{app.spec_name}.{'asgi' if app.asgi else 'wsgi'}",
         f'"{entry}" names no module: {app.path} holds neither {files[0]} nor {files[1]}',
         "write package.module:attribute as Python imports it from that folder",
     )

@@ -17,7 +17,7 @@ def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
     """The members of the app's tree in `root` that are in its static folder, named from there; none without one."""
     if app.static is None:
         return ()
-    where, folder = f"apps.{app.name}.static", PurePosixPath(app.static).as_posix()
+    where, folder = f"apps.{app.spec_name}.static", PurePosixPath(app.static).as_posix()
     if not (root / folder).is_dir():
         raise UserError(where, f"{app.path / folder} is not a folder", "make it, leave static out, or set collect")
     members = tuple(_within(root, _followed(root, folder), tuple(tree)))
@@ -33,7 +33,7 @@ def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
     members = tuple(_within(path, "files", tuple(tree)))
     if not members:
         raise UserError(
-            f"apps.{app.name}.collect", f"it collected no file: {app.collect}", "remove both collect and static"
+            f"apps.{app.spec_name}.collect", f"it collected no file: {app.collect}", "remove both collect and static"
         )
     return members
 

@@ -92,12 +92,12 @@ def _unusable(loaded: Loaded, vault: Vault) -> Iterator[Problem]:
 def _named(loaded: Loaded) -> Iterator[tuple[Keys, str]]:
     """Every secret's name in the spec, with its place: applications', and those that components' tables name."""
     for app in loaded.site.apps:
-        yield from ((("apps", app.name, "secrets", i), name) for i, name in enumerate(app.secrets))
+        yield from ((("apps", app.spec_name, "secrets", i), name) for i, name in enumerate(app.secrets))
         if app.image:
             build = enumerate(app.image.build_secrets)
-            yield from ((("apps", app.name, "build_secrets", i), name) for i, name in build)
+            yield from ((("apps", app.spec_name, "build_secrets", i), name) for i, name in build)
         if app.uploads and (bucket := app.uploads.bucket):
-            keys = ("apps", app.name, "uploads")
+            keys = ("apps", app.spec_name, "uploads")
             yield from (((*keys, "access_key"), bucket.access_key), ((*keys, "secret_key"), bucket.secret_key))
     for rule in loaded.site.edge.access:
         yield from ((("access", rule.name, "users", user), name) for user, name in rule.users)
