@@ -110,6 +110,7 @@ def from_nothing(steps):
     steps.note(restore_from_bucket, "deploy")
     steps.note(restore_from_bucket, "find_target", TARGET)
     steps.note(restore_from_bucket, "back_up")
+    steps.note(restore_from_bucket, "find_unused_data", [])
     return steps
 
 
@@ -124,7 +125,7 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_backups", "primary_by_files"),
         *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
         "b: systemctl start --no-block colonnade-backup",
-        *("end recorded_run", "end site_lock", "load", "deploy", "back_up"),
+        *("find_unused_data", "end recorded_run", "end site_lock", "load", "deploy", "back_up"),
     ]
 
 

@@ -25,7 +25,7 @@ DATACLASSES = {
         "drills.runs.schedule": ("drill", "Injection"),
     },
     "logs": {"hops": ("trace", "Hop")},
-    "plan": {"last_apply": ("plan", "LastApply")},
+    "plan": {"last_apply": ("plan", "LastApply"), "data": ("stored_data", "DataNote")},
     "releases": {"releases": ("release", "Listed"), "unfinished": ("release", "Intent")},
     "top": {
         "slowest_paths": ("top", "PathSums"),

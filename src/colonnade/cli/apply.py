@@ -15,6 +15,14 @@ from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")]
 OverwriteOption = Annotated[bool, typer.Option("--overwrite", help="undo applied changes that this spec lacks")]
+NewAppOption = Annotated[
+    list[str] | None,
+    typer.Option("--new-app", metavar="APP", help="this app is new, and not a removed app under a new name"),
+]
+CopiedOption = Annotated[
+    list[str] | None,
+    typer.Option("--uploads-copied", metavar="APP", help="the new bucket of this app has a copy of its uploads"),
+]
 
 
 def apply(
@@ -23,15 +31,25 @@ def apply(
     yes: YesOption = False,
     reachable: ReachableOption = False,
     overwrite: OverwriteOption = False,
+    new_app: NewAppOption = None,
+    uploads_copied: CopiedOption = None,
 ) -> None:
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
     refuse_unanswered(session.loaded.path)
-    asyncio.run(converge(session, yes, reachable, overwrite))
+    applying = operation.apply(
+        session,
+        yes=yes,
+        reachable=reachable,
+        overwrite=overwrite,
+        new_apps=new_app or (),
+        copied_uploads=uploads_copied or (),
+    )
+    show_applied(asyncio.run(applying))
 
 
-async def converge(session: Session, yes: bool, reachable: bool = False, overwrite: bool = False) -> None:
-    show_applied(await operation.apply(session, yes=yes, reachable=reachable, overwrite=overwrite))
+async def converge(session: Session, yes: bool) -> None:
+    show_applied(await operation.apply(session, yes=yes))
 
 
 def show_applied(applied: operation.Applied) -> None:

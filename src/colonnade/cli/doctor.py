@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from time import time
 
 import typer
@@ -14,6 +15,7 @@ from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.output.doctor import as_document, as_text
 from colonnade.cli.output.findings import exit_code
 from colonnade.doctor.diagnose import diagnose
+from colonnade.doctor.unused_data import find_unused_data
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.remote.fleet import open_fleet
@@ -36,6 +38,9 @@ def doctor(
 async def _diagnose(session: Session) -> list[Finding]:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         findings = await diagnose(session.layout(), fleet)
+        # Also in JSON: without its -e, a command that deletes would mean production.
+        for finding in await find_unused_data(session.site, fleet):
+            findings.append(replace(finding, hint=with_given_options(finding.hint)))
         # For the dashboard. A monitor that cannot be reached is a finding already.
         await write_metrics(session.site, fleet, "doctor", as_samples(Diagnosis(time(), tuple(findings))), HELP)
     return findings

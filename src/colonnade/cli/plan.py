@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 from time import perf_counter
 from typing import Annotated
 
@@ -12,6 +13,8 @@ from colonnade.apply.file_diffs import with_diffs
 from colonnade.apply.preconditions import require_supported_debian
 from colonnade.apply.secrets_revision import revision_error
 from colonnade.apply.stale_spec import stale_spec_error
+from colonnade.apply.stored_data.refusals import Intent
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.plan import as_document, as_text
@@ -20,7 +23,7 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
-from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_room
+from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_room, review_data
 from colonnade.spec.environments import LAB
 
 
@@ -42,7 +45,7 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         require_supported_debian(state.design, state.actual)
         plan = state.plan()
         await require_room(session, state, plan)
-        plan = await with_diffs(plan, state.fleet)
+        plan, refusals = await review_data(session, state, await with_diffs(plan, state.fleet), Intent())
         if error := await revision_error(session.site, session.vault, state.fleet):
             log(f"warning: {error}")
         if plan.changes and (error := stale_spec_error(session.loaded, state.history)):
@@ -52,23 +55,36 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         serving = not any(change.component == "haproxy" for change in plan.changes)
         for problem in await challenge_problems(session.site, session.vault, serving=serving):
             log(f"warning: {problem}")
-    show(session, state, plan, warnings, output, perf_counter() - started)
+    refused = [with_given_options(str(error)) for error in refusals]
+    # Without its -e, a command that deletes would mean production.
+    notes = tuple(replace(note, delete=with_given_options(note.delete)) for note in plan.data_notes)
+    show(session, state, replace(plan, data_notes=notes), warnings, refused, output, perf_counter() - started)
     if state.failures:
         return Exit.UNREACHABLE
     return Exit.CHANGES_PENDING if plan.changes and exit_code else Exit.OK
 
 
-def show(session: Session, state: SiteState, plan: Plan, warnings: list[str], output: str, seconds: float) -> None:
+def show(
+    session: Session,
+    state: SiteState,
+    plan: Plan,
+    warnings: list[str],
+    refusals: list[str],
+    output: str,
+    seconds: float,
+) -> None:
     """Prints a plan; servers that did not answer are named on standard error."""
     for error in state.failures.values():
         log(f"error: {error}")
     for warning in warnings:
         log(f"warning: {warning}")
     if output == "json":
-        print_json(as_document(session.site, plan, state.failures))
+        print_json(as_document(session.site, plan, state.failures, refusals))
         return
     for note in (*session.loaded.notes, *state.design.notes, *worker_notes(state.design.layout, session.loaded.values)):
         log(f"{note.severity}: {note.text}")
     if state.history:
         log(f"info: the site's spec was applied by {state.history[-1]}")
-    print(as_text(session.site, plan, seconds, len(state.actual)))
+    print(as_text(session.site, plan, seconds, len(state.actual)), flush=True)
+    for refusal in refusals:
+        log(f"warning: apply will refuse this plan: {refusal}")

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from colonnade.model.stored_data import DataNote
+
 PREPARE = "prepare"
 PROGRAMS = "programs"
 """Phase in which servers get executables that Debian does not have."""
@@ -51,6 +53,8 @@ class Plan:
     changes: tuple[Change, ...]
     last_apply: LastApply | None = None
     """None before the first apply has ended, and after one by a colonnade that did not record it."""
+    data_notes: tuple[DataNote, ...] = ()
+    """What the changes do to data."""
 
     @property
     def fresh(self) -> bool:

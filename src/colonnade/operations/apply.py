@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from time import perf_counter
 
@@ -18,6 +19,7 @@ from colonnade.apply.preconditions import (
 )
 from colonnade.apply.secrets_revision import require_newest
 from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
+from colonnade.apply.stored_data.refusals import Intent
 from colonnade.apply.unfinished_restore import require_no_restore
 from colonnade.backups.bucket import bucket_error
 from colonnade.backups.new_bucket import require_bucket
@@ -25,11 +27,20 @@ from colonnade.backups.passphrase import require_same_passphrase
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
+from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to
 from colonnade.operations.opening import lock_site
 from colonnade.operations.operator import Preview
+from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
-from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_all, require_room
+from colonnade.operations.site_state import (
+    SiteState,
+    read_site_state,
+    read_warnings,
+    require_all,
+    require_room,
+    review_data,
+)
 from colonnade.release.fetch_programs import fetch_programs
 from colonnade.spec.secrets.store import store_vault
 
@@ -40,10 +51,23 @@ class Applied(Preview):
 
 
 async def apply(
-    session: Session, *, yes: bool = False, reachable: bool = False, overwrite: bool = False, try_bucket: bool = True
+    session: Session,
+    *,
+    yes: bool = False,
+    reachable: bool = False,
+    overwrite: bool = False,
+    try_bucket: bool = True,
+    keep_data: bool = True,
+    new_apps: Iterable[str] = (),
+    copied_uploads: Iterable[str] = (),
 ) -> Applied:
-    """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged."""
+    """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged.
+
+    `new_apps` are not renamed apps, and `copied_uploads` are the apps whose new bucket has their files.
+    `keep_data` is False where a restore replaces all data afterwards.
+    """
     site, started = session.site, perf_counter()
+    intent = Intent(_stored_names(site, new_apps), _stored_names(site, copied_uploads))
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back, or continue without them: colonnade apply --reachable", reachable)
         require_distinct_ports(site, state.design.layout.facts)
@@ -56,6 +80,9 @@ async def apply(
         plan = state.plan()
         if plan.changes:
             _require_current(session, state, overwrite)
+            if keep_data:
+                plan, refusals = await review_data(session, state, plan, intent)
+                _raise_first(session, refusals)
             require_same_members(site, state.actual)
             require_free_ports(state.design, state.actual)
             await require_room(session, state, plan)
@@ -70,6 +97,19 @@ async def apply(
             if untried and (error := await bucket_error(site, session.vault, untried)):
                 session.log(f"warning: the site makes no backups: {error}")
     return Applied(site, plan, perf_counter() - started, len(state.actual))
+
+
+def _stored_names(site: Site, names: Iterable[str]) -> frozenset[str]:
+    return frozenset(selected_app(site, name).name for name in names)
+
+
+def _raise_first(session: Session, errors: Iterable[UserError]) -> None:
+    """Raise the first error, if there is one, after logging the others."""
+    errors = list(errors)
+    for error in errors[1:]:
+        session.log(f"error: {error}")
+    if errors:
+        raise errors[0]
 
 
 def _changed_keys(session: Session, state: SiteState) -> str:
@@ -100,7 +140,12 @@ async def apply_under_lock(session: Session) -> None:
     """An apply within an operation that has the site's lock and was agreed to."""
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back")
-        if (plan := state.plan()).changes:
+        # An operation that is resumed can meet a spec that was edited since it began.
+        plan, refusals = await review_data(session, state, state.plan(), Intent())
+        _raise_first(session, refusals)
+        if plan.data_notes:
+            session.operator.show_summary(plan)
+        if plan.changes:
             await require_same_passphrase(state.design, state.fleet, plan)
             await execute(session, state, plan)
 
@@ -121,12 +166,5 @@ async def execute(session: Session, state: SiteState, plan: Plan) -> None:
             failures = await decommission.run(state.actual)
         else:
             failures = await Execution(state.design, plan, state.fleet, progress).run()
-    if not failures:
-        await record_apply(
-            state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, state.history)
-        )
-        return
-    first, *others = failures.values()
-    for error in others:
-        session.log(f"error: {error}")
-    raise first
+    _raise_first(session, failures.values())
+    await record_apply(state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, state.history))

@@ -11,6 +11,7 @@ from colonnade.apply.unfinished_restore import mark_restore
 from colonnade.backups.kept_release import ReleaseStore
 from colonnade.backups.listing import read_backups
 from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.doctor.unused_data import find_unused_data
 from colonnade.errors import UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
@@ -54,7 +55,7 @@ async def restore_from_bucket(
         # The servers begin with an empty database, which the backup then replaces.
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
     # A key that can only read must not stop a recovery.
-    on_applied(await apply(session, yes=True, try_bucket=False))
+    on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
     async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
         databases = database_fleet(session.site, fleet)
         if not await read_backups(session.site, databases):
@@ -70,6 +71,9 @@ async def restore_from_bucket(
         session.log(UNPROTECTED)
         # It runs during the deploy, and also if the deploy fails.
         await databases.remotes[primary].run("systemctl start --no-block colonnade-backup")
+        # The backup may have an app under a name that this spec lacks. An app of the spec may be empty then.
+        for finding in await find_unused_data(session.site, fleet):
+            session.log(f"warning: {finding.problem}")
     await _deploy_saved(session, primary, on_live)
     await _await_backup(session)
 

@@ -21,6 +21,10 @@ from colonnade.apply.last_apply import last_apply, newest_history
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
+from colonnade.apply.stored_data.lowered_limits import lowered_limits
+from colonnade.apply.stored_data.notes import data_notes
+from colonnade.apply.stored_data.read import read_inventory
+from colonnade.apply.stored_data.refusals import Intent, refusals
 from colonnade.design import design
 from colonnade.design.plan_notes import memory_warnings
 from colonnade.errors import Exit, UserError
@@ -63,6 +67,15 @@ class SiteState:
         admissions = tuple(change for change in additions if change.server not in self.design.servers)
         changes = (*plan.changes, *admissions, *changes)
         return replace(plan, changes=changes, last_apply=last_apply(self.actual, self.spec))
+
+
+async def review_data(session: Session, state: SiteState, plan: Plan, intent: Intent) -> tuple[Plan, list[UserError]]:
+    """Return the plan with notes on what it does to data, and the reasons for which `apply` refuses it."""
+    if not plan.changes:
+        return plan, []
+    inventory = await read_inventory(session.site, state.fleet, state.actual)
+    notes = (*data_notes(session.site, inventory), *lowered_limits(state.history, session.loaded.values))
+    return replace(plan, data_notes=notes), list(refusals(session.site, inventory, intent))
 
 
 async def read_warnings(session: Session, state: SiteState) -> list[str]:

@@ -43,6 +43,7 @@ TOPICS = {
         "psql": "psql:psql",
         "db": "db:app",
         "uploads": "uploads:app",
+        "delete-data": "delete_data:delete_data",
     },
     "Test failures": {
         "lab": "lab:app",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict
 from itertools import groupby
 from typing import Any
@@ -11,6 +11,7 @@ from colonnade import version
 from colonnade.errors import UserError
 from colonnade.model.plan import Change, LastApply, Plan
 from colonnade.model.site import Site
+from colonnade.model.stored_data import DataNote
 
 SIGNS = {"add": "+", "install": "+", "start": "+", "remove": "-", "stop": "-"}
 VERSION = 1
@@ -44,7 +45,17 @@ def _short(target: str) -> str:
 def summary(plan: Plan) -> str:
     servers = len({change.server for change in plan.changes})
     text = f"Plan: {len(plan.changes)} changes on {servers} servers. Interruption: {interruption(plan)}."
-    return f"{since(plan.last_apply)}\n{text}" if plan.last_apply else text
+    lines = [line for note in plan.data_notes for line in _data_note(note)]
+    if plan.last_apply:
+        lines.append(since(plan.last_apply))
+    return "\n".join([*lines, text])
+
+
+def _data_note(note: DataNote) -> Iterator[str]:
+    yield f"! {note.key}: {note.text}{':' if note.stays else ''}"
+    yield from (f"    {data}" for data in note.stays)
+    if note.delete:
+        yield f"  To delete the data after this apply: {note.delete}"
 
 
 def since(last: LastApply) -> str:
@@ -62,7 +73,9 @@ def interruption(plan: Plan) -> str:
     return "; ".join(sorted(effects)) or "none"
 
 
-def as_document(site: Site, plan: Plan, failures: Mapping[str, UserError]) -> dict[str, Any]:
+def as_document(
+    site: Site, plan: Plan, failures: Mapping[str, UserError], refusals: Sequence[str] = ()
+) -> dict[str, Any]:
     return {
         "version": VERSION,
         "site": site.name,
@@ -78,6 +91,8 @@ def as_document(site: Site, plan: Plan, failures: Mapping[str, UserError]) -> di
             for c in plan.changes
         ],
         "interruption": interruption(plan),
+        "data": [asdict(note) for note in plan.data_notes],
+        "refusals": list(refusals),
         "last_apply": asdict(plan.last_apply) if plan.last_apply else None,
         "unreachable": {name: error.problem for name, error in failures.items()},
     }

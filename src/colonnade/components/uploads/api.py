@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from colonnade.model.app import App
+from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.model.app import App, Uploads
 from colonnade.model.site import Site
 
 CACHES = "/var/cache/"
+UPLOADS_CACHES = f"{CACHES}colonnade-uploads"
+DAYS_IN_BUCKET = 30
+"""For which deleted files stay there, or longer where the database can go back further."""
 UPLOADS_CONFIG = "/etc/colonnade/uploads"
 FILES_HEALTH = "/-/uploads"
 """Answers while the server of uploaded files runs, however slow the storage is."""
@@ -32,7 +36,12 @@ def uploads_unit(app: App) -> str:
 
 def uploads_cache(app: App) -> str:
     """What an app server keeps of the files' content."""
-    return f"{CACHES}colonnade-uploads/{app.name}"
+    return f"{UPLOADS_CACHES}/{app.name}"
+
+
+def days_of_deleted_files(site: Site, uploads: Uploads) -> int:
+    """Return for how long deleted files stay. A restore brings back a file only while the bucket has its content."""
+    return uploads.days or (max(DAYS_IN_BUCKET, site.option(BackupOptions).days) if uploads.bucket else 1)
 
 
 def mount_port(app: App) -> int:

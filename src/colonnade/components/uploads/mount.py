@@ -5,13 +5,13 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable
 
-from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.programs import json_settings
 from colonnade.components.shared.rendering import render
 from colonnade.components.uploads.api import (
     CACHES,
     UPLOADS_CONFIG,
+    days_of_deleted_files,
     mount_port,
     uploads_cache,
     uploads_folder,
@@ -27,8 +27,6 @@ FORMAT = f"{UPLOADS_CONFIG}/format"
 UNIT = "/etc/systemd/system/colonnade-uploads.service"
 # PgBouncer's socket: it knows root there without a password.
 SOCKET = "host=%2Frun%2Fpgbouncer&port=6432"
-DAYS_IN_BUCKET = 30
-"""For which deleted files stay there, or longer where the database can go back further."""
 
 
 def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterable[Resource]:
@@ -57,15 +55,9 @@ def keys_path(app: App) -> str:
 
 
 def volume_options(layout: Layout, app: App, uploads: Uploads) -> dict[str, str | int]:
-    """Of `juicefs format`.
-
-    A restore of the database brings back what a bucket has deleted only while it is kept there.
-    """
-    if uploads.bucket:
-        bucket, days = uploads.bucket.url, max(DAYS_IN_BUCKET, layout.site.option(BackupOptions).days)
-    else:
-        bucket, days = f"root@/{app.uploads_database}_blocks?{SOCKET}", 1
-    return {"bucket": bucket, "capacity": uploads.size, "trash-days": uploads.days or days}
+    """Of `juicefs format`."""
+    bucket = uploads.bucket.url if uploads.bucket else f"root@/{app.uploads_database}_blocks?{SOCKET}"
+    return {"bucket": bucket, "capacity": uploads.size, "trash-days": days_of_deleted_files(layout.site, uploads)}
 
 
 def files_for_bucket(layout: Layout, app: App, bucket: Bucket) -> Iterable[File]:
