@@ -12,19 +12,27 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 from typing import NamedTuple
 
+CONFIG = "/etc/pgbackrest.conf"
 SEGMENT_BITS = 24
+# pgBackRest's status for any other error than missing backups.
+OTHER_ERROR = 99
 # Seconds. Several processes archive at once, so a segment can arrive after the next one.
 LATE_SEGMENT = 5
 # Seconds for one answer of pgBackRest. The longest is the list of all WAL in a bucket.
 PATIENCE = 600
 # In a history file: the timeline began with a failover, and not with a restore.
 FAILOVER = "no recovery target specified"
+
+
+class Unreadable(Exception):
+    """A repository gives no answer, or a wrong one."""
 
 
 class NoBackup(Exception):
@@ -222,19 +230,31 @@ class Repositories:
 
     def databases(self) -> list[Database]:
         """Returns the databases, the current one last."""
-        (info,) = json.loads(self._ask("info", "--output=json"), strict=False)
-        # 99: any other error than missing backups.
-        self.warnings = [_unreadable(repo["key"]) for repo in info["repo"] if repo["status"]["code"] == 99]
+        with open(CONFIG) as file:
+            repositories = sorted({int(number) for number in re.findall(r"(?m)^repo(\d+)-", file.read())})
         databases: dict[int, Database] = {}
-        for entry in sorted(info["db"], key=lambda entry: entry["id"]):
-            identifier, key = entry["system-id"], {"id": entry["id"], "repo-key": entry["repo-key"]}
-            databases[identifier] = database = databases.pop(identifier, None) or self._empty(identifier)
-            database.backups.extend(_backup(backup) for backup in info["backup"] if backup["database"] == key)
+        self.warnings = []
+        for repository in repositories:
             try:
-                self._list_archive(database, entry)
-            except subprocess.SubprocessError:
-                self.warnings.append(_unreadable(entry["repo-key"]))
+                self._read(repository, databases)
+            except (subprocess.SubprocessError, Unreadable) as error:
+                reason = str(getattr(error, "stderr", None) or error).strip().partition("\n")[0]
+                self.warnings.append(f"repository {repository} cannot be read: {reason}")
+        if len(self.warnings) == len(repositories):
+            raise NoBackup("the backups cannot be read")
         return list(databases.values())
+
+    def _read(self, repository: int, databases: dict[int, Database]) -> None:
+        # Asked for all repositories at once, pgBackRest 2.55 does not decrypt the second one if another server has it.
+        (info,) = json.loads(self._ask("info", f"--repo={repository}", "--output=json"), strict=False)
+        if info["status"]["code"] == OTHER_ERROR:
+            raise Unreadable(info["repo"][0]["status"]["message"])
+        for entry in sorted(info["db"], key=lambda entry: entry["id"]):
+            identifier = entry["system-id"]
+            databases[identifier] = database = databases.pop(identifier, None) or self._empty(identifier)
+            own = (backup for backup in info["backup"] if backup["database"]["id"] == entry["id"])
+            database.backups.extend(map(_backup, own))
+            self._list_archive(database, entry)
 
     def _empty(self, identifier: int) -> Database:
         def read_history(timeline: int) -> str:
@@ -265,10 +285,6 @@ def _backup(entry: dict) -> Backup:
     end = entry["timestamp"]["stop"] + 1
     repository = entry["database"]["repo-key"]
     return Backup(repository, entry["label"], end, wal["start"], wal["stop"], position, bool(entry.get("error")))
-
-
-def _unreadable(repository: int) -> str:
-    return f"repository {repository} cannot be read"
 
 
 def main() -> None:
