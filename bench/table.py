@@ -26,6 +26,7 @@ from bench import (
     load,
     path,
     pgbench,
+    restore,
     scale,
     sockets,
     uploads,
@@ -79,8 +80,13 @@ PARTS: dict[str, Part] = {
 }
 # Only when they are named. They need the lab of growth.py, which the last one enlarges.
 GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replicas, "plans": growth.plans}
-# Only when they are named: the first is a part of `path`, the second makes labs of its own.
-NAMED: dict[str, Part] = {"proxies": path.smallest, "one": first_start.one_against_three, **GROWTH}
+# Only when they are named: the first is a part of `path`, the next two make machines of their own.
+NAMED: dict[str, Part] = {
+    "proxies": path.smallest,
+    "one": first_start.one_against_three,
+    "restore": restore.against_release,
+    **GROWTH,
+}
 # These are under a load of their own.
 LOADED: dict[str, Loaded] = {
     "deploy": deploy.deployed,

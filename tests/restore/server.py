@@ -15,6 +15,7 @@ from pathlib import Path
 from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.api import PASSPHRASE, PUSH_WAL, ROOT, STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.design import design
 from colonnade.lab import cgroups, nspawn, processes
 from colonnade.lab.host import environment
 from colonnade.lab.spec import Machine
@@ -23,7 +24,7 @@ from colonnade.restore.recovery_target import Goal, RecoveryTarget, parse_target
 from colonnade.spec import load
 from tests.apply.machine import Machine as EmptyServer
 from tests.golden.test_accepted import BEFORE
-from tests.sites import VAULT, design_of
+from tests.sites import VAULT, measured
 
 ADDRESS = "203.0.113.11"
 SPEC = f"""
@@ -106,14 +107,20 @@ class Server:
 
 
 @contextmanager
-def booted(root: Path, folder: Path) -> Iterator[Server]:
+def booted(root: Path, folder: Path, *binds: str) -> Iterator[Server]:
+    """All that the server writes is in memory, except in the folders that `binds` mount: HERE:THERE."""
     (folder / "colonnade.toml").write_text(SPEC)
-    design = design_of(load(folder / "colonnade.toml").site, replace(VAULT, values=((PASSPHRASE, "open sesame"),)))
-    changes = make_plan(design, {"a": EmptyServer().actual()}).changes
+    site, vault = load(folder / "colonnade.toml").site, replace(VAULT, values=((PASSPHRASE, "open sesame"),))
+    facts = {"a": replace(measured(site)["a"], cpus=os.cpu_count() or 1)}
+    changes = make_plan(design(site, vault, facts), {"a": EmptyServer().actual()}).changes
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
     machine = Machine(f"restores-{os.getpid()}", "a", "")
     command = [*cgroups.enter(machine), *BOOT, f"--directory={root}", f"--machine={machine.id}"]
-    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, env=environment()):
+    command += [f"--bind={bind}" for bind in binds]
+    with (
+        (folder / "boot.log").open("w") as log,
+        subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment()),
+    ):
         try:
             server = _await_boot(machine)
             server.run(BEFORE.format(address=ADDRESS))
