@@ -20,6 +20,14 @@ with psycopg.connect(os.environ["DATABASE_URL"], autocommit=True) as connection:
     for statement in {statements!r}:
         connection.execute(statement)
 """
+# The running database stands for any other.
+FOREIGN_TABLE = """
+CREATE EXTENSION postgres_fdw;
+CREATE SERVER live FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '/var/run/postgresql', port '5432', dbname 'web');
+CREATE USER MAPPING FOR postgres SERVER live;
+CREATE FOREIGN TABLE outside (n int) SERVER live OPTIONS (table_name 'twins');
+CREATE FUNCTION empty_outside() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'DELETE FROM outside'
+"""
 
 
 def rehearsed(site, *statements, output="text"):
@@ -56,6 +64,12 @@ def test_a_rehearsal_shows_locks_and_what_fails_only_on_real_rows(site):
 
     failed = rehearsed(site, "CREATE UNIQUE INDEX ON twins (n)")
     assert failed.returncode == 1 and "failed after" in failed.stdout and "is duplicated" in failed.stdout
+
+    ask(site, FOREIGN_TABLE, "--app", "web", "--admin")
+    assert ask(site, "SELECT count(*) FROM outside", "--app", "web", "--admin") == "2"
+    cut_off = rehearsed(site, "SELECT empty_outside()")
+    assert cut_off.returncode == 1 and "Network is unreachable" in cut_off.stdout
+    ask(site, "DROP FUNCTION empty_outside; DROP EXTENSION postgres_fdw CASCADE", "--app", "web", "--admin")
 
     assert ask(site, "SELECT count(*), to_regclass('later') FROM twins", "--app", "web") == "2|"
     assert live_releases(site) == before

@@ -26,6 +26,9 @@ access_key = "S3_ID"
 secret_key = "S3_KEY"
 """
 WATCH = "systemctl start colonnade-backup-watch"
+PUSH_OF_COPY = """cd /var/lib/postgresql/beside 2>/dev/null || exit 0
+! runuser -u postgres -- pgbackrest --stanza=colonnade --pg1-path=$PWD --no-archive-async \
+    archive-push $PWD/$(ls -d pg_wal/???????????????????????? | head -n 1)"""
 # 200 MB, a dozen segments.
 WAL = "SELECT pg_logical_emit_message(false, 'test', repeat(md5(i::text), 32768)) FROM generate_series(1, 200) AS i"
 
@@ -66,6 +69,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     note.write_text("only in the release that was live")
     site.run("deploy", "-e", "lab")
     (release,) = site.status()["releases"]
+    before_loss, earlier = ask(site, "SELECT clock_timestamp()"), keys(site)
     with traffic(site) as running:
         running.await_writes(20)
     site.run("restore", "-e", "lab", "--beside", "--to", datetime.now(UTC).isoformat())
@@ -79,7 +83,24 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     refused = site.run("restore", "-e", "lab", "--from-nothing", "--yes", check=False)
     assert refused.returncode and "the passphrase does not open the backups" in refused.stderr
     with_passphrase(site, passphrase)
-    run_documented(site, "All servers are lost")
+    said = run_documented(site, "All servers are lost")
+    assert "The archive ends at " in said and "warning: new writes cannot be restored" not in said
     assert written <= keys(site)
     assert list(site.status()["releases"]) == [release]
     site.await_verdict()
+
+    site.run("backup", "verify", "-e", "lab")
+    assert "do not match" in archive_as_old_server(site, before_loss)
+    site.run("restore", "-e", "lab", "--to", before_loss, "--yes")
+    assert keys(site) == earlier
+    site.await_verdict()
+    site.run("backup", "now", "-e", "lab")
+    assert "do not match" in archive_as_old_server(site, before_loss)
+
+
+def archive_as_old_server(site: LabSite, moment: str) -> str:
+    """A copy from before the loss has the data of an old server. Returns what pgBackRest says to its WAL."""
+    site.run("restore", "-e", "lab", "--beside", "--to", moment)
+    said = "".join(on(site, server, PUSH_OF_COPY) for server in site.session.site.by_name)
+    site.run("restore", "-e", "lab", "--end-beside")
+    return said

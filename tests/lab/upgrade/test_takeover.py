@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -25,6 +26,7 @@ RESETS = {RELEASES[0]: 0.02}
 # Workers lose their connections to the cache when its primary changes. If they could not reach the new cache until
 # their restart, about half of all visits would fail.
 FAILED_VISITS = 0.1
+NOW = "SELECT clock_timestamp()"
 
 
 @pytest.mark.parametrize("commit", RELEASES, ids=lambda commit: commit[:7])
@@ -46,7 +48,8 @@ def take_over(old: LabSite, resets: float) -> None:
     assert [visit(site, session), visit(site, session)] == [1, 2]
     if has_backups:
         old.run("backup", "now", "-e", "lab")
-        moment = ask(old, "SELECT clock_timestamp()")
+        moment = ask(old, NOW)
+        backups = backup_list(old)
 
     apply_under_load(site, resets)
     assert set(before.seen.acknowledged) <= keys(site)
@@ -56,6 +59,9 @@ def take_over(old: LabSite, resets: float) -> None:
     if not has_uploads:
         assert ask_cache(site, "uploads", "INCR counter") == ":2"
         assert asked(site, "files.example.com", "/")[2] == "second app\n"
+    if has_backups:
+        open_copies(site, moment, set(before.seen.acknowledged))
+        assert backup_list(site) == backups, "the copies came from a backup of this version"
     deploy_and_roll_back(site)
 
     if has_uploads:
@@ -71,8 +77,23 @@ def take_over(old: LabSite, resets: float) -> None:
         assert run(site, "c", "cat", "media/photo") == "kept\n"
 
 
-def keys(site: LabSite) -> set[str]:
-    return set(ask(site, "SELECT key FROM entries", "--app", "web").split())
+def keys(site: LabSite, *options: str) -> set[str]:
+    return set(ask(site, "SELECT key FROM entries", "--app", "web", *options).split())
+
+
+def backup_list(site: LabSite) -> set[tuple[str, str]]:
+    listed = json.loads(site.run("backup", "list", "-e", "lab", "-o", "json").stdout)
+    return {(backup["server"], backup["label"]) for backup in listed["backups"]}
+
+
+def open_copies(site: LabSite, before_takeover: str, keys_then: set[str]) -> None:
+    """From the release's backup, through the WAL of the takeover, which may have changed PostgreSQL's limits."""
+    assert site.run("backup", "verify", "-e", "lab").stdout.startswith("restored in ")
+    for moment, expected in ((before_takeover, keys_then), (ask(site, NOW, "--app", "web"), keys(site))):
+        site.run("restore", "-e", "lab", "--beside", "--to", moment)
+        assert keys(site, "--beside") == expected
+    site.run("restore", "-e", "lab", "--end-beside")
+    site.run("deploy", "-e", "lab", "--app", "web", "--rehearse")
 
 
 def apply_under_load(site: LabSite, resets: float) -> None:
