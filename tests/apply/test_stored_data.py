@@ -147,6 +147,23 @@ def test_an_app_that_comes_while_another_goes_is_refused_until_it_is_called_new(
     assert not servers.refusals(after, new_apps={servers.site(after).apps[1].name})
 
 
+def test_an_app_that_was_renamed_without_stored_as_can_go_back_to_its_data(servers):
+    servers.apply(TWO)
+    servers.apply(SHOP)
+    back = SHOP + 'stored_as = "side"\n'
+    assert "would leave its present data behind" in servers.refusals(back)
+    assert "! apps.shop: stored_as gives the app other data" in servers.notes(back)
+    servers.apply(back)
+    deletion = Deletion(servers.site(back), "shop", only_uploads=False)
+    assert all(item.name.endswith("shop") for item in deletion.require_data(servers.inventory(back, shop=Database())))
+
+
+def test_the_new_name_of_a_renamed_app_deletes_nothing(servers):
+    servers.apply(renamed := SHOP + 'stored_as = "side"\n')
+    with pytest.raises(UserError, match=r"\[apps.shop\] uses this data"):
+        Deletion(servers.site(renamed), "shop", only_uploads=False).require_data(servers.inventory(renamed))
+
+
 def test_data_stays_named_and_protected_wherever_its_removal_is_interrupted(servers):
     servers.apply(TWO)
     plan = make_plan(design_of(servers.site(ONE), SECRETS), read(servers.world))

@@ -11,6 +11,7 @@ from colonnade.apply.stored_data.read import read_databases
 from colonnade.components.shared.postgres.psql import psql, with_values
 from colonnade.components.uploads.api import UPLOADS_CACHES
 from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
 from colonnade.model.site import Site
 from colonnade.model.stored_data import StoredData
 from colonnade.operations.database_servers import find_primary
@@ -42,6 +43,9 @@ class Deletion:
             hint = "git pull; if the spec is right, first: colonnade apply"
             raise UserError(self.app, f"{problem}; nothing was deleted", hint)
         if not (data := self.data(inventory)):
+            for app in self.site.apps:
+                if app.renamed_to == self.app:
+                    raise _in_use(self.app, app, self.only_uploads)
             hint = nearest(self.app, inventory.unused(self.site).keys() - {self.app})
             raise UserError(self.app, "the site has no such data to delete", hint, exit_code=Exit.USAGE)
         return data
@@ -73,13 +77,18 @@ async def delete_data(
 def _stored_name(site: Site, name: str, only_uploads: bool) -> str:
     """Return the name on the servers. Raises UserError if the spec uses the data."""
     app = next((app for app in site.apps if name in app.names), None)
-    if app is None:
+    # An app that has got `stored_as` late has left other data under the name of its table.
+    if app is None or (name != app.name and not only_uploads):
         return name
     if only_uploads and not app.uploads:
         return app.name
+    raise _in_use(name, app, only_uploads)
+
+
+def _in_use(name: str, app: App, only_uploads: bool) -> UserError:
     table = f"[apps.{app.spec_name}]"
     hint = f"remove {f'uploads from {table}' if only_uploads else table}, then: colonnade apply"
-    raise UserError(name, f"{table} uses this data; nothing was deleted", hint, exit_code=Exit.USAGE)
+    return UserError(name, f"{table} uses this data; nothing was deleted", hint, exit_code=Exit.USAGE)
 
 
 async def _read(session: Session, fleet: Fleet) -> tuple[Inventory, Remote]:

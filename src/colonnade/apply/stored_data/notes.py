@@ -24,7 +24,9 @@ def _removed(site: Site, inventory: Inventory) -> Iterator[DataNote]:
     for name, data in inventory.unused(site).items():
         command = delete_command(site, name)
         if name not in apps and name in inventory.applied_apps:
-            yield DataNote(f"apps.{name}", "the app is removed, and its data stays", data, command)
+            has_table = any(app.spec_name == name for app in site.apps)
+            edit = "stored_as gives the app other data, and its present" if has_table else "the app is removed, and its"
+            yield DataNote(f"apps.{name}", f"{edit} data stays", data, command)
         elif name in apps and name in inventory.applied_uploads:
             key = f"apps.{apps[name].spec_name}.uploads"
             yield DataNote(key, "the app loses access to its uploaded files, which stay", data, command)

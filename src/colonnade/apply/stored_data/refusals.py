@@ -40,7 +40,11 @@ def _other_site_name(site: Site, name: str) -> UserError:
 
 
 def _renamed_or_new(app: App, removed: list[str], inventory: Inventory) -> UserError:
-    data = "the data that it had before" if app.name in inventory.databases else "an empty database"
+    data = f"the data that is stored as {app.name}" if app.name in inventory.databases else "an empty database"
+    if app.spec_name in removed:
+        problem = f"would leave its present data behind, and start with {data}; {UNCHANGED}"
+        hint = f"remove stored_as; if you mean this: colonnade apply --new-app {app.spec_name}"
+        return UserError(f"apps.{app.spec_name}.stored_as", problem, hint)
     problem = f"is added while {' and '.join(removed)} would be removed, and would start with {data}; {UNCHANGED}"
     table = f"[apps.{app.spec_name}]"
     lines = [f'If it is {name} under a new name, write stored_as = "{name}" in {table}.' for name in removed]
