@@ -56,6 +56,8 @@ class Servers:
             DESIGNS[text] = design_of(self.site(text), SECRETS)
         self.design = DESIGNS[text]
         self.world = self.world or machines(self.design)
+        for name, machine in self.world.items():
+            machine.design = self.design.servers[name]
         carry_out(make_plan(self.design, read(self.world)), self.world)
 
     def inventory(self, text, **databases):
