@@ -171,6 +171,15 @@ def test_a_copy_that_makes_no_progress_fails_and_is_removed(server):
     assert server.run("ls /var/lib/postgresql").stdout == "17\n"
 
 
+def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server):
+    server.archive()
+    server.run(VERIFY)
+    # Nobody reads its output, as after the end of the operator's connection.
+    assert server.run(f"{{ {VERIFY} || echo interrupted >&2; }} | true").stdout.endswith("interrupted\n")
+    assert server.run("ls /var/lib/postgresql").stdout == "17\n"
+    assert "colonnade_backup_verified 1" in server.run(f". {ROOT}/settings; cat $METRICS").stdout
+
+
 def test_a_copy_reaches_no_other_database(server):
     """The running database stands for any other."""
     server.start("listen_addresses = '*'", *TLS)

@@ -17,5 +17,5 @@ restore_copy "$@" --target-action=pause
 replay_copy is_paused
 # Nobody needs it for longer, and it takes room.
 systemd-run --quiet --unit="$UNIT-end" --on-active=1d "$0" stop
-ask "SELECT pg_last_xact_replay_timestamp()"
+ask "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'before ' || checkpoint_time) FROM pg_control_checkpoint()"
 trap - EXIT

@@ -7,20 +7,27 @@ as_postgres() { setpriv --reuid=postgres --regid=postgres --init-groups "$@"; }
 control() { LC_ALL=C "$BIN/pg_controldata" "$FOLDER" | sed -n "s/^$1: *//p"; }
 fail() { echo "$1" >&2; exit 1; }
 
+# with_progress TEXT COMMAND: runs a command that prints percentages, and passes one of them on every ten seconds.
+with_progress() {
+    text=$1
+    shift
+    { "$@" 2>&1 || echo failed; } | awk -W interactive -v text="$text" '
+        BEGIN { shown = systime() }
+        /^failed$/ { exit 1 }
+        match($0, /[0-9.]+%\)/) {
+            if (systime() >= shown + 10) {
+                printf "progress: %s, %d %%\n", text, substr($0, RSTART, RLENGTH - 2)
+                shown = systime()
+            }
+            next
+        }
+        !/ P[0-9]+ +(DETAIL|INFO): /'
+}
+
 # restore_files OPTIONS: of pgBackRest, whose own timeouts end it when the storage is silent.
 restore_files() {
-    { as_postgres nice -n "${NICE:-0}" pgbackrest --stanza="$STANZA" --log-level-console=detail "$@" restore || echo "failed"; } |
-        awk -W interactive '
-            BEGIN { shown = systime() }
-            /^failed$/ { exit 1 }
-            / (DETAIL|INFO): / {
-                if (systime() >= shown + 10 && match($0, /[0-9.]+%\)/)) {
-                    printf "progress: restores files, %d %%\n", substr($0, RSTART, RLENGTH - 2)
-                    shown = systime()
-                }
-                next
-            }
-            { print >"/dev/stderr" }'
+    with_progress "restores files" \
+        as_postgres nice -n "${NICE:-0}" pgbackrest --stanza="$STANZA" --log-level-console=detail "$@" restore
 }
 
 # replay_activity POSTMASTER: prints a line that changes for as long as PostgreSQL replays WAL or writes its result.

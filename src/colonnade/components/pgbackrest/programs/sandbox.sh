@@ -4,6 +4,8 @@
 . "${0%/*}/replay"
 # The site comes first.
 NICE=10
+# The status of a program that SIGPIPE has ended.
+INTERRUPTED=141
 # A standby must allow as many of each as its primary did. After the colon: the name in pg_controldata.
 LIMITS="max_connections:max_connections max_worker_processes:max_worker_processes max_wal_senders:max_wal_senders
     max_prepared_transactions:max_prepared_xacts max_locks_per_transaction:max_locks_per_xact"
@@ -16,7 +18,7 @@ lock_copy() {
     umask=$(umask) && umask 077 && exec 9>"/run/$UNIT.lock" && umask "$umask"
     flock -w 30 9 || fail "another command is making this copy: wait until it has ended"
     # The trap on EXIT must run also when the operator's connection ends.
-    trap 'exit 1' HUP INT PIPE TERM
+    trap 'exit $INTERRUPTED' HUP INT PIPE TERM
 }
 
 remove_copy() {

@@ -20,8 +20,14 @@ colonnade_backup_lost_seconds ${lost-0}
 END
     mv "$METRICS.part" "$METRICS"
 }
+finish() {
+    status=$?
+    remove_copy
+    # An interrupted run says nothing about the backup.
+    [ $status = "$INTERRUPTED" ] || report $((status == 0))
+}
 lock_copy
-trap 'status=$?; remove_copy; report $((status == 0))' EXIT
+trap finish EXIT
 
 remove_copy
 began=$(date +%s)
@@ -29,9 +35,8 @@ restore_newest
 recovery=$(($(date +%s) - began))
 newest=$(ask "SELECT extract(epoch FROM coalesce(pg_last_xact_replay_timestamp(), checkpoint_time))::bigint FROM pg_control_checkpoint()")
 lost=$((began > newest ? began - newest : 0))
-echo "progress: checks all tables and indexes"
-as_postgres "$BIN/pg_amcheck" -h "$SOCKET" --all --install-missing --jobs=1
+with_progress "checks tables and indexes" as_postgres "$BIN/pg_amcheck" --progress -h "$SOCKET" --all --install-missing --jobs=1
 [ ! -e "${0%/*}/verify-uploads" ] || . "${0%/*}/verify-uploads"
 systemctl stop "$UNIT"
-as_postgres "$BIN/pg_checksums" --check -D "$FOLDER" >/dev/null
+with_progress "checks pages" as_postgres "$BIN/pg_checksums" --progress --check -D "$FOLDER"
 echo "restored in $recovery s; the newest commit in it was $lost s old"
