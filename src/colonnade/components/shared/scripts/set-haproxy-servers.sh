@@ -2,7 +2,8 @@
 # Replaces the lines of the state FILE that match PATTERN by STATES, then sends COMMANDS to the admin SOCKET.
 mkdir -p "$FOLDER" || exit
 # The timers of several leases can run this at the same time. Only root may open the lock: an app could keep it.
-(umask 077 && touch "$FILE.lock") && exec 9<"$FILE.lock" && flock 9 || exit
+(umask 077 && touch "$FILE.lock") && exec 9<"$FILE.lock" || exit
+flock -w 120 9 || { echo "$FILE is still locked after 120 s" >&2; exit 1; }
 if [ -n "$STATES" ] && [ -e "$CONFIG" ]; then
     # A server that CONFIG has in BACKEND gets its port from there: field 19.
     STATES=$(echo "$STATES" | awk -v backend="$BACKEND" '
