@@ -1,0 +1,80 @@
+"""A local proxy and three stand-ins for database servers, in a network of their own. a is the primary."""
+
+import ctypes
+import socket
+import subprocess
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+
+from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.lab.host import environment
+from colonnade.spec import load
+from tests.golden.running_server import SITE
+from tests.golden.test_accepted import root as root  # the image
+from tests.lua.members import Member, serve, server_tls
+from tests.lua.proxy import Proxy, write_files
+from tests.sites import design_of, with_options
+
+CLONE_NEWNET = 0x40000000
+APPS = """
+apps.web = { path = ".", command = "serve" }
+apps.api = { path = ".", command = "serve", prefix = "/api" }
+"""
+
+
+@pytest.fixture(scope="module")
+def design(request, tmp_path_factory):
+    """A module with `READS = "consistent"` gets the read barrier."""
+    spec = tmp_path_factory.mktemp("spec") / "colonnade.toml"
+    spec.write_text(SITE + APPS)
+    return design_of(with_options(load(spec).site, PatroniOptions(reads=getattr(request.module, "READS", "eventual"))))
+
+
+@pytest.fixture
+def own_network(design):
+    """This thread, and all that it starts, see only a loopback device with the site's addresses."""
+    libc = ctypes.CDLL(None)
+    with open("/proc/thread-self/ns/net") as usual:
+        assert libc.unshare(CLONE_NEWNET) == 0
+        try:
+            commands = [
+                "link set lo up",
+                *(f"addr add {server.address} dev lo" for server in design.layout.site.servers),
+            ]
+            subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True, env=environment())
+            yield
+        finally:
+            assert libc.setns(usual.fileno(), CLONE_NEWNET) == 0
+
+
+@pytest.fixture
+def proxy(root, design, own_network):
+    # Not tmp_path: the path of a socket has at most 107 characters.
+    with TemporaryDirectory() as name, ExitStack() as stack:
+        folder = Path(name)
+        write_files(design, "a", folder)
+        (folder / "run/colonnade-endpoints").mkdir(parents=True)
+        members = {name: Member(name, "primary" if name == "a" else "replica") for name in design.servers}
+        running = Proxy(root, folder, design, members)
+        for listener in (*_members_listeners(running), _pgbouncer_listener(running)):
+            stack.callback(listener.shutdown, socket.SHUT_RDWR)
+        stack.callback(running.stop)
+        running.start()
+        yield running
+
+
+def _members_listeners(proxy):
+    for server in proxy.design.layout.site.servers:
+        member, folder = proxy.members[server.name], proxy.folder / server.name
+        write_files(proxy.design, server.name, folder)
+        tls = server_tls(*(folder / f"etc/colonnade/tls/postgres/server.{kind}" for kind in ("crt", "key")))
+        for port, answer in ((8008, member.patroni), (5432, member.postgres), (8433, member.position)):
+            yield serve(socket.create_server((server.address, port)), answer, tls)
+
+
+def _pgbouncer_listener(proxy):
+    listener = socket.create_server(str(proxy.folder / "run/colonnade-reconnect.sock"), family=socket.AF_UNIX)
+    return serve(listener, lambda client: proxy.reconnects.append(client.recv(100).decode().strip()))

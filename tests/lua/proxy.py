@@ -1,0 +1,155 @@
+"""The local proxy of an app server: HAProxy from the lab's image with the real files, and clients that speak to it."""
+
+import csv
+import re
+import select
+import socket
+import subprocess
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from time import monotonic, sleep
+
+from colonnade.model.design import Design
+from colonnade.model.resources import File
+from tests.lua.members import VERSION, message
+
+CONFIG = "/etc/colonnade/endpoints/haproxy.cfg"
+PRIMARY, REPLICAS, SESSIONS = ("127.0.0.2", 15432), ("127.0.0.2", 15433), ("127.0.0.1", 6433)
+PATIENCE = 20
+
+
+def write_files(design, server, folder):
+    """Write the proxy's files and the certificates of a server below a folder, with their paths changed to match."""
+    for _, file in design.servers[server].all(File):
+        if file.path.startswith(("/etc/colonnade/endpoints/", "/etc/colonnade/tls/")):
+            path = folder / file.path.lstrip("/")
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(re.sub(r"/(etc|run|var/lib)/colonnade", rf"{folder}\g<0>", file.content))
+
+
+def until(condition, what):
+    deadline = monotonic() + PATIENCE
+    while not condition():
+        assert monotonic() < deadline, f"waited in vain until {what}"
+        sleep(0.02)
+
+
+@dataclass
+class Client:
+    connection: socket.socket
+
+    def start(self, **parameters):
+        words = "".join(f"{name}\0{value}\0" for name, value in parameters.items())
+        self.connection.sendall(message(b"", VERSION + words.encode() + b"\0"))
+
+    def read_message(self):
+        kind, length = self._read(1), int.from_bytes(self._read(4))
+        return kind, self._read(length - 4)
+
+    def finish_login(self):
+        """Return the server's error, or nothing once the server is ready for a query."""
+        while (received := self.read_message())[0] == b"R":
+            pass
+        return "" if received[0] == b"Z" else received[1].decode()
+
+    def send(self, query):
+        self.connection.sendall(f"{query}\n".encode())
+
+    def answer(self):
+        """Return the name of the member that answered, or nothing if the connection has ended."""
+        with suppress(ConnectionResetError):
+            return self.connection.recv(100).decode().strip()
+        return ""
+
+    def ask(self, query="SELECT"):
+        self.send(query)
+        return self.answer()
+
+    def is_waiting(self, seconds=1):
+        return not select.select([self.connection], [], [], seconds)[0]
+
+    def _read(self, count):
+        data = b""
+        while len(data) < count:
+            part = self.connection.recv(count - len(data))
+            assert part, "the proxy has closed the connection"
+            data += part
+        return data
+
+
+@dataclass
+class Proxy:
+    image: Path
+    folder: Path
+    design: Design
+    members: dict
+    reconnects: list = field(default_factory=list)
+    """The pools that the proxy has asked PgBouncer to connect anew."""
+    processes: list = field(default_factory=list)
+    clients: list = field(default_factory=list)
+
+    def start(self):
+        """Start HAProxy. A process that runs already stops as it does at a reload."""
+        libraries = next((self.image / "usr/lib").glob("*-linux-gnu"))
+        loader = [next(libraries.glob("ld-linux-*.so.*")), "--library-path", libraries]
+        replaced = ["-sf", str(self.processes[-1].pid)] if self.processes else []
+        command = [*loader, self.image / "usr/sbin/haproxy", "-db", "-f", f"{self.folder}{CONFIG}", *replaced]
+        self.processes.append(process := subprocess.Popen(command))
+        until(lambda: f"Pid: {process.pid}\n" in self._admin("show info"), "HAProxy answers")
+        self.await_roles()
+
+    def stop(self):
+        for client in self.clients:
+            client.connection.close()
+        for process in self.processes:
+            process.kill()
+            process.wait()
+
+    def await_roles(self):
+        """Wait until the health checks have found the role of each member."""
+
+        def having(role):
+            return {name for name, member in self.members.items() if member.role == role}
+
+        until(
+            lambda: (self.up("primary"), self.up("replicas")) == (having("primary"), having("replica")), "roles match"
+        )
+
+    def up(self, backend):
+        return {row["svname"] for row in self._servers(backend) if row["status"].startswith("UP")}
+
+    def in_rotation(self):
+        return self.up("replicas") & {row["svname"] for row in self._servers("replicas") if row["weight"] != "0"}
+
+    def connect(self, address):
+        self.clients.append(Client(socket.create_connection(address, PATIENCE)))
+        return self.clients[-1]
+
+    def pooled(self, address):
+        """Return a connection as PgBouncer has it, after its login."""
+        client = self.connect(address)
+        client.start(user="web")
+        assert client.finish_login() == ""
+        return client
+
+    def session(self, app="web", password=None, **parameters):
+        """Return an app's own connection, and the error of its login."""
+        (login,) = self.design.layout.vault.logins(app, f"postgres/app/{app}")
+        client = self.connect(SESSIONS)
+        client.start(**{"user": login.user, **parameters})
+        assert client.read_message() == (b"R", b"\0\0\0\3"), "expected the question for a password"
+        client.connection.sendall(message(b"p", f"{login.password if password is None else password}\0".encode()))
+        return client, client.finish_login()
+
+    def _servers(self, backend):
+        rows = csv.DictReader(self._admin("show stat").splitlines())
+        return [row for row in rows if row["# pxname"] == backend and row["svname"] in self.members]
+
+    def _admin(self, command):
+        with suppress(OSError), socket.socket(socket.AF_UNIX) as admin:
+            admin.connect(f"{self.folder}/run/colonnade-endpoints/admin.sock")
+            admin.sendall(f"{command}\n".encode())
+            with admin.makefile() as answer:
+                return answer.read()
+        return ""

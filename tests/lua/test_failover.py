@@ -1,0 +1,60 @@
+"""wait.lua, sessions.lua, one-primary.lua, replaced.lua and replicas.lua: connections while the roles change."""
+
+import pytest
+
+from tests.lua.proxy import PRIMARY, until
+
+pytestmark = pytest.mark.lab
+
+
+def test_a_new_connection_waits_for_the_next_primary(proxy):
+    proxy.members["a"].role = "stopped"
+    client = proxy.connect(PRIMARY)
+    client.start(user="web")
+    assert client.is_waiting(2)
+    proxy.members["b"].role = "primary"
+    assert (client.finish_login(), client.ask()) == ("", "b")
+
+
+def test_a_new_connection_waits_while_the_primary_refuses_logins(proxy):
+    proxy.members["a"].is_starting = True
+    client = proxy.connect(PRIMARY)
+    client.start(user="web")
+    assert client.is_waiting()
+    proxy.members["a"].is_starting = False
+    assert (client.finish_login(), client.ask()) == ("", "a")
+
+
+def test_connections_to_a_silent_primary_end_only_once_there_is_another_primary(proxy):
+    clients = [proxy.pooled(PRIMARY), proxy.session()[0]]
+    proxy.members["a"].role = "stopped"
+    proxy.await_roles()
+    assert [client.is_waiting() for client in clients] == [True, True]
+    assert "all" in proxy.reconnects
+    proxy.members["c"].role = "primary"
+    assert [client.answer() for client in clients] == ["", ""]
+
+
+def test_connections_to_a_primary_that_only_paused_go_on(proxy):
+    client = proxy.pooled(PRIMARY)
+    for role in ("stopped", "primary"):
+        proxy.members["a"].role = role
+        proxy.await_roles()
+    assert client.is_waiting()
+    assert client.ask() == "a"
+
+
+def test_a_process_that_a_reload_has_replaced_ends_its_connections_to_a_former_primary(proxy):
+    client, _ = proxy.session()
+    proxy.start()
+    assert client.is_waiting(3)
+    proxy.members["a"].role, proxy.members["b"].role = "replica", "primary"
+    assert client.answer() == ""
+
+
+def test_pgbouncer_connects_anew_when_a_replica_leaves(proxy):
+    until(lambda: proxy.reconnects, "PgBouncer has the first rotation")
+    proxy.reconnects.clear()
+    proxy.members["b"].role = "stopped"
+    until(lambda: proxy.reconnects, "PgBouncer has the next rotation")
+    assert set(proxy.reconnects) == {"replicas"}

@@ -1,0 +1,29 @@
+"""luacheck reads the Lua as servers get it."""
+
+import subprocess
+
+import pytest
+
+from tests.lua.proxy import write_files
+
+pytestmark = pytest.mark.lab
+READS = "consistent"
+
+
+def test_luacheck_finds_nothing(design, tmp_path):
+    write_files(design, "a", tmp_path)
+    files = sorted(tmp_path.rglob("*.lua"))
+    assert "barrier.lua" in [file.name for file in files]
+    # The files share the functions that they define at their top level.
+    options = [
+        "--std",
+        "lua54",
+        "--allow-defined-top",
+        "--no-max-line-length",
+        "--no-self",
+        "--read-globals",
+        "core",
+        "filter",
+    ]
+    done = subprocess.run(["luacheck", "--no-color", "--quiet", *files, *options], text=True, capture_output=True)
+    assert done.returncode == 0, done.stdout + done.stderr
