@@ -41,7 +41,7 @@ def check(
     """Validate the spec and its apps. Connects to the servers only with --connect or --live."""
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
-    layout = session.layout()
+    layout = session.known_design().layout
     require_distinct_ports(session.site, layout.facts)
     check_apps(session)
     findings = _inspect(session) if connect else None
