@@ -33,7 +33,7 @@ RANKS: dict[type[Resource], int] = {kind: rank for rank, kind in enumerate(KINDS
 
 def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
     """Pass 1: every component's offers, for every server that has it."""
-    site = with_ports(site, facts)
+    first_app, site = site.apps[0].name, with_ports(site, facts)
     offers = [
         offer
         for server in site.servers
@@ -47,6 +47,7 @@ def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
     components = tuple(discover().values())
     return replace(
         offered,
+        first_app=first_app,
         manual_upgrades=tuple(sorted({package for component in components for package in component.manual_upgrades})),
         monitored_units=monitored_units(offered, components),
         rules=_rules(offered, components),

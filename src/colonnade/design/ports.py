@@ -31,7 +31,9 @@ def with_ports(site: Site, facts: Mapping[str, Facts]) -> Site:
             kept.setdefault(app, position)
     taken = {CROWDED, *(position for _, (_, position) in claims)}
     free = (position for position in count() if position not in taken)
-    apps = tuple(replace(app, position=kept[app.name] if app.name in kept else next(free)) for app in site.apps)
+    placed = [replace(app, position=kept[app.name] if app.name in kept else next(free)) for app in site.apps]
+    # In the order of their ports, so that moving an app's table in the spec changes no file on a server.
+    apps = tuple(sorted(placed, key=lambda app: app.position))
     return site if apps == site.apps else replace(site, apps=apps)
 
 

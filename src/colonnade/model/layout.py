@@ -160,6 +160,8 @@ class Layout:
     listeners: tuple[Listener, ...] = ()
     certificates: tuple[Certificate, ...] = ()
     outbound_ports: tuple[OutboundPort, ...] = ()
+    first_app: str = ""
+    """The name of the spec's first app, which drills put under load. `site.apps` is in the order of the apps' ports."""
     manual_upgrades: tuple[str, ...] = ()
     """Packages of all components that are not upgraded at night."""
     monitored_units: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

@@ -144,7 +144,7 @@ def _is_json(text: str) -> bool:
 def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -> tuple[App, ...]:
     """The applications in the order of the file. `timeout` is for those that have none of their own."""
     built = [_app(name, app, folder, i, timeout) for i, (name, app) in enumerate(apps.items())]
-    urls = tuple((url_variable(name), private_url(app)) for app in built if app.private for name in app.names)
+    urls = tuple(sorted((url_variable(name), private_url(app)) for app in built if app.private for name in app.names))
     return tuple(
         replace(app, hosts=(private_host(app.name, site),) if app.private else app.hosts, private_urls=urls)
         for app in built
@@ -165,9 +165,9 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         health=app.health or app.prefix,
         warm=app.warm or (app.prefix,),
         timeout=app.timeout or timeout,
-        env=tuple(app.env.items()),
-        processes=tuple(Process(name, **process.model_dump()) for name, process in app.processes.items()),
-        jobs=tuple(Job(name, job.command, zoned(job.at), job.limit) for name, job in app.jobs.items()),
+        env=tuple(sorted(app.env.items())),
+        processes=tuple(Process(name, **process.model_dump()) for name, process in sorted(app.processes.items())),
+        jobs=tuple(Job(name, job.command, zoned(job.at), job.limit) for name, job in sorted(app.jobs.items())),
         database=Database(**app.database.model_dump()),
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,

@@ -73,7 +73,7 @@ def build(spec: SpecTable) -> Edge:
 
 def _closed_metrics(spec: SpecTable) -> Iterator[AccessRule]:
     """Nobody passes: monitors ask the workers themselves. No rule of the spec has a dot in its name."""
-    for name, app in spec.apps.items():
+    for name, app in sorted(spec.apps.items()):
         if app.metrics and not app.private:
             scope = Scope(app.host or (spec.domain,), (_decoded(app.metrics),))
             yield AccessRule(f"metrics.{app.stored_as or name}", scope, (), (), ())

@@ -34,7 +34,7 @@ def cluster_parameters(layout: Layout) -> Parameters:
         "wal_keep_size": f"{checkpoint_distance(layout) // MB}MB",
         "wal_log_hints": "on",
     }
-    return tuned | {key: value for key, value in settings.items() if key in CLUSTER_WIDE}
+    return tuned | {key: value for key, value in sorted(settings.items()) if key in CLUSTER_WIDE}
 
 
 def server_parameters(layout: Layout, server: Server) -> Parameters:
@@ -59,5 +59,5 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
         "wal_compression": "lz4",
         "jit": "off",
     }
-    own = {key: value for key, value in options.settings.items() if key not in CLUSTER_WIDE}
+    own = {key: value for key, value in sorted(options.settings.items()) if key not in CLUSTER_WIDE}
     return tuned | with_preloading(layout.site, with_slow_queries(own))

@@ -37,4 +37,4 @@ def read_capacity(answer: Answer) -> Iterable[Problem]:
 
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     if layout.site.apps and server in layout.with_role(Role.MONITOR)[:1]:
-        yield Diagnostic("slo", "capacity", read_capacity, promql=peak_and_capacity(layout.site.apps[0].name))
+        yield Diagnostic("slo", "capacity", read_capacity, promql=peak_and_capacity(layout.first_app))
