@@ -117,9 +117,9 @@ class Machine:
 
     def _install(self, step: Mapping[str, Any]) -> None:
         self.packages |= set(step["names"])
-        if "valkey-server" in step["names"]:
-            # Debian's package adds it.
-            self.users.add("valkey")
+        # Debian's packages add these accounts.
+        accounts = {"valkey-server": "valkey", "haproxy": "haproxy"}
+        self.users |= {account for package, account in accounts.items() if package in step["names"]}
         for name in step["names"]:
             self._note("packages", name, step)
 

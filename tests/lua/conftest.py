@@ -37,7 +37,7 @@ def design(request, tmp_path_factory):
 def own_network(design):
     """This thread, and all that it starts, see only a loopback device with the site's addresses."""
     libc = ctypes.CDLL(None)
-    with open("/proc/thread-self/ns/net") as usual:
+    with Path("/proc/thread-self/ns/net").open() as usual:
         assert libc.unshare(CLONE_NEWNET) == 0
         try:
             commands = [

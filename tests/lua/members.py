@@ -1,4 +1,4 @@
-"""Stand-ins for database servers: as much of Patroni, PostgreSQL and the service for WAL positions as the proxy asks."""
+"""Stand-ins for database servers: as much of Patroni, PostgreSQL and the WAL positions as the proxy asks for."""
 
 import socket
 import ssl

@@ -134,8 +134,8 @@ end)
 
 -- PostgreSQL checks a role's limit just after it has accepted the login.
 core.register_action("name_limit", { "tcp-res" }, function(txn)
-    local _, accepted, kind = peek(txn.res, 0, 1)
-    if kind ~= "R" then
+    local _, accepted, first_kind = peek(txn.res, 0, 1)
+    if first_kind ~= "R" then
         return
     end
     local body, size, kind = peek(txn.res, accepted, 1)

@@ -87,7 +87,7 @@ end
 
 -- Up to so many seconds; then the connection fails as without this script. The rule names the backend.
 local function wait_for(well, limit)
-    return function(txn, backend)
+    return function(_, backend)
         local since = now()
         while now() - since < limit and not ready(backend, well, since) do
             core.msleep(now() - since < SOON and GLANCE or PAUSE)

@@ -1,0 +1,80 @@
+"""The daemons' own checkers accept the files of generated specs, which together have every pair of optional keys."""
+
+import re
+import subprocess
+from itertools import combinations
+from random import Random
+
+import pytest
+
+from colonnade.apply.plan import make_plan
+from colonnade.lab.host import environment
+from colonnade.model.resources import File, Program, Unit
+from colonnade.remote.agent import COMMAND, payload
+from colonnade.spec.tables.lookup import bare_schema
+from tests.apply.machine import Machine
+from tests.generated.specs import generate, is_refused_for_a_name
+from tests.generated.values import key_paths
+from tests.golden.running_server import container
+from tests.golden.test_accepted import BEFORE
+from tests.golden.test_accepted import root as root  # the image
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
+
+CANDIDATES = 100
+EXCLUSIVE = {("forward.metrics.password", "forward.metrics.token"), ("forward.metrics.token", "forward.metrics.user")}
+OWN_SERVICE = re.compile(r"/etc/systemd/system/[^/]+\.service")
+
+
+def pairs(keys):
+    """Return all pairs of the keys. A key of a server counts once, under whatever role the server is."""
+    return set(combinations(sorted({re.sub(r"^servers\.\w+", "servers", key) for key in keys}), 2))
+
+
+@pytest.fixture(scope="module")
+def specs(tmp_path_factory):
+    """Return few specs that have all pairs of keys that any of the candidates has."""
+    candidates = [
+        generate(Random(seed), tmp_path_factory.mktemp("spec"), (1, 3, 4), (0.7, 0.95)) for seed in range(CANDIDATES)
+    ]
+    left, chosen, covered = [(pairs(spec.features), spec) for spec in candidates], [], set()
+    while left := [(new, spec) for own, spec in left if (new := own - covered)]:
+        left.sort(key=lambda entry: len(entry[0]))
+        new, spec = left.pop()
+        if not is_refused_for_a_name(spec):
+            chosen.append(spec)
+            covered |= new
+    return chosen
+
+
+def test_the_specs_have_every_pair_of_keys_that_can_stand_together(specs):
+    covered = set().union(*(pairs(spec.features) for spec in specs))
+    assert pairs(key_paths(bare_schema())) - covered == EXCLUSIVE
+
+
+def test_the_daemons_accept_the_files_of_each_spec(root, specs, tmp_path_factory):
+    for spec in specs:
+        # Servers with the same roles differ in names and addresses alone.
+        for server in {server.server.roles: server for server in spec.design.servers.values()}.values():
+            assert refusals(root, spec.design, server, tmp_path_factory.mktemp("server")) == [], spec
+
+
+def refusals(root, design, server, folder):
+    """Put a server's files in place as `apply` does, checks included. Return what the checks and systemd refuse."""
+    changes = make_plan(design, {server.server.name: Machine().actual()}).changes
+    steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
+    for step in steps:
+        # The image has no rsyslog.
+        step["files"] = [{**f, "check": None} if "rsyslogd" in (f["check"] or "") else f for f in step.get("files", ())]
+    (folder / "steps").write_bytes(payload("apply", {"steps": steps}))
+    units = " ".join(unit.name for _, unit in server.all(Unit) if unit.running)
+    services = " ".join(file.path for _, file in server.all(File) if OWN_SERVICE.fullmatch(file.path))
+    script = f"""{BEFORE.format(address=server.server.address)} || exit
+        {COMMAND} </payloads/steps | grep -v '"ok": *true'
+        systemd-analyze verify --man=no {units} {services} 2>&1 || true"""
+    done = subprocess.run(container(root, folder, script), capture_output=True, text=True, env=environment())
+    assert done.returncode == 0, done.stderr
+    # A release, a program or a package that the image lacks brings these.
+    later = ["/srv/colonnade/", "rsyslogd", *(program.path for _, program in server.all(Program))]
+    lines = done.stdout.splitlines()
+    return [line for line in lines if not ("is not executable" in line and any(path in line for path in later))]
