@@ -94,7 +94,7 @@ def test_every_daemon_that_serves_can_be_killed_frozen_and_stopped(name: str) ->
         own = {(fault.component, fault.name) for fault in faults(name) if fault.server == server}
         for component, resources in design.components:
             # The units of these run once, or only take notes.
-            if component not in ("base", "events", "nftables", "reserved_blocks", "statements") and any(
+            if component not in ("ballast", "base", "events", "nftables", "reserved_blocks", "statements") and any(
                 isinstance(resource, Unit) for resource in resources
             ):
                 assert {(component, "kill"), (component, "freeze"), (component, "stop")} <= own, (server, component)

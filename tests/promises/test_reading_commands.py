@@ -27,7 +27,7 @@ READING = (
 )
 CHANGING = """
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab
-    backup:now backup:verify db:import db:follow db:copy db:start-jobs uploads:import drill:run
+    backup:now backup:verify db:import db:follow db:copy db:start-jobs db:make-room uploads:import drill:run
     secrets:set secrets:pull secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older"""
 
 

@@ -15,6 +15,7 @@ from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
 from colonnade.operations import copy_data
 from colonnade.operations import import_export as operation
+from colonnade.operations.make_room import make_room
 from colonnade.restore.dumps import source_of
 from colonnade.spec.environments import PRODUCTION
 
@@ -119,3 +120,13 @@ def start_jobs(app: AppOption = None, file: FileOption = DEFAULT_FILE, environme
     chosen = selected_app(session.site, app)
     asyncio.run(copy_data.start_jobs(session, chosen))
     print(f"the jobs of {chosen.name} run from their next scheduled time")
+
+
+@app.command("make-room")
+def make_room_for_commits(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
+    """Free room on full database disks, so that a table can be dropped. Lists the largest tables."""
+    tables = asyncio.run(make_room(open_session(file, environment)))
+    print(f"{'SIZE':>12}  {'DATABASE':<16}  TABLE")
+    for table in tables:
+        print(f"{table.size / 1e6:>9,.0f} MB  {table.database:<16}  {table.name}")
+    log('The database takes commits until this room is used up. Free more at once: colonnade psql -- -c "TRUNCATE …"')

@@ -68,6 +68,16 @@ def _room() -> Iterable[Rule]:
         f"{PERCENT} of it is left; databases stop when nothing is.",
         for_="1m",
     )
+    # Before a fifth, at which older backups are deleted.
+    yield AlertRule(
+        "DiskLow",
+        f"{FREE} < 0.25",
+        WARNING,
+        "server",
+        "the disk {{ $labels.mountpoint }} of {{ $labels.server }} is three quarters full",
+        f"{PERCENT} of it is left.",
+        for_="30m",
+    )
     yield AlertRule(
         "DiskFills",
         f"predict_linear(node_filesystem_avail_bytes{{{DISKS}}}[6h], 86400) < 0 and {FREE} < 0.4",

@@ -1,0 +1,36 @@
+"""Room that the operator can free on a full database disk: two files that hold no data.
+
+Replicas are as large as the primary, so a growing table fills all disks at once. To drop that table takes a commit, and
+a commit takes room.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.shared.programs import shell_programs
+from colonnade.components.shared.rendering import render
+from colonnade.model.component import Component
+from colonnade.model.layout import Layout
+from colonnade.model.resources import Directory, File, Resource, Task, Unit
+from colonnade.model.site import Role, Server
+
+FOLDER = "/etc/colonnade/ballast"
+PROGRAM = f"{FOLDER}/ballast"
+DISK = "/var/lib/postgresql"
+FILES = (f"{DISK}/ballast-1", f"{DISK}/ballast-2")
+"""If the app fills the room of the first before the operator has found the table, the second is left."""
+SERVICE, TIMER = (f"/etc/systemd/system/colonnade-ballast.{kind}" for kind in ("service", "timer"))
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    yield Directory(FOLDER)
+    yield from shell_programs("ballast", FOLDER, "ballast", DISK=DISK, FILES=" ".join(FILES))
+    yield File(SERVICE, render("ballast", SERVICE, program=PROGRAM, disk=DISK))
+    yield File(TIMER, render("ballast", TIMER))
+    yield Unit("colonnade-ballast.timer", reload_on=(TIMER,))
+    # A file system that cannot allocate room stops no apply: `doctor` reports it.
+    yield Task("ballast files", "systemctl start colonnade-ballast.service || true", on=(PROGRAM,))
+
+
+COMPONENT = Component(name="ballast", roles=frozenset({Role.DB}), after=("patroni",), resources=resources)
