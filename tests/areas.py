@@ -64,6 +64,11 @@ AREAS = {
         _in("lab", "deploy_key"),
         "components/deploy_keys onhost/deploy_ operations/deploy_key release/key_servers model/deploy_key",
     ),
+    "damage": Area(
+        _in("backups", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
+        "components/ballast components/reserved_blocks components/pgbackrest/programs/backup.py "
+        "components/pgbackrest/programs/watch backups/making operations/make_room",
+    ),
     "dashboard": Area(_in("lab", "dashboard"), "components/dashboard dashboard"),
     "disasters": Area(
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -25,7 +26,7 @@ def test_a_failed_backup_does_not_count() -> None:
         "archive": {"start": "A", "stop": "B"},
     }
     output = json.dumps([{"name": "colonnade", "status": {"code": 0}, "backup": [good, {**good, "error": True}]}])
-    assert parse("a", output.encode()) == (BACKUP,)
+    assert parse("a", output.encode()) == (BACKUP, replace(BACKUP, damage="it has corrupt pages"))
 
 
 @pytest.mark.parametrize("output", [b"", b"[]", b'[{"status": {"code": 2}, "backup": []}]'])

@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
+from datetime import datetime
+from typing import Any
 
 import pytest
 
+from colonnade.components.pgbackrest.programs.backup import choose_type
 from colonnade.components.pgbackrest.programs.watch_and_prune import (
-    KEEP_ONE,
-    NEWEST_WAL,
-    Backups,
     continuous_since,
+    is_due,
     is_missing,
-    make_room,
+    numbers,
+    retention,
 )
 from colonnade.components.pgbackrest.programs.watch_and_prune import segment_number as number
 
+HOUR, DAY = 3600, 86400
 FIRST = "0000000100000000000000FE"
 
 
-def archived(*names: str) -> dict[int, int]:
-    return {number(name): 1 for name in names}
+def archived(*names: str) -> dict[str, int]:
+    return dict.fromkeys(names, 1)
+
+
+def segment(count: int, timeline: int = 1) -> str:
+    return f"{timeline:08X}{count // 256:08X}{count % 256:08X}"
 
 
 def test_segments_are_counted_over_their_halves_and_timelines() -> None:
@@ -43,24 +49,98 @@ def backup(last_wal: str, ended: int) -> dict[str, Any]:
 
 def test_the_database_goes_back_to_any_second_since_the_last_gap() -> None:
     backups = [backup("000000010000000000000001", 10), backup("000000010000000000000004", 20), backup(FIRST, 30)]
-    whole = dict.fromkeys(range(1, number(FIRST) + 1), 1)
+    whole = archived(*map(segment, range(1, number(FIRST) + 1)))
     assert continuous_since(backups, whole) == 10
-    del whole[2]
+    del whole[segment(2)]
     assert continuous_since(backups, whole) == 20
-    del whole[number(FIRST) - 1]
+    del whole[segment(number(FIRST) - 1)]
     assert continuous_since(backups, whole) == 30
 
 
-class Recorded:
-    def __init__(self) -> None:
-        self.expired: list[tuple[str, ...]] = []
-
-    def expire(self, *retention: str) -> None:
-        self.expired.append(retention)
+def test_the_timeline_that_a_restore_left_behind_hides_no_gap() -> None:
+    abandoned = map(segment, range(1, 20))
+    assert is_missing(archived(*abandoned, segment(5, 2), segment(7, 2)), segment(5, 2))
 
 
-@pytest.mark.parametrize(("free", "expired"), [(0.5, []), (0.15, [KEEP_ONE]), (0.05, [(*KEEP_ONE, *NEWEST_WAL)])])
-def test_the_database_has_the_disk_first(free: float, expired: list[tuple[str, ...]]) -> None:
-    pgbackrest = Recorded()
-    make_room(cast(Backups, pgbackrest), free)
-    assert pgbackrest.expired == expired
+WAL = archived(*map(segment, range(1, 10)))
+
+
+def history(letters: str, last_ended: float = 0) -> list[dict[str, Any]]:
+    """Returns a backup a day: F is full and D a diff; a small letter is a marked one. The nth has the nth segment."""
+    return [
+        {
+            "type": "full" if letter in "Ff" else "diff",
+            "error": letter.islower(),
+            "archive": {"start": segment(day), "stop": segment(day)},
+            "timestamp": {"stop": (last_ended or len(letters) * DAY) - (len(letters) - day) * DAY},
+        }
+        for day, letter in enumerate(letters, 1)
+    ]
+
+
+def counts(options: tuple[str, ...]) -> list[int]:
+    return [int(value) for option in options if (value := option.partition("=")[2]).isdigit()]
+
+
+@pytest.mark.parametrize(
+    ("letters", "until_day", "fulls"),
+    [
+        ("FDFD", 9, [1]),
+        ("FDFD", 2, [2]),
+        ("FDFD", 0, []),
+        ("FDf", 9, [2]),
+        ("FffF", 9, [1]),
+        ("FffF", 3, [4]),
+        ("fD", 9, []),
+    ],
+)
+def test_all_from_the_last_good_full_backup_before_the_limit_stays(letters, until_day, fulls) -> None:
+    assert counts(retention(history(letters), WAL, until_day * DAY)) == fulls
+
+
+@pytest.mark.parametrize(("letters", "kept"), [("FDD", [1, 1]), ("FDdd", [1, 3]), ("Ff", [2, 2]), ("f", [])])
+def test_the_wal_since_the_newest_good_backup_stays_on_a_full_disk(letters, kept) -> None:
+    assert counts(retention(history(letters), WAL, 9 * DAY, newest_wal=True)) == kept
+
+
+def test_a_full_backup_without_its_own_wal_replaces_no_older_one() -> None:
+    assert counts(retention(history("FF"), archived(segment(1), segment(3)), 9 * DAY)) == [2]
+
+
+def test_a_marked_backup_is_not_repeated_by_the_watcher() -> None:
+    backups, gap_before = history("FDDd"), archived(segment(4), segment(5))
+    assert not is_due(backups, gap_before, 0, 4 * DAY + HOUR)
+    assert is_due(backups, gap_before, 0, 5 * DAY + 3 * HOUR)
+    gauges = numbers(backups, archived(segment(3), segment(5)), 0)
+    assert gauges["colonnade_backup_failed"] and gauges["colonnade_backup_gap"]
+    assert gauges["colonnade_backup_newest_timestamp_seconds"] == 3 * DAY
+
+
+def test_a_backup_that_failed_is_tried_again_after_an_hour() -> None:
+    backups, failed_at = history("F"), DAY + HOUR
+    assert numbers(backups, WAL, failed_at)["colonnade_backup_failed"]
+    assert not is_due(backups, WAL, failed_at, failed_at + 300)
+    assert is_due(backups, WAL, failed_at, failed_at + HOUR + 1)
+    # With a bucket, another server may have made the next one.
+    assert not numbers(history("FD"), WAL, failed_at)["colonnade_backup_failed"]
+    assert not is_due(history("FD"), WAL, failed_at, 2 * DAY + 2 * HOUR)
+
+
+SUNDAY, MONDAY = (datetime(2026, 12, day, 12).timestamp() for day in (20, 21))
+
+
+@pytest.mark.parametrize(
+    ("letters", "now", "has_source", "chosen"),
+    [
+        ("FD", MONDAY, True, "diff"),
+        ("FD", SUNDAY, True, "full"),
+        ("FDF", SUNDAY, True, "diff"),
+        ("FDDDDDDDD", MONDAY, True, "full"),
+        ("Ff", MONDAY, True, "full"),
+        ("Fd", MONDAY, True, "diff"),
+        ("Ffd", SUNDAY, False, "diff"),
+        ("", MONDAY, False, "full"),
+    ],
+)
+def test_a_full_backup_is_made_weekly_and_after_a_marked_one(letters, now, has_source, chosen) -> None:
+    assert choose_type(history(letters, now - HOUR), "", now, has_source=has_source) == chosen

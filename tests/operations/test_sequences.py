@@ -3,11 +3,14 @@
 import asyncio
 import json
 from contextlib import nullcontext
+from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import pytest
 
 from colonnade.apply.drain.out_of_service import OutOfService
+from colonnade.backups import making
+from colonnade.backups.listing import Backup
 from colonnade.cli import scale as scale_command
 from colonnade.errors import UserError
 from colonnade.operations import apply, backup, drain, import_export, patch, recover, rollback, scale
@@ -32,7 +35,14 @@ def with_state(steps, module):
 @pytest.fixture
 def applying(steps):
     with_state(steps, apply)
-    for name in ("require_newest", "require_no_restore", "store_vault", "fetch_programs", "record_apply"):
+    for name in (
+        "require_newest",
+        "require_no_restore",
+        "require_same_passphrase",
+        "store_vault",
+        "fetch_programs",
+        "record_apply",
+    ):
         steps.note(apply, name)
     steps.note(apply.Execution, "run", {})
     return steps
@@ -41,8 +51,17 @@ def applying(steps):
 def test_an_apply_checks_locks_executes_and_records(applying):
     assert ": applied " in applying.run("apply", "--yes")
     assert applying.events == [
-        *("read_site_state", "require_newest", "require_no_restore", "site_lock", "recorded_run", "store_vault"),
-        *("fetch_programs", "run", "record_apply", "end recorded_run", "end site_lock", "end read_site_state"),
+        *("read_site_state", "require_newest", "require_no_restore", "require_same_passphrase", "site_lock"),
+        *(
+            "recorded_run",
+            "store_vault",
+            "fetch_programs",
+            "run",
+            "record_apply",
+            "end recorded_run",
+            "end site_lock",
+            "end read_site_state",
+        ),
     ]
 
 
@@ -137,8 +156,10 @@ def test_an_import_is_migrated_under_the_lock(steps):
 
 def test_backups_are_made_one_after_the_other(steps):
     steps.connect(backup)
+    listings = iter([(), (Backup("a", "1F", "full", datetime.now(UTC), 1),)] * 2)
+    steps.note(making, "read_all_backups", lambda *_: next(listings), lambda *_: "list")
     steps.run("backup", "now")
-    assert steps.events == [f"{name}: systemctl start colonnade-backup.service" for name in "ab"]
+    assert steps.events == [step for name in "ab" for step in ("list", f"{name}: {making.START}", "list")]
 
 
 def test_a_rollback_has_the_lock(steps):

@@ -17,7 +17,7 @@ import colonnade.cli
 COMMANDS = {"logs_of_request": "logs", "request_logs": "logs"}
 # The source does not say which dataclass is printed whole. By path: a part of its module's name, and its own name.
 DATACLASSES = {
-    "backup": {"backups": ("backups", "Backup")},
+    "backup": {"backups": ("backups", "Backup"), "corrupt": ("backups", "Backup")},
     "deploy": {"apps": ("deploy", "Deployed"), "rehearsals": ("rehears", "Rehearsed")},
     "drill": {
         "drills.runs.events": ("drill", "Event"),

@@ -19,3 +19,16 @@ tests:
   - expr: 'count by (alertname) (ALERTS{alertname="BackupStorageDown",alertstate="firing"})'
     eval_time: 1350s
     exp_samples: []
+# One keeper does not hide the other.
+- interval: 1m
+  input_series:
+  - series: 'colonnade_backup_storage_up{server="a"}'
+    values: '1x60'
+  - series: 'colonnade_backup_storage_up{server="b"}'
+    values: '0x60'
+  promql_expr_test:
+  - expr: 'count by (alertname, server) (ALERTS{alertname="BackupStorageDown",alertstate="firing"})'
+    eval_time: 20m
+    exp_samples:
+    - labels: '{alertname="BackupStorageDown", server="b"}'
+      value: 1

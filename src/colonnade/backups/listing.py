@@ -35,10 +35,21 @@ class Backup:
     first_wal: str = ""
     last_wal: str = ""
     """Segments that were written while it was made: a restore needs them, and all that follow until its moment."""
+    damage: str = ""
+    """Which server had corrupt pages in which files, for a backup that pgBackRest has marked."""
+
+    @property
+    def corrupt(self) -> bool:
+        return bool(self.damage)
 
 
 async def read_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
-    """The oldest first. Raises UserError when no server can read them."""
+    """Returns the backups without corrupt pages, the oldest first. Raises UserError when no server can read them."""
+    return tuple(backup for backup in await read_all_backups(site, fleet) if not backup.corrupt)
+
+
+async def read_all_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
+    """Returns the corrupt backups too."""
     keepers = [server.name for server in backup_servers(site)]
     bucket = site.option(BackupOptions).bucket
 
@@ -57,20 +68,21 @@ async def read_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
     return tuple(sorted(all_backups, key=lambda backup: (backup.end, backup.server)))
 
 
-async def read_continuous_since(fleet: Fleet) -> datetime:
+async def read_continuous_since(fleet: Fleet) -> datetime | None:
     """The database can go back to any second since; `fleet` are the servers that keep backups."""
 
-    async def read(remote: Remote) -> int:
-        return int(await remote.require(f"{AS_POSTGRES} {ROOT}/watch since", "the archive cannot be read"))
+    async def read(remote: Remote) -> bytes:
+        return await remote.require(f"{AS_POSTGRES} {ROOT}/watch since", "the archive cannot be read")
 
     answers, errors = await fleet.run_on(read)
     if not answers:
         raise next(iter(errors.values()))
-    return datetime.fromtimestamp(min(answers.values()) + 1, UTC)
+    moments = [int(answer) for answer in answers.values() if answer.strip()]
+    return datetime.fromtimestamp(min(moments) + 1, UTC) if moments else None
 
 
 def parse(server: str, output: bytes) -> tuple[Backup, ...]:
-    """From `pgbackrest info --output=json`. Raises UserError when it could not read them."""
+    """Reads `pgbackrest info --output=json`. Raises UserError when pgBackRest could not read the backups."""
     # With another passphrase, its message quotes what it took for text.
     stanzas = json.loads(output.decode(errors="replace") or "[]", strict=False)
     for stanza in stanzas:
@@ -86,10 +98,10 @@ def parse(server: str, output: bytes) -> tuple[Backup, ...]:
             backup["info"]["repository"]["delta"],
             backup["archive"]["start"],
             backup["archive"]["stop"],
+            backup.get("annotation", {}).get("damage", "it has corrupt pages") if backup.get("error") else "",
         )
         for stanza in stanzas
         for backup in stanza.get("backup", ())
-        if not backup.get("error")
     )
 
 

@@ -29,24 +29,35 @@ def list_backups(
     session = open_session(file, environment)
     backups, since = asyncio.run(operation.list_backups(session))
     if output == "json":
-        listed = [{**vars(backup), "end": backup.end.isoformat()} for backup in backups]
-        print_json({"version": VERSION, "since": since and since.isoformat(), "backups": listed})
+        good = [{**vars(backup), "end": backup.end.isoformat()} for backup in backups if not backup.corrupt]
+        corrupt = [{**vars(backup), "end": backup.end.isoformat()} for backup in backups if backup.corrupt]
+        print_json({"version": VERSION, "since": since and since.isoformat(), "backups": good, "corrupt": corrupt})
         return
-    if not since:
+    if not backups:
         print("no backup yet: colonnade backup now")
         return
     print(ROW.format("END", "TYPE", "ON", "SIZE"))
     for backup in backups:
         end = f"{backup.end.astimezone():%Y-%m-%d %H:%M:%S}"
-        print(ROW.format(end, backup.type, backup.server, f"{backup.size / 1e6:,.1f} MB"))
-    print(f"The database can be restored to any second since {describe_moment(since)}.")
+        row = ROW.format(end, backup.type, backup.server, f"{backup.size / 1e6:,.1f} MB")
+        print(f"{row}  corrupt, not restored: {backup.damage}" if backup.corrupt else row)
+    if since:
+        print(f"The database can be restored to any second since {describe_moment(since)}.")
+    else:
+        print("This database has no good backup: colonnade backup now")
 
 
 @app.command()
-def now(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
-    """Back the database up on each server that keeps backups."""
+def now(
+    full: Annotated[
+        bool, typer.Option("--full", help="copy all, not only what has changed since the last full backup")
+    ] = False,
+    file: FileOption = DEFAULT_FILE,
+    environment: EnvironmentOption = None,
+) -> None:
+    """Back the database up on each server that keeps backups. Fails if it finds a corrupt page."""
     session = open_session(file, environment)
-    asyncio.run(operation.back_up(session))
+    asyncio.run(operation.back_up(session, full=full))
     if session.site.option(BackupOptions).bucket:
         log("to print what else a restore needs: colonnade backup sheet")
     else:

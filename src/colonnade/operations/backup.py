@@ -4,39 +4,27 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from colonnade.backups.listing import Backup, read_backups, read_continuous_since
+from colonnade.backups.listing import Backup, read_all_backups, read_continuous_since
+from colonnade.backups.making import make_backups
 from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.operations.database_servers import find_replica
 from colonnade.operations.session import Session
-from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 
 
 async def list_backups(session: Session) -> tuple[tuple[Backup, ...], datetime | None]:
-    """The backups, and since when no WAL is missing."""
+    """Returns the backups, also the corrupt ones, and since when no WAL is missing."""
     async with open_fleet(_keepers(session.site), session.site.access) as fleet:
-        backups = await read_backups(session.site, fleet)
-        return backups, await read_continuous_since(fleet) if backups else None
+        backups = await read_all_backups(session.site, fleet)
+        return backups, await read_continuous_since(fleet) if any(not backup.corrupt for backup in backups) else None
 
 
-async def back_up(session: Session) -> None:
-    """On each server that keeps backups. The first error is raised once all have had their turn."""
-
-    async def back_up_on(remote: Remote) -> None:
-        if (await remote.run("systemctl start colonnade-backup.service")).status:
-            journal = await remote.run("journalctl -u colonnade-backup -o cat -n 5 --no-pager")
-            raise UserError(remote.server.name, "the backup failed", detail=journal.text)
-        session.log(f"{remote.server.name}: done")
-
+async def back_up(session: Session, *, full: bool = False) -> None:
+    """Makes a backup in each repository. Raises UserError unless each has a new one and no page was corrupt."""
     async with open_fleet(_keepers(session.site), session.site.access) as fleet:
-        # One after the other: each locks the server that it reads from.
-        errors = dict(fleet.failures)
-        for name in fleet.remotes:
-            errors |= (await fleet.run_on(back_up_on, [name]))[1]
-        for error in errors.values():
-            raise error
+        await make_backups(session.site, fleet, session.log, full=full)
 
 
 async def verify_backup(session: Session) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import signal
 import subprocess
 import time
@@ -10,10 +11,12 @@ from contextlib import contextmanager
 
 import pytest
 
+from colonnade.components.shared.postgres.paths import CORRUPTION, DATA
 from tests.lab.backups.queries import ask, keys
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 KEEPERS = ("a", "b")
@@ -30,7 +33,7 @@ MUCH = "SELECT pg_logical_emit_message(false, 'test', repeat(md5(i::text), 32768
 # 2 MB less than the database takes; an old backup of it has some more.
 LITTLE_ROOM = (
     "fallocate -l $(($(df --output=avail -B1 /var/lib | tail -n 1)"
-    " - $(du -sB1 --exclude=pg_wal /var/lib/postgresql | cut -f 1) + 2000000)) /var/lib/filler"
+    " - $(du -sB1 --exclude=pg_wal /var/lib/postgresql/17 | cut -f 1) + 2000000)) /var/lib/filler"
 )
 
 
@@ -153,7 +156,39 @@ def test_a_damaged_backup_is_found_before_it_is_needed(site: LabSite) -> None:
     found = site.run("backup", "verify", "-e", "lab", check=False)
     assert found.returncode == 1 and "cannot be restored" in found.stderr
     assert "could not be restored" in site.run("status", "-e", "lab", check=False).stdout
-    for server in KEEPERS:
-        on(site, server, "/etc/colonnade/backups/backup full")
+    site.run("backup", "now", "--full", "-e", "lab")
     site.run("backup", "verify", "-e", "lab")
     site.await_verdict()
+
+
+def test_a_bad_page_fails_backup_now_and_the_backup_is_repeated_from_another_member(site: LabSite) -> None:
+    primary = site.primary("patroni")
+    # Each keeper copies from itself if it is a replica.
+    damaged = next(server for server in KEEPERS if server != primary)
+    ask(site, "CREATE TABLE frozen AS SELECT generate_series(1, 1000)")
+    ask(site, "VACUUM FREEZE frozen")
+    file = ask(site, "SELECT pg_relation_filepath('frozen')")
+    # A backup leaves the table on the replica's disk, with nothing to replay over it.
+    site.run("backup", "now", "-e", "lab")
+    on(site, damaged, "systemctl stop patroni")
+    on(site, damaged, f"dd if=/dev/urandom of={DATA}/{file} bs=64 seek=100 count=1 conv=notrunc status=none")
+    on(site, damaged, "systemctl start patroni")
+    site.await_verdict()
+    try:
+        failed = site.run("backup", "now", "--full", "-e", "lab", check=False)
+        print(failed.stderr)
+        damage = f"{damaged} has corrupt pages in {file}"
+        assert failed.returncode == 1 and damage in failed.stderr and "another member is good" in failed.stderr
+        assert f"corrupt, not restored: {damage}" in site.run("backup", "list", "-e", "lab").stdout
+        listed = json.loads(site.run("backup", "list", "-e", "lab", "-o", "json").stdout)
+        assert {backup["damage"] for backup in listed["corrupt"]} == {damage}
+        newest = {backup["server"]: backup for backup in listed["backups"]}
+        assert all(newest[backup["server"]]["end"] > backup["end"] for backup in listed["corrupt"])
+        assert [newest[server]["type"] for server in KEEPERS] == ["full", "full"]
+        until(lambda: f"{damaged} {file}" in on(site, primary, f"{CORRUPTION} list"), "the page is not reported")
+        site.run("backup", "verify", "-e", "lab")
+    finally:
+        ask(site, "DROP TABLE frozen")
+        ask(site, "CHECKPOINT", "--admin")
+    site.await_verdict(within=300)
+    site.run("backup", "now", "-e", "lab")

@@ -17,6 +17,7 @@ from colonnade.components.pgbackrest.configuration import (
     backup_configuration,
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
+from colonnade.components.pgbackrest.keeper import keeper_programs
 from colonnade.components.pgbackrest.options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -25,7 +26,7 @@ from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloa
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
-from colonnade.components.shared.programs import json_settings, program, shell_programs
+from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
@@ -43,7 +44,7 @@ COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
 REHEARSAL_SOCKETS, REHEARSAL_PORT = "/run/colonnade-rehearsal", 5433
 """Of the copy on which a migration is tried."""
-PROGRAMS = ("sandbox", "backup", "beside", "rehearsal", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
+PROGRAMS = ("sandbox", "beside", "rehearsal", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 
@@ -84,7 +85,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         DATA=DATA,
         BIN=BIN,
         SOCKETS=SOCKETS,
-        SHARED=int(bool(options.bucket)),
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,
         REHEARSAL_PORT=REHEARSAL_PORT,
@@ -113,10 +113,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(BACKUP, render("pgbackrest", BACKUP, root=ROOT, state=STATE, metrics=WATCH))
         yield File(TIMER, render("pgbackrest", TIMER, hour=1 + keepers.index(server)))
         yield Unit("colonnade-backup.timer", reload_on=(TIMER,))
-        folder = None if options.bucket else REPOSITORY
-        settings = json_settings(config=BACKUP_CONFIG, stanza=STANZA, state=STATE, folder=folder, data=DATA)
-        yield File(f"{ROOT}/watch.json", settings)
-        yield File(f"{ROOT}/watch", program("pgbackrest", "watch_and_prune.py"), mode=0o755)
+        yield from keeper_programs(layout, server, ROOT)
         yield from _timer("watch")
         # A storage that does not answer stops no apply: `status` says that there is no backup. A long one goes on.
         first = f"timeout 300 systemd-run --quiet --wait --collect --unit=colonnade-first-backup {ROOT}/backup first"

@@ -23,40 +23,78 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         return
     has_bucket = layout.site.option(BackupOptions).bucket is not None
     keepers = "|".join(server.name for server in backup_servers(layout.site))
-    series = f'colonnade_backup_newest_timestamp_seconds{{server=~"{keepers}"}}'
-    newest = f"max({series})" if has_bucket else f"max by (server) ({series})"
+    # Each server that keeps backups has its own. Those in a bucket are the same for all.
+    each, on_server = ("max", "") if has_bucket else ("max by (server) ", " on {{ $labels.server }}")
+
+    def metric(name: str) -> str:
+        return f'colonnade_backup_{name}{{server=~"{keepers}"}}'
+
     yield AlertRule(
         "BackupStorageDown",
-        "max(colonnade_backup_storage_up) == 0",
+        f"{each}({metric('storage_up')}) == 0",
         WARNING,
         "database",
-        "the storage of the backups does not answer",
-        f"New commits wait on the primary, {reserve(layout) / 1e9:.1f} GB at most. "
+        f"the storage of the backups{on_server} does not answer",
+        f"While no storage answers, new commits wait on the primary, {reserve(layout) / 1e9:.1f} GB at most. "
         f"The database can be restored to any moment until {ARCHIVED}.",
         for_="15m",
     )
     # Two in a row may fail because of a server that was off for a night.
     yield AlertRule(
         "BackupOverdue",
-        # Each server that keeps backups makes its own. Those in a bucket are the same for all.
-        f"time() - {newest} > 50 * 3600",
+        f"time() - {each}({metric('newest_timestamp_seconds')}) > 50 * 3600",
         WARNING,
         "database",
-        "there is no new backup" + ("" if has_bucket else " on {{ $labels.server }}"),
+        f"there is no new backup{on_server}",
         f"The last one is {SPAN} old; one is made each day.",
         for_="5m",
     )
-    if len(layout.with_role(Role.DB)) > 1:
-        # The canary commits every 5 min.
-        yield AlertRule(
-            "ArchiveBehind",
-            "time() - max(colonnade_backup_archived_timestamp_seconds) > 1200",
-            WARNING,
-            "database",
-            "the last commits are not archived",
-            f"Nothing of the last {SPAN} can be restored.",
-            for_="5m",
-        )
+    yield AlertRule(
+        "BackupFailed",
+        f"{each}({metric('failed')}) == 1",
+        WARNING,
+        "database",
+        f"the last backup{on_server} failed",
+        "It had no room, could not write to the storage, or found a corrupt page on every member.",
+        for_="10m",
+    )
+    yield AlertRule(
+        "BackupsPruned",
+        f"time() - max by (server) ({metric('pruned_timestamp_seconds')}) < 86400",
+        WARNING,
+        "database",
+        "{{ $labels.server }} deletes backups for lack of room",
+        f"The database cannot go back as far as `days` says. It last deleted some {SPAN} ago.",
+        for_="1m",
+    )
+    behind = f"time() - {each}({metric('archived_timestamp_seconds')}) > 1200"
+    # With replicas the canary commits every 5 min. A single server that is idle has nothing to archive.
+    if len(layout.with_role(Role.DB)) == 1:
+        behind += f" and on () {metric('wal_waits')} == 1"
+    yield AlertRule(
+        "ArchiveBehind",
+        behind,
+        WARNING,
+        "database",
+        f"the last commits are not archived{on_server}",
+        f"Nothing of the last {SPAN} can be restored from there.",
+        # Longer than between two runs of `watch`.
+        for_="10m",
+    )
+    found = f"time() - {metric('gap_timestamp_seconds')}"
+    gap = f"{found} < 3600"
+    if not has_bucket:
+        # A keeper that was off has a gap until its next backup, and meanwhile the other keeper has that WAL.
+        gap += f" and on () max({found}) < 3600 or min_over_time({metric('gap')}[1h]) == 1"
+    yield AlertRule(
+        "ArchiveGap",
+        f"{each}({gap})",
+        WARNING,
+        "database",
+        f"WAL is missing in the archive{on_server}",
+        "From there the database cannot be restored to a time between the gap and the next good backup.",
+        for_="1m",
+    )
     yield AlertRule(
         "RecoveryGrows",
         "colonnade_backup_recovery_seconds > 600 and"

@@ -4,11 +4,13 @@ from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, REHEARSAL_PORT, 
 from colonnade.components.pgbackrest.configuration import (
     BACKUP_CONFIG,
     CONFIG,
+    REPOSITORY,
     RESTORES,
     SHEET_KEPT,
     STATE,
     bucket_lines,
 )
+from colonnade.components.pgbackrest.keeper import FULL_DUE
 from colonnade.components.pgbackrest.options import (
     PASSPHRASE,
     PUSH_WAL,
@@ -24,11 +26,13 @@ __all__ = [
     "BACKUP_CONFIG",
     "CONFIG",
     "COPY_SOCKETS",
+    "FULL_DUE",
     "INFO",
     "PASSPHRASE",
     "PUSH_WAL",
     "REHEARSAL_PORT",
     "REHEARSAL_SOCKETS",
+    "REPOSITORY",
     "RESTORES",
     "ROOT",
     "SHEET_KEPT",

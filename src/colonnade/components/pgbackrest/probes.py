@@ -14,6 +14,7 @@ from colonnade.model.textfile import path_of
 WATCH, VERIFICATION = path_of("backups"), path_of("backup_verification")
 END = "end"
 PREFIX = "colonnade_backup_"
+NOTES = {"failed": "the last backup failed", "gap": "WAL is missing since the last good backup"}
 
 
 def read_backups(output: Output) -> Result:
@@ -36,8 +37,9 @@ def read_backups(output: Output) -> Result:
     if facts.verified is False:
         return Status.DEGRADED, "the newest backup could not be restored", facts
     if "storage_up" in metrics and facts.oldest is None:
-        return Status.DEGRADED, "no backup yet", facts
-    return Status.OK, "", facts
+        return Status.DEGRADED, "no good backup" if metrics.get("failed") == "1" else "no backup yet", facts
+    # An older backup and the archive still restore every commit, or a new backup is under way.
+    return Status.OK, ", ".join(text for name, text in NOTES.items() if metrics.get(name) == "1"), facts
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

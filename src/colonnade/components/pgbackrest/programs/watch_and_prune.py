@@ -3,81 +3,142 @@
 """Watches over the backups that this server keeps. A timer runs this every five minutes.
 
 `watch gap FIRST [LAST]` fails if WAL is missing between these two segments, or after the first.
-`watch since` prints the Unix time from which on the database can go back to any second.
+`watch since` prints the Unix time from which on the database can go back to any second, or nothing.
 `watch room` makes room for another backup, or fails.
+`watch expire` deletes the backups that are older than the site keeps them.
 
 It tells the monitors how far back the database can go. It makes a new backup when WAL is missing or the last one is too
 old, and deletes old backups before they fill the disk of the database.
+
+A backup is good unless pgBackRest has marked it for a corrupt page. None is deleted without a newer good full one.
 """
 
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import json
 import os
+import re
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
-DUE = "backup-due"
+# Files in the state folder. `backup` writes FAILED.
+DUE, FAILED, PRUNED, GAP = "backup-due", "backup-failed", "pruned", "gap"
 SETTINGS = f"{__file__}.json"
-# Of the disk; below the first the oldest backups go, below the second everything that the newest one does not need.
+# Of the disk; below the first the oldest backups go, below the second also the WAL before the newest one.
 LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 # Seconds; they are made each day, within 20 minutes of their hour.
 OVERDUE = 26 * 3600
-# Of `verify` and `restore --beside`, beside PostgreSQL's own folder.
-COPIES = ("/var/lib/postgresql/verification", "/var/lib/postgresql/beside")
-KEEP_ONE = ("--repo1-retention-full-type=count", "--repo1-retention-full=1")
-NEWEST_WAL = ("--repo1-retention-archive-type=incr", "--repo1-retention-archive=1")
+# Seconds after which a backup that failed is tried again.
+RETRY = 3600
+# pgBackRest's exit status while a backup runs.
+LOCKED = 50
+# Of `verify`, `restore --beside` and `deploy --rehearse`, beside PostgreSQL's own folder.
+COPIES = ("/var/lib/postgresql/verification", "/var/lib/postgresql/beside", "/var/lib/postgresql/rehearsal")
 HELP = {
     "colonnade_backup_storage_up": "1 when the storage of the backups answers",
     "colonnade_backup_oldest_timestamp_seconds": "the database can go back to any second since",
-    "colonnade_backup_newest_timestamp_seconds": "end of the newest backup",
+    "colonnade_backup_newest_timestamp_seconds": "end of the newest good backup",
     "colonnade_backup_archived_timestamp_seconds": "when the newest WAL was archived",
-    "colonnade_backup_gap": "1 while WAL is missing since the newest backup",
+    "colonnade_backup_gap": "1 while WAL is missing since the newest good backup",
+    "colonnade_backup_gap_timestamp_seconds": "when WAL was last found missing; 0 if never",
+    "colonnade_backup_failed": "1 when the last backup failed, or has corrupt pages",
+    "colonnade_backup_pruned_timestamp_seconds": "when backups or WAL were last deleted for lack of room",
+    "colonnade_backup_wal_waits": "1 on the primary while its last complete WAL segment is not in the archive",
 }
+ERRORS = (subprocess.SubprocessError, ValueError, KeyError, IndexError)
 
 
 class NoRepository(ValueError):
     """The storage answers, and is empty. A backup creates the repository."""
 
 
+class Busy(Exception):
+    """A backup runs, so nothing can be deleted."""
+
+
 def main() -> None:
     with open(SETTINGS) as file:
         settings = json.load(file)
-    pgbackrest = Backups(settings["config"], settings["stanza"])
-    if sys.argv[1:2] == ["gap"]:
-        first, last = sys.argv[2], (sys.argv[3:] or [""])[0]
-        sys.exit(is_missing(pgbackrest.archived(), first, last))
-    if sys.argv[1:2] == ["since"]:
-        print(continuous_since(pgbackrest.backups(), pgbackrest.archived()))
-        return
-    if sys.argv[1:2] == ["room"]:
-        sys.exit(room_for_backup(pgbackrest, settings["folder"], size_of(settings["data"], skip="pg_wal")))
+    pgbackrest = Backups(settings["config"], settings["stanza"], settings["state"])
+    try:
+        match sys.argv[1:]:
+            case ["gap", first, *last]:
+                sys.exit(is_missing(pgbackrest.archived(), first, *last))
+            case ["since"]:
+                if usable := good(pgbackrest.backups()):
+                    print(continuous_since(usable, pgbackrest.archived()))
+            case ["room"]:
+                sys.exit(room_for_backup(pgbackrest, settings["folder"], size_of(settings["data"], skip="pg_wal")))
+            case ["expire"]:
+                limit = time.time() - settings["days"] * 86400
+                pgbackrest.expire(lambda backups, archived: retention(backups, archived, limit))
+            case []:
+                watch(pgbackrest, settings)
+            case _:
+                sys.exit("usage: watch [gap FIRST [LAST] | since | room | expire]")
+    except Busy:
+        sys.exit(LOCKED)
+
+
+def watch(pgbackrest: Backups, settings: dict) -> None:
+    state = settings["state"]
+    # First, because a full disk has no room for the report. A failure must not keep the report from the monitors.
+    if settings["folder"]:
+        try:
+            make_room(pgbackrest, free_share(settings["folder"]))
+        except (Busy, OSError, *ERRORS) as error:
+            print(f"<4>the disk has little room, and no backup could be deleted: {error!r}")
     try:
         backups, archived = pgbackrest.backups(), pgbackrest.archived()
-    except (subprocess.SubprocessError, ValueError, KeyError, IndexError) as error:
-        report(settings["state"], {"colonnade_backup_storage_up": 0})
+    except ERRORS as error:
+        report(state, {"colonnade_backup_storage_up": 0})
         print(f"<4>the backups cannot be read: {error}")
         if isinstance(error, NoRepository):
-            request_backup(settings["state"])
+            request_backup(state)
         return
-    gap = bool(backups) and is_missing(archived, backups[-1]["archive"]["stop"])
-    report(settings["state"], numbers(backups, archived, gap))
-    if gap or not backups or time.time() - ended(backups[-1]) > OVERDUE:
-        request_backup(settings["state"])
-    if settings["folder"]:
-        make_room(pgbackrest, free_share(settings["folder"]))
+    failed_at, last_segment = modified(f"{state}/{FAILED}"), last_complete_segment(settings["data"])
+    gauges = numbers(backups, archived, failed_at)
+    gauges["colonnade_backup_wal_waits"] = int(bool(last_segment) and last_segment not in archived)
+    # The next backup may close a gap before a monitor has seen it.
+    if gauges["colonnade_backup_gap"]:
+        open(f"{state}/{GAP}", "w").close()
+    gauges["colonnade_backup_gap_timestamp_seconds"] = modified(f"{state}/{GAP}")
+    if pruned_at := modified(f"{state}/{PRUNED}"):
+        gauges["colonnade_backup_pruned_timestamp_seconds"] = pruned_at
+    report(state, gauges)
+    if is_due(backups, archived, failed_at, time.time()):
+        request_backup(state)
 
 
-def numbers(backups: list, archived: dict, gap: bool) -> dict:
-    gauges = {"colonnade_backup_storage_up": 1, "colonnade_backup_gap": int(gap)}
-    if backups:
-        gauges["colonnade_backup_oldest_timestamp_seconds"] = continuous_since(backups, archived)
-        gauges["colonnade_backup_newest_timestamp_seconds"] = ended(backups[-1])
+def numbers(backups: list, archived: dict, failed_at: int) -> dict:
+    usable = good(backups)
+    has_failed = backups[-1]["error"] or failed_at >= ended(backups[-1]) if backups else failed_at > 0
+    gauges = {
+        "colonnade_backup_storage_up": 1,
+        "colonnade_backup_gap": int(bool(usable) and is_missing(archived, usable[-1]["archive"]["stop"])),
+        "colonnade_backup_failed": int(has_failed),
+    }
+    if usable:
+        gauges["colonnade_backup_oldest_timestamp_seconds"] = continuous_since(usable, archived)
+        gauges["colonnade_backup_newest_timestamp_seconds"] = ended(usable[-1])
     if archived:
         gauges["colonnade_backup_archived_timestamp_seconds"] = max(archived.values())
     return gauges
+
+
+def is_due(backups: list, archived: dict, failed_at: int, now: float) -> bool:
+    """Decides whether to start a backup. A marked one counts here: the next would copy the same bad page again."""
+    if not backups or is_missing(archived, backups[-1]["archive"]["stop"]):
+        return True
+    return now - ended(backups[-1]) > OVERDUE or ended(backups[-1]) <= failed_at < now - RETRY
+
+
+def good(backups: list) -> list:
+    return [backup for backup in backups if not backup["error"]]
 
 
 def continuous_since(backups: list, archived: dict) -> int:
@@ -96,28 +157,68 @@ def segment_number(name: str) -> int:
 
 
 def is_missing(archived: dict, first: str, last: str = "") -> bool:
-    """Whether there is a gap in the WAL between these segments, or after the first. `archived`: segments by number."""
+    """Whether there is a gap in the WAL between these segments, or after the first. `archived`: segments by name."""
+    # After a restore, the timeline that it left behind has segments with the same numbers.
+    present = {segment_number(name) for name in archived if name[:8] >= first[:8]}
     begin = segment_number(first)
-    end = segment_number(last) if last else max(archived, default=begin - 1)
-    return any(number not in archived for number in range(begin, end + 1))
+    end = segment_number(last) if last else max(present, default=begin - 1)
+    return any(number not in present for number in range(begin, end + 1))
+
+
+def last_complete_segment(data: str) -> str:
+    """Returns the newest segment that the primary has handed to the archive. Empty on a replica."""
+    with contextlib.suppress(FileNotFoundError):
+        if not os.path.exists(f"{data}/standby.signal"):
+            names = os.listdir(f"{data}/pg_wal/archive_status")
+            return max((name[:24] for name in names if re.fullmatch(r"[0-9A-F]{24}\.(ready|done)", name)), default="")
+    return ""
+
+
+def retention(backups: list, archived: dict, limit: float, *, newest_wal: bool = False) -> tuple[str, ...]:
+    """Returns options for `pgbackrest expire` that keep all from the last good full backup that ended by `limit`.
+
+    With `newest_wal`, the WAL before the newest good backup goes too. Without such a full backup there are no options.
+    pgBackRest counts marked backups like good ones, so the numbers include them.
+    """
+    whole = [b for b in good(backups) if not is_missing(archived, b["archive"]["start"], b["archive"]["stop"])]
+    bases = [backup for backup in whole if backup["type"] == "full" and ended(backup) <= limit]
+    if not bases:
+        return ()
+    kept = backups[backups.index(bases[-1]) :]
+    fulls = sum(backup["type"] == "full" for backup in kept)
+    options = ("--repo1-retention-full-type=count", f"--repo1-retention-full={fulls}")
+    if not newest_wal:
+        return options
+    since_newest = len(backups) - backups.index(whole[-1])
+    return (*options, "--repo1-retention-archive-type=incr", f"--repo1-retention-archive={since_newest}")
 
 
 def make_room(pgbackrest: Backups, free: float) -> None:
     """The database has the same disk, and comes first."""
-    if free < LITTLE_ROOM:
-        pgbackrest.expire(*KEEP_ONE, *(NEWEST_WAL if free < NO_ROOM else ()))
+    if free < LITTLE_ROOM and prune(pgbackrest, newest_wal=free < NO_ROOM):
         print(f"<4>{free:.0%} of the disk is free: older backups are deleted")
 
 
+def prune(pgbackrest: Backups, *, newest_wal: bool) -> bool:
+    """Deletes all that is older than the newest good full backup. Returns whether there was any."""
+    if not pgbackrest.expire(
+        lambda backups, archived: retention(backups, archived, time.time(), newest_wal=newest_wal)
+    ):
+        return False
+    open(f"{pgbackrest.state}/{PRUNED}", "w").close()
+    return True
+
+
 def room_for_backup(pgbackrest: Backups, folder: str, needed: int) -> str | None:
-    """The error, if there is none. A new backup is worth more than all older ones but the last."""
-    if free_bytes(folder) + size_of_copies(folder) < needed:
-        pgbackrest.expire(*KEEP_ONE, *NEWEST_WAL)
+    """The error, if there is none. A new backup is worth more than all older ones but the last good one."""
+    if free_bytes(folder) + size_of_copies(folder) < needed and prune(pgbackrest, newest_wal=True):
+        print("<4>older backups are deleted to make room for a new one")
     if free_bytes(folder) >= needed:
         return None
+    sizes = f"it may need {needed / 1e6:,.0f} MB, and {free_bytes(folder) / 1e6:,.0f} MB are free"
     if size_of_copies(folder):
-        return "there is no room for another backup beside the copy of the database: colonnade restore --end-beside"
-    return "there is no room for another backup: make the disk larger, or write them to a bucket"
+        return f"there is no room for a backup beside the copy of the database: {sizes}; colonnade restore --end-beside"
+    return f"there is no room for another backup: {sizes}; make the disk larger, or write backups to a bucket"
 
 
 def free_share(folder: str) -> float:
@@ -154,32 +255,65 @@ def size_of(top: str, skip: str = "") -> int:
 class Backups:
     """What pgBackRest keeps here."""
 
-    def __init__(self, config: str, stanza: str) -> None:
-        self.stanza = stanza
+    def __init__(self, config: str, stanza: str, state: str) -> None:
+        self.stanza, self.state = stanza, state
         self.options = (f"--config={config}", f"--stanza={stanza}")
 
-    def backups(self) -> list:
-        """The oldest first."""
+    def info(self) -> tuple[int, list]:
+        """Returns the number of the newest database and its backups. `restore --from-nothing` begins a new one."""
         (stanza,) = json.loads(self.ask("info", "--output=json"))
         # 0: healthy; 1: no repository; 2: no backup yet.
         if stanza["status"]["code"] == 1:
             raise NoRepository(stanza["status"]["message"])
         if stanza["status"]["code"] not in (0, 2):
             raise ValueError(stanza["status"]["message"])
-        return [backup for backup in stanza["backup"] if not backup["error"]]
+        newest = max(database["id"] for database in stanza["db"])
+        return newest, [backup for backup in stanza["backup"] if backup["database"]["id"] == newest]
+
+    def backups(self) -> list:
+        """The oldest first, with the marked ones."""
+        return self.info()[1]
 
     def archived(self) -> dict:
-        """Unix time of each WAL segment, by its number."""
-        options = ("--recurse", "--filter=/[0-9A-F]{24}-[^/]*$", "--output=json")
+        """Unix time of each WAL segment, by its name."""
+        options = ("--recurse", f"--filter=^[0-9]+-{self.info()[0]}/.*/[0-9A-F]{{24}}-[^/]*$", "--output=json")
         files = json.loads(self.ask("repo-ls", *options, f"archive/{self.stanza}"))
-        return {segment_number(path.rpartition("/")[2]): file["time"] for path, file in files.items()}
+        return {path.rpartition("/")[2][:24]: file["time"] for path, file in files.items()}
 
-    def expire(self, *retention: str) -> None:
-        self.ask("expire", *retention)
+    def expire(self, choose: Callable[[list, dict], tuple[str, ...]]) -> bool:
+        """Deletes by the options that `choose` makes of backups and WAL. Returns whether it deleted any of them."""
+        lock = os.open(self.state, os.O_RDONLY)
+        try:
+            # The options count from the newest backup, so `backup` must not add one meanwhile.
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            backups, archived = self.backups(), self.archived()
+            if not (options := choose(backups, archived)):
+                return False
+            # No time limit: a bucket takes long to delete a week of WAL, and pgBackRest limits each request.
+            subprocess.run(("pgbackrest", *self.options, "expire", *options), check=True)
+            # WAL from before the oldest backup is of no use, and does not count.
+            first = backups[0]["archive"]["start"]
+            return self.backups() != backups or any(name >= first for name in archived.keys() - self.archived().keys())
+        except BlockingIOError:
+            raise Busy from None
+        except subprocess.CalledProcessError as error:
+            if error.returncode == LOCKED:
+                raise Busy from None
+            raise
+        finally:
+            os.close(lock)
 
     def ask(self, command: str, *options: str) -> str:
         words = ("pgbackrest", *self.options, command, *options)
         return subprocess.run(words, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
+
+
+def modified(path: str) -> int:
+    """Returns the Unix time at which a file was written, or 0 without it."""
+    try:
+        return int(os.stat(path).st_mtime)
+    except FileNotFoundError:
+        return 0
 
 
 def request_backup(folder: str) -> None:

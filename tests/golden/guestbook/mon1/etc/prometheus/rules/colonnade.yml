@@ -411,7 +411,10 @@ groups:
       runbook_url: docs/runbooks/DiskFull.md
       steps: 'Look at:
 
-        - What is large? `du -xh --max-depth=2 / | sort -h | tail`, with the disk''s path in place of `/`
+        - What is large? `du -xh --max-depth=3 / | sort -h | tail`, with the disk''s path in place of `/`
+
+        - Which tables are large? `colonnade psql -- -c "SELECT relid::regclass, pg_size_pretty(pg_total_relation_size(relid))
+        FROM pg_stat_user_tables ORDER BY pg_total_relation_size(relid) DESC LIMIT 10"`
 
         - How large are the logs? `journalctl --disk-usage`, and on web servers `du -h /var/log/colonnade-nginx`
 
@@ -423,7 +426,19 @@ groups:
 
         - Never delete files below `/var/lib/postgresql`.
 
-        - Then give the server a larger disk.'
+        - If writes hang or PostgreSQL is down, run `colonnade db make-room`. It deletes one of two ballast files on each
+        database server, waits until a commit succeeds, and lists the largest tables.
+
+        - Then empty a table that you can do without, at once: `colonnade psql -- -c "TRUNCATE events"`. `DROP TABLE` and
+        `DROP INDEX` work too. `DELETE` and `VACUUM FULL` need more room than they free.
+
+        - If the app has filled the room meanwhile, use the second file, in one line: `colonnade db make-room && colonnade
+        psql -- -c "TRUNCATE events"`
+
+        - If a replica stays down because it cannot replay as far as that commit, copy it anew: see ReplicaNotStreaming.
+
+        - Stop what has filled the table, or give the servers larger disks. The ballast files return by themselves once a
+        tenth of the disk stays free beside them.'
   - alert: ClockSkew
     expr: (abs(node_time_seconds - timestamp(node_time_seconds)) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
@@ -775,6 +790,51 @@ groups:
         - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
 
         - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
+  - alert: BackupsPruned
+    expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"db1|db2"}) < 86400) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} deletes backups for lack of room'
+      description: The database cannot go back as far as `days` says. It last deleted some {{ $value | humanizeDuration }}
+        ago.
+      runbook_url: docs/runbooks/BackupsPruned.md
+      steps: 'Look at:
+
+        - How far back can the database still go? `colonnade backup list`
+
+        - What takes the room? See DiskLow.
+
+        Do:
+
+        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free room
+        as the database has data.
+
+        - If a shorter time is enough for you, lower `days`.'
+  - alert: ArchiveGap
+    expr: (max by (server) (time() - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"} < 3600 and on () max(time()
+      - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"}) < 3600 or min_over_time(colonnade_backup_gap{server=~"db1|db2"}[1h])
+      == 1)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: WAL is missing in the archive on {{ $labels.server }}
+      description: From there the database cannot be restored to a time between the gap and the next good backup.
+      runbook_url: docs/runbooks/ArchiveGap.md
+      steps: 'Look at:
+
+        - Is there a backup after the gap? `colonnade backup list` says since when the database can go back to any second.
+
+        - Why was WAL dropped? `colonnade logs -u patroni`, lines with `archive-push`. Usually the storage was away for long.
+
+        Do:
+
+        - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
 - name: cache
   rules:
   - alert: NoCachePrimary
@@ -889,6 +949,27 @@ groups:
         Do:
 
         - Stop the program. Then run the same script with `compact REVISION`, and with `defrag`.'
+  - alert: DiskLow
+    expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.25
+    for: 29m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} is three quarters full
+      description: '{{ $value | humanizePercentage }} of it is left.'
+      runbook_url: docs/runbooks/DiskLow.md
+      steps: 'Look at:
+
+        - What is large? `du -xh --max-depth=3 / | sort -h | tail`, with the disk''s path in place of `/`
+
+        - On a database server, which tables are large? DiskFull has the query.
+
+        Do:
+
+        - Delete what you do not need, or give the server a larger disk.
+
+        - If `/var/lib/pgbackrest` is large, name a `bucket` in `[backups]`, or lower `days`.'
   - alert: DiskFills
     expr: predict_linear(node_filesystem_avail_bytes{mountpoint!~"/boot.*"}[6h], 86400) < 0 and node_filesystem_avail_bytes{mountpoint!~"/boot.*"}
       / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.4
@@ -1076,16 +1157,16 @@ groups:
         2 ORDER BY 3 DESC;`\nDo:\n- End sessions that are idle in a transaction: `SELECT pg_terminate_backend(pid) \u2026`.\n-
         With more memory on the database servers, the next `colonnade apply` raises the limit."
   - alert: BackupStorageDown
-    expr: max(colonnade_backup_storage_up) == 0
+    expr: max by (server) (colonnade_backup_storage_up{server=~"db1|db2"}) == 0
     for: 14m
     labels:
       severity: warning
       tier: database
     annotations:
-      summary: the storage of the backups does not answer
-      description: New commits wait on the primary, 3.2 GB at most. The database can be restored to any moment until {{ with
-        query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first | value | humanizeTimestamp
-        }}{{ end }}.
+      summary: the storage of the backups on {{ $labels.server }} does not answer
+      description: While no storage answers, new commits wait on the primary, 3.2 GB at most. The database can be restored
+        to any moment until {{ with query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . |
+        first | value | humanizeTimestamp }}{{ end }}.
       runbook_url: docs/runbooks/BackupStorageDown.md
       steps: 'Look at:
 
@@ -1116,20 +1197,49 @@ groups:
 
         Do:
 
-        - Remove the cause, then make one: `colonnade backup now`.'
-  - alert: ArchiveBehind
-    expr: time() - max(colonnade_backup_archived_timestamp_seconds) > 1200
-    for: 4m
+        - Remove the cause as BackupFailed says, then make a backup: `colonnade backup now`.'
+  - alert: BackupFailed
+    expr: max by (server) (colonnade_backup_failed{server=~"db1|db2"}) == 1
+    for: 9m
     labels:
       severity: warning
       tier: database
     annotations:
-      summary: the last commits are not archived
-      description: Nothing of the last {{ $value | humanizeDuration }} can be restored.
+      summary: the last backup on {{ $labels.server }} failed
+      description: It had no room, could not write to the storage, or found a corrupt page on every member.
+      runbook_url: docs/runbooks/BackupFailed.md
+      steps: 'Look at:
+
+        - Why did it fail? `colonnade logs -u colonnade-backup`
+
+        - Are backups marked as corrupt? `colonnade backup list`
+
+        Do:
+
+        - If there is no room, free some or give the server a larger disk, or name a `bucket` in `[backups]`.
+
+        - If the bucket refuses writes, check its quota and the rights of its key.
+
+        - If a page is corrupt, repair the server that the list names: see DatabaseCorrupt.
+
+        - Corrupt backups expire only after a good full one. If they take the room for that, delete them on the server that
+        keeps them. `colonnade backup list -o json` has their labels: `runuser -u postgres -- pgbackrest --config=/etc/colonnade/backups/pgbackrest.conf
+        --stanza=colonnade expire --set=LABEL`
+
+        - Then make a backup: `colonnade backup now`'
+  - alert: ArchiveBehind
+    expr: time() - max by (server) (colonnade_backup_archived_timestamp_seconds{server=~"db1|db2"}) > 1200
+    for: 9m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the last commits are not archived on {{ $labels.server }}
+      description: Nothing of the last {{ $value | humanizeDuration }} can be restored from there.
       runbook_url: docs/runbooks/ArchiveBehind.md
       steps: 'Look at:
 
-        - Does the storage answer? `colonnade backup list`.
+        - Does the storage answer? `colonnade backup list`. A bucket that is full or read-only still answers.
 
         - What does pgBackRest say on the primary? `colonnade logs -u patroni`, lines with `archive-push`.
 
@@ -1178,7 +1288,8 @@ groups:
 
         Do:
 
-        - Make a new full backup, and check it: `colonnade backup now`, then `colonnade backup verify`.
+        - Make a new full backup, and check it: `colonnade backup now --full`, then `colonnade backup verify`. Without `--full`
+        the new backup may build on the damaged one.
 
         - If it fails again, save the database at once: `colonnade db export FILE`.'
   - alert: RulesFail

@@ -1,0 +1,37 @@
+"""The programs of a server that keeps backups, and their settings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.pgbackrest.configuration import BACKUP_CONFIG, REPOSITORY, STATE
+from colonnade.components.pgbackrest.options import STANZA, BackupOptions
+from colonnade.components.shared.postgres.paths import CORRUPTION, DATA
+from colonnade.components.shared.programs import json_settings, program
+from colonnade.model.layout import Layout
+from colonnade.model.resources import File
+from colonnade.model.site import Role, Server
+
+FULL_DUE = f"{STATE}/full-due"
+"""While this file exists, the next backup is a full one."""
+
+
+def keeper_programs(layout: Layout, server: Server, folder: str) -> Iterable[File]:
+    """Yields `backup` and `watch`, which read the same settings."""
+    options = layout.site.option(BackupOptions)
+    # In the order of their numbers in BACKUP_CONFIG, where this server has no host name.
+    others = (member for member in layout.with_role(Role.DB) if member != server)
+    hosts = [(server, None), *((member, f"{member.name}.{layout.site.internal}") for member in others)]
+    settings = json_settings(
+        config=BACKUP_CONFIG,
+        stanza=STANZA,
+        state=STATE,
+        folder=None if options.bucket else REPOSITORY,
+        data=DATA,
+        days=options.days,
+        corruption=CORRUPTION,
+        members=[{"name": member.name, "address": member.address, "host": host} for member, host in hosts],
+    )
+    yield File(f"{folder}/watch.json", settings)
+    yield File(f"{folder}/watch", program("pgbackrest", "watch_and_prune.py"), mode=0o755)
+    yield File(f"{folder}/backup", program("pgbackrest", "backup.py"), mode=0o755)

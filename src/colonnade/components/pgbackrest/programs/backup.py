@@ -1,0 +1,262 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""Backs the database up into this server's repository: `backup [first|full|diff]`.
+
+Without a word it makes a full backup on Sundays, and on other days copies what has changed since then.
+
+pgBackRest only warns of a corrupt page, marks the backup and exits with 0. This program then reports the member that
+has the page, repeats the backup from another member, and exits with 1.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import random
+import re
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+
+WATCH = f"{os.path.dirname(__file__)}/watch"
+# Files in the state folder. `watch` reads the first; `colonnade backup now --full` writes the second.
+FAILED, FULL_DUE = "backup-failed", "full-due"
+# Exit statuses of pgBackRest. While the other keeper makes a backup, members are locked: 50, or 56 when the primary is
+# one of them. 56 and 101 also come from a failover.
+OTHER_DATABASE, LOCKED, TEMPORARY = 28, 50, (50, 56, 101)
+# Codes in `pgbackrest info`.
+NO_REPOSITORY, UNREADABLE = 1, 99
+# The other keeper's backup holds the usual lock, and may wait for WAL that waits for this repository.
+OWN_LOCK = "--lock-path=/var/spool/pgbackrest/creation"
+DAY, SUNDAY = 86400, 6
+# The only place in which pgBackRest names the member. A file of this server has no host.
+BAD_PAGE = re.compile(r"WARN: (?:invalid page checksums? found|page misalignment) in file (?:([^/:]+):)?/")
+# How many bad files a message names.
+NAMED_FILES = 5
+
+
+class BackupError(Exception):
+    """No backup was made."""
+
+
+def main() -> None:
+    if sys.argv[1:] not in ([], ["first"], ["full"], ["diff"]):
+        sys.exit("usage: backup [first|full|diff]")
+    if os.getuid() == 0:
+        os.execvp("setpriv", ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", *sys.argv])  # noqa: S606
+    with open(f"{WATCH}.json") as file:
+        settings = json.load(file)
+    # A bucket has one backup for all: the primary's server makes it.
+    if not settings["folder"] and is_replica(settings):
+        return
+    try:
+        is_clean = back_up(settings, "".join(sys.argv[1:]))
+    except (BackupError, subprocess.CalledProcessError) as error:
+        with contextlib.suppress(OSError):
+            open(f"{settings['state']}/{FAILED}", "w").close()
+        sys.exit(f"the backup failed: {error}")
+    sys.exit(0 if is_clean else 1)
+
+
+def back_up(settings: dict, wanted: str) -> bool:
+    """Copies one member after the other until a backup is good. Returns whether the first backup was."""
+    # No repository: the storage did not answer at the first apply, or was emptied.
+    if wanted == "first" or info(settings)["status"]["code"] == NO_REPOSITORY:
+        create_repository(settings)
+        if info(settings)["backup"]:
+            return True
+        wanted = "full"
+    if os.path.exists(f"{settings['state']}/{FULL_DUE}"):
+        wanted = "full"
+    if not settings["folder"]:
+        require_writable(settings)
+    corrupt, is_clean = known_corrupt(settings), True
+    while True:
+        has_source = any(member["name"] not in corrupt for member in settings["members"])
+        backup_type = choose_type(info(settings)["backup"], wanted, time.time(), has_source=has_source)
+        backup, source = copy_database(settings, backup_type, corrupt)
+        for name in (FAILED, *((FULL_DUE,) if backup["type"] == "full" else ())):
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(f"{settings['state']}/{name}")
+        if not backup["error"]:
+            break
+        report_damage(settings, backup["label"], source)
+        # pgBackRest copies from the primary only when no replica is left.
+        if not source or source in corrupt or source == primary(settings):
+            log("no other member can be copied: the last good backup stays")
+            return False
+        log("the backup is repeated from another member")
+        corrupt, is_clean = corrupt | {source}, False
+    # While the other keeper holds pgBackRest's lock, the old backups stay until the next one.
+    if subprocess.run([WATCH, "expire"]).returncode not in (0, LOCKED):
+        sys.exit("the backup is made, but older ones could not be deleted")
+    return is_clean
+
+
+def choose_type(backups: list, wanted: str, now: float, *, has_source: bool) -> str:
+    """Returns `full` or `diff`. `has_source` says whether any member is not known to be corrupt."""
+    fulls = [backup for backup in backups if backup["type"] == "full"]
+    if wanted == "full" or not fulls:
+        return "full"
+    # Another full backup would be marked too, and nothing expires meanwhile.
+    if not has_source:
+        return "diff"
+    # A diff would take the bad pages over from its full backup.
+    if fulls[-1]["error"]:
+        return "full"
+    age, is_sunday = now - fulls[-1]["timestamp"]["stop"], time.localtime(now).tm_wday == SUNDAY
+    # Once on a Sunday, or as soon as possible when that was missed.
+    return wanted or ("full" if age > (DAY if is_sunday else 8 * DAY) else "diff")
+
+
+def create_repository(settings: dict) -> None:
+    # The primary may have started a moment ago.
+    for _ in range(30):
+        status, _ = pgbackrest(settings, OWN_LOCK, "stanza-create")
+        if status == 0:
+            return
+        if status == OTHER_DATABASE:
+            raise BackupError("the bucket has backups of another database: restore --from-nothing brings it back")
+        time.sleep(2)
+    raise BackupError(f"the repository cannot be created: pgBackRest exited with {status}")
+
+
+def require_writable(settings: dict) -> None:
+    """Tries a write: with a bucket that refuses writes, pgBackRest would wait for the archive for half an hour."""
+    put = subprocess.run(command(settings, "--raw", "repo-put", "write-test"), input=b"test")
+    if put.returncode or pgbackrest(settings, "repo-rm", "write-test")[0]:
+        raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
+
+
+def copy_database(settings: dict, backup_type: str, corrupt: set[str]) -> tuple[dict, str]:
+    """Makes one backup. Returns its entry in `pgbackrest info`, and the member on which it found a bad page, if any."""
+    for _ in range(60):
+        status, output = try_backup(settings, f"--type={backup_type}", *without_replicas(settings, corrupt))
+        if status not in TEMPORARY:
+            break
+        # Both keepers may have begun in the same moment, so they wait for different times.
+        time.sleep(random.randint(3, 9))  # noqa: S311
+    if status and status not in TEMPORARY:
+        # pgBackRest copies from the first replica that answers, even a stuck one. A bulk load delays the archive, too.
+        log("again, from the primary")
+        status, output = try_backup(settings, f"--type={backup_type}", "--backup-standby=n", "--archive-timeout=1800")
+    if status:
+        raise BackupError(f"pgBackRest exited with {status}")
+    if not (backups := info(settings)["backup"]):
+        raise BackupError("pgBackRest does not list the backup that it has made")
+    warning = BAD_PAGE.search(output)
+    sources = (member["name"] for member in settings["members"] if warning and member["host"] == warning[1])
+    return backups[-1], next(sources, "")
+
+
+def try_backup(settings: dict, *options: str) -> tuple[int, str]:
+    status = subprocess.run([WATCH, "room"]).returncode if settings["folder"] else 0
+    if status not in (0, LOCKED):
+        raise BackupError("it has no room")
+    with repository_lock(settings["state"]) as is_held:
+        if status or not is_held:
+            return LOCKED, ""
+        # pgBackRest's own retention counts marked backups as good ones.
+        return pgbackrest(settings, "--no-expire-auto", *options, "backup")
+
+
+@contextlib.contextmanager
+def repository_lock(folder: str) -> Iterator[bool]:
+    """Yields whether it has the lock that `watch` holds while it counts and deletes backups."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            yield False
+        else:
+            yield True
+    finally:
+        os.close(descriptor)
+
+
+def without_replicas(settings: dict, names: set[str]) -> list[str]:
+    """Returns options with which pgBackRest does not reach these members. It must always reach the primary."""
+    left_out = names - {primary(settings)}
+    numbers = (number for number, member in enumerate(settings["members"], 1) if member["name"] in left_out)
+    return [f"--pg{number}-socket-path=/left-out-as-corrupt" for number in numbers]
+
+
+def is_replica(settings: dict) -> bool:
+    return os.path.exists(f"{settings['data']}/standby.signal")
+
+
+def primary(settings: dict) -> str:
+    """Returns the name of the member that this server's PostgreSQL follows, or its own. Empty if it follows none."""
+    if not is_replica(settings):
+        return str(settings["members"][0]["name"])
+    with open(f"{settings['data']}/postgresql.conf") as file:
+        addresses = re.findall(r"^primary_conninfo = .*\bhost=([^\s']+)", file.read(), re.MULTILINE)
+    return next((member["name"] for member in settings["members"] if member["address"] in addresses), "")
+
+
+def known_corrupt(settings: dict) -> set[str]:
+    """Returns the members that have been reported. Without etcd there are none."""
+    return {line.split()[0] for line in corruption(settings, "list").splitlines() if line}
+
+
+def report_damage(settings: dict, label: str, source: str) -> None:
+    """Reports the bad files of a marked backup, and notes them in the backup for `backup list`."""
+    files = info(settings, f"--set={label}")["backup"][0]["error-list"]
+    named = ", ".join(files[:NAMED_FILES]) + (f" and {len(files) - NAMED_FILES} more" if files[NAMED_FILES:] else "")
+    # Without a warning, a diff has taken the pages over from its full backup, and they were reported then.
+    damage = f"{source or 'its full backup'} has corrupt pages in {named}"
+    log(f"<3>backup {label} is corrupt: {damage}")
+    if source:
+        corruption(settings, "report", source, *files)
+    with repository_lock(settings["state"]) as is_held:
+        if is_held:
+            pgbackrest(settings, OWN_LOCK, f"--set={label}", f"--annotation=damage={damage}", "annotate")
+
+
+def corruption(settings: dict, *arguments: str) -> str:
+    """Runs the program that knows the corrupt members. If that fails, the backup goes on."""
+    try:
+        return subprocess.run(
+            [settings["corruption"], *arguments], stdout=subprocess.PIPE, text=True, timeout=60
+        ).stdout
+    except (OSError, subprocess.TimeoutExpired) as error:
+        log(f"<4>{error}")
+        return ""
+
+
+def info(settings: dict, *options: str) -> dict:
+    """Returns the status, and the backups of the newest database: `restore --from-nothing` begins a new one."""
+    words = command(settings, "--output=json", *options, "info")
+    # With another passphrase, its message quotes what it took for text.
+    output = subprocess.run(words, stdout=subprocess.PIPE, text=True, errors="replace", check=True).stdout
+    stanza = json.loads(output, strict=False)[0]
+    if stanza["status"]["code"] == UNREADABLE:
+        raise BackupError(f"the backups cannot be read: {stanza['repo'][0]['status']['message']!a}")
+    newest = max((database["id"] for database in stanza["db"]), default=0)
+    return {**stanza, "backup": [backup for backup in stanza["backup"] if backup["database"]["id"] == newest]}
+
+
+def pgbackrest(settings: dict, *words: str) -> tuple[int, str]:
+    """Runs pgBackRest and passes its lines on as they come. Returns its exit status and these lines."""
+    lines = []
+    with subprocess.Popen(command(settings, *words), stdout=subprocess.PIPE, text=True, errors="replace") as process:
+        for line in process.stdout or ():
+            log(line.rstrip())
+            lines.append(line)
+    return process.returncode, "".join(lines)
+
+
+def command(settings: dict, *words: str) -> list[str]:
+    return ["pgbackrest", f"--config={settings['config']}", f"--stanza={settings['stanza']}", *words]
+
+
+def log(line: str) -> None:
+    print(line, flush=True)
+
+
+if __name__ == "__main__":
+    main()
