@@ -8,7 +8,7 @@ import json
 import os
 import subprocess
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -133,3 +133,89 @@ def test_a_sqlite_database_is_not_imported(site: Path, tmp_path: Path) -> None:
     with pytest.raises(UserError, match=r"old/data/app\.db: is a SQLite database"):
         asyncio.run(transfer(tmp_path / "old").import_files())
     assert not list(site.iterdir())
+
+
+@pytest.mark.parametrize("to_site", [True, False])
+def test_links_and_newer_files_are_named(site: Path, tmp_path: Path, to_site: bool) -> None:
+    here, lines = tmp_path / "here", list[str]()
+    source, target = (here, site) if to_site else (site, here)
+    write(source / "logo", "old", 1000)
+    write(target / "logo", "newer", 2000)
+    write(tmp_path / "volume" / "photo", "one", 1000)
+    (source / "2025").symlink_to(tmp_path / "volume")
+    (source / "latest").symlink_to("logo")
+    copy = replace(transfer(here), log=lines.append)
+    assert asyncio.run(copy.import_files() if to_site else copy.export_files()) == 0
+    assert lines == [
+        "warning: links are not copied: 2025, latest",
+        f"warning: not copied, because {'web' if to_site else here} has a newer file: logo",
+    ]
+
+
+def test_files_that_share_their_content_by_a_hard_link_are_sent(site: Path, tmp_path: Path) -> None:
+    write(tmp_path / "here" / "photo", "one", 1000)
+    (tmp_path / "here" / "copy").hardlink_to(tmp_path / "here" / "photo")
+    asyncio.run(transfer(tmp_path / "here").import_files())
+    assert [(site / name).read_text() for name in ("photo", "copy")] == ["one", "one"]
+
+
+def test_a_folder_that_cannot_be_read_is_an_error(site: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Root may read any folder, so the refusal is played."""
+    write(tmp_path / "here" / "private" / "photo", "one", 1000)
+    scandir = os.scandir
+
+    def refusing(path: Any) -> Any:
+        if str(path).endswith("private"):
+            raise PermissionError(13, "Permission denied", str(path))
+        return scandir(path)
+
+    monkeypatch.setattr(os, "scandir", refusing)
+    with pytest.raises(UserError, match="private: cannot be read: Permission denied"):
+        asyncio.run(transfer(tmp_path / "here").import_files())
+
+
+@pytest.mark.parametrize("to_site", [True, False])
+def test_a_file_that_has_not_arrived_is_an_error(
+    site: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, to_site: bool
+) -> None:
+    """As on a file system that takes Photo and photo for the same name."""
+    here, in_batches = tmp_path / "here", Transfer._in_batches
+    here.mkdir()
+    source, target = (here, site) if to_site else (site, here)
+    write(source / "Photo", "one", 1000)
+    write(source / "photo", "other", 1000)
+
+    async def merging(*arguments: Any) -> None:
+        await in_batches(*arguments)
+        (target / "photo").replace(target / "Photo")
+
+    monkeypatch.setattr(Transfer, "_in_batches", merging)
+    with pytest.raises(UserError, match="did not arrive whole: Photo, photo"):
+        asyncio.run(transfer(here).import_files() if to_site else transfer(here).export_files())
+
+
+def test_a_file_that_the_app_deletes_during_an_export_is_not_counted(
+    site: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    here, in_batches = tmp_path / "here", Transfer._in_batches
+    here.mkdir()
+    for name in ("stays", "goes"):
+        write(site / name, "one", 1000)
+
+    async def after_a_deletion(*arguments: Any) -> None:
+        (site / "goes").unlink()
+        await in_batches(*arguments)
+
+    monkeypatch.setattr(Transfer, "_in_batches", after_a_deletion)
+    assert asyncio.run(transfer(here).export_files()) == 1
+
+
+def test_the_files_of_juicefs_are_no_uploads(site: Path, tmp_path: Path) -> None:
+    here, lines = tmp_path / "here", list[str]()
+    for name in (".stats", ".trash/2026/deleted", "user/.stats"):
+        write(site / name, "site", 1000)
+    write(here / ".config", "here", 1000)
+    assert asyncio.run(transfer(here).export_files()) == 1
+    assert (here / "user/.stats").exists()
+    assert asyncio.run(replace(transfer(here), log=lines.append).import_files()) == 0
+    assert lines == ["warning: not copied, because JuiceFS reserves the name: .config"]

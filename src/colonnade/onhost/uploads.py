@@ -16,6 +16,8 @@ import tarfile
 from colonnade.onhost.shared import reply
 
 PIECE = 1 << 20
+# JuiceFS shows these at the top of each mount. No visitor has uploaded them.
+RESERVED = frozenset((".accesslog", ".config", ".control", ".stats", ".trash"))
 
 
 def main(request: dict) -> None:
@@ -39,21 +41,26 @@ def become(user: str) -> None:
 
 
 def files(folder: str) -> dict:
-    """Path below the folder: size, and time of the last change; and the bytes that are free.
+    """Path below the folder: size, and time of the last change; the links; and the bytes that are free.
 
     The app goes on: what it deletes meanwhile is left out.
     """
-    entries = {}
+    entries, links = {}, []
     os.listdir(folder)  # It must be there itself.
-    for parent, _, names in os.walk(folder, onerror=fail):
-        for name in names:
+    for parent, folders, names in os.walk(folder, onerror=fail):
+        if parent == folder:
+            folders[:] = [name for name in folders if name not in RESERVED]
+            names[:] = [name for name in names if name not in RESERVED]
+        for name in (*folders, *names):
             path = os.path.join(parent, name)
             with contextlib.suppress(FileNotFoundError):
                 status = os.lstat(path)
                 if stat.S_ISREG(status.st_mode):
                     entries[os.path.relpath(path, folder)] = [status.st_size, int(status.st_mtime)]
+                elif stat.S_ISLNK(status.st_mode):
+                    links.append(os.path.relpath(path, folder))
     disk = os.statvfs(folder)
-    return {"files": entries, "free": disk.f_bavail * disk.f_frsize}
+    return {"files": entries, "links": links, "free": disk.f_bavail * disk.f_frsize}
 
 
 def fail(error: OSError) -> None:

@@ -16,7 +16,9 @@ from colonnade.components.app.api import account
 from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import UploadProgress
+from colonnade.model.progress import Log, UploadProgress, silent
+from colonnade.onhost.uploads import RESERVED
+from colonnade.onhost.uploads import files as list_folder
 from colonnade.remote.agent import COMMAND, agent_error, ask, payload, send
 from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite
@@ -31,6 +33,21 @@ Files = Mapping[str, tuple[int, int]]
 
 
 @dataclass(frozen=True)
+class Listing:
+    """What a folder contains, on the site or on this computer."""
+
+    files: Files
+    links: list[str]
+    free: int
+    """Bytes."""
+
+    @classmethod
+    def of(cls, answer: Mapping[str, Any]) -> Listing:
+        files = {name: (size, changed) for name, (size, changed) in answer["files"].items()}
+        return cls(files, answer["links"], answer["free"])
+
+
+@dataclass(frozen=True)
 class Transfer:
     """Between a folder of this computer and the uploads of an app, through one app server."""
 
@@ -38,15 +55,19 @@ class Transfer:
     app: App
     folder: Path
     on_progress: UploadProgress
+    log: Log = silent
 
     async def import_files(self) -> int:
         """The number of files that were sent."""
-        source = local_files(self.folder)
-        require_no_sqlite(self.folder, source)
-        present, free = await self._present()
-        names = missing(source, present)
-        if (size := sum(source[name][0] for name in names)) > free:
-            problem = f"{self.folder} has {size / 2**30:.1f} GB to send, and there is room for {free / 2**30:.1f} GB"
+        source = local_listing(self.folder)
+        require_no_sqlite(self.folder, source.files)
+        if reserved := [name for name in RESERVED if (self.folder / name).exists()]:
+            self.log(f"warning: not copied, because JuiceFS reserves the name: {_examples(reserved)}")
+        target = await self._site_listing()
+        names = self._to_copy(source, target, self.app.name)
+        if (size := sum(source.files[name][0] for name in names)) > target.free:
+            room = f"there is room for {target.free / 2**30:.1f} GB"
+            problem = f"{self.folder} has {size / 2**30:.1f} GB to send, and {room}"
             raise UserError(self.app.name, problem, "a larger size in uploads, then colonnade apply")
 
         async def send_batch(batch: tuple[str, ...], archive: Path, sent: Callable[[int], None]) -> None:
@@ -54,13 +75,13 @@ class Transfer:
             answer = await send(self.remote, "uploads", archive, sent, op="receive", **self._request)
             self._require(answer)
 
-        await self._in_batches(names, source, send_batch)
-        return len(names)
+        await self._in_batches(names, source.files, send_batch)
+        return count_arrived(names, source, local_listing(self.folder), await self._site_listing(), self.app.name)
 
     async def export_files(self) -> int:
         """The number of files that were fetched."""
-        source, _ = await self._present()
-        names = missing(source, local_files(self.folder))
+        source = await self._site_listing()
+        names = self._to_copy(source, local_listing(self.folder), str(self.folder))
 
         async def fetch(batch: tuple[str, ...], archive: Path, on_progress: Callable[[int], None]) -> None:
             request = payload("uploads", {"op": "send", "names": batch, **self._request})
@@ -69,17 +90,24 @@ class Transfer:
                 raise agent_error(self.remote, "uploads", error)
             await asyncio.to_thread(unpack, archive, frozenset(batch), self.folder)
 
-        await self._in_batches(names, source, fetch)
-        return len(names)
+        await self._in_batches(names, source.files, fetch)
+        return count_arrived(names, source, await self._site_listing(), local_listing(self.folder), str(self.folder))
+
+    def _to_copy(self, source: Listing, target: Listing, target_name: str) -> tuple[str, ...]:
+        """Returns the files to copy, and warns of what is left out."""
+        if source.links:
+            self.log(f"warning: links are not copied: {_examples(source.links)}")
+        shared = source.files.keys() & target.files.keys()
+        if newer := [name for name in shared if target.files[name][1] > source.files[name][1]]:
+            self.log(f"warning: not copied, because {target_name} has a newer file: {_examples(newer)}")
+        return missing(source.files, target.files)
 
     @property
     def _request(self) -> dict[str, Any]:
         return {"folder": uploads_mount(self.app), "user": account(self.app.name)}
 
-    async def _present(self) -> tuple[Files, int]:
-        """Files of the site, and the bytes that are free."""
-        answer = self._require(await ask(self.remote, "uploads", op="files", **self._request))
-        return {name: (size, changed) for name, (size, changed) in answer["files"].items()}, answer["free"]
+    async def _site_listing(self) -> Listing:
+        return Listing.of(self._require(await ask(self.remote, "uploads", op="files", **self._request)))
 
     def _require(self, answer: dict[str, Any]) -> dict[str, Any]:
         if problem := answer.get("problem"):
@@ -113,11 +141,29 @@ class Transfer:
                 raise failure
 
 
-def local_files(folder: Path) -> Files:
-    """Regular files; links are left out."""
-    paths = (path for path in folder.rglob("*") if path.is_file() and not path.is_symlink())
-    statuses = ((path, path.stat()) for path in paths)
-    return {path.relative_to(folder).as_posix(): (s.st_size, int(s.st_mtime)) for path, s in statuses}
+def local_listing(folder: Path) -> Listing:
+    try:
+        return Listing.of(list_folder(str(folder)))
+    except OSError as error:
+        raise UserError(str(error.filename or folder), f"cannot be read: {error.strerror}") from error
+
+
+def count_arrived(names: Iterable[str], before: Listing, source: Listing, target: Listing, target_name: str) -> int:
+    """Counts the copied files that the target has. Raises UserError if one is missing or has another size.
+
+    `before` is the source when the copy began. A file that has changed or gone there since then is not compared.
+    """
+    unchanged = [name for name in names if source.files.get(name) == before.files[name]]
+    sizes = {name: size for name, (size, _) in target.files.items()}
+    if wrong := [name for name in unchanged if sizes.get(name) != source.files[name][0]]:
+        hint = "run the command again; if the names differ only in case, use a file system that tells them apart"
+        raise UserError(target_name, f"files did not arrive whole: {_examples(wrong)}", hint)
+    return sum(name in sizes for name in names)
+
+
+def _examples(names: list[str]) -> str:
+    more = f", and {len(names) - 5:,} more" if len(names) > 5 else ""
+    return ", ".join(sorted(names)[:5]) + more
 
 
 def require_no_sqlite(folder: Path, names: Iterable[str]) -> None:
@@ -149,7 +195,8 @@ def batches(names: Iterable[str], files: Files) -> Iterator[tuple[str, ...]]:
 
 
 def pack(folder: Path, names: Iterable[str], archive: Path) -> None:
-    with tarfile.open(archive, "w") as packed:
+    # Otherwise the second name of a hard link would have no content.
+    with tarfile.open(archive, "w", dereference=True) as packed:
         for name in names:
             packed.add(folder / name, name, recursive=False)
 
