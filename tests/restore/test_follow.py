@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass, field, replace
+import json
+from dataclasses import dataclass
 from typing import cast
 
 import pytest
 
-from colonnade.components.shared.postgres.psql import with_values
 from colonnade.errors import UserError
 from colonnade.remote.connection import Remote, Result
-from colonnade.restore.dump_import import Import
 from colonnade.restore.dumps import source_of
-from colonnade.restore.follow import TABLES, follow
+from colonnade.restore.follow_checks import LARGE_OBJECTS, TABLES, require_followable
 from tests.sites import example
 
 SERVER = example("trio").servers[0]
-ALL, WITHOUT_KEY = (with_values(TABLES, without_key=word).decode() for word in ("false", "true"))
 
 
 @dataclass(frozen=True)
@@ -30,11 +28,9 @@ class Primary:
     owns: bool = True
     without_key: str = ""
     server = SERVER
-    statements: list[str] = field(default_factory=list)
 
     async def run(self, words: str, stdin: bytes) -> Result:
-        statement = stdin.decode().partition("\n\n")[2]
-        self.statements.append(statement)
+        statement = stdin.decode()
         refused = {
             "IDENTIFY_SYSTEM": not self.replicates,
             "FOR ALL TABLES": not self.is_superuser,
@@ -42,20 +38,13 @@ class Primary:
         }
         if any(words in statement and no for words, no in refused.items()):
             return Result(3, b"", b"ERROR:  permission denied")
-        answers = {"SHOW wal_level": self.wal_level, ALL: "a, b", WITHOUT_KEY: self.without_key}
-        return Result(0, answers.get(statement, "").encode(), b"")
-
-    async def feed(self, words: str, *input_and_progress: object) -> Result:
-        self.statements.append("import")
-        return Result(0, b"", b"")
-
-    async def require(self, words: str, problem: str, hint: str) -> bytes:
-        return b""
+        tables = json.dumps({"names": "a, b", "without_key": self.without_key, "with_row_security": None})
+        answers = {"SHOW wal_level": self.wal_level, TABLES: tables, LARGE_OBJECTS: "0"}
+        return Result(0, "".join(text for sql, text in answers.items() if statement.endswith(sql)).encode(), b"")
 
 
-def followed(primary: Primary) -> None:
-    planned = Import(example("trio").apps[0], source_of("postgresql://old:x@old.example.com/shop"), {}, "")
-    asyncio.run(follow(cast(Remote, primary), planned, print))
+def published(primary: Primary) -> str:
+    return asyncio.run(require_followable(cast(Remote, primary), source_of("postgresql://old:x@old.example.com/shop")))
 
 
 @pytest.mark.parametrize(
@@ -67,14 +56,13 @@ def followed(primary: Primary) -> None:
         (Primary(is_superuser=False, owns=False), "its user may not publish all tables"),
     ],
 )
-def test_what_is_missing_is_reported_before_the_import(primary: Primary, problem: str) -> None:
+def test_what_is_missing_is_reported(primary: Primary, problem: str) -> None:
     with pytest.raises(UserError, match=problem):
-        followed(primary)
-    assert "import" not in primary.statements
+        published(primary)
 
 
-@pytest.mark.parametrize(("is_superuser", "tables"), [(True, "FOR ALL TABLES"), (False, "FOR TABLE a, b")])
-def test_an_owner_publishes_the_tables_by_name(is_superuser: bool, tables: str) -> None:
-    primary = replace(Primary(), is_superuser=is_superuser, statements=[])
-    followed(primary)
-    assert f"CREATE PUBLICATION colonnade {tables}" in primary.statements
+@pytest.mark.parametrize(
+    ("primary", "tables"), [(Primary(owns=False), "FOR ALL TABLES"), (Primary(is_superuser=False), "FOR TABLE a, b")]
+)
+def test_an_owner_publishes_the_tables_by_name(primary: Primary, tables: str) -> None:
+    assert published(primary) == tables

@@ -65,7 +65,7 @@ def follow_database(
     session = open_session(file, environment)
     chosen = selected_app(session.site, app)
     if finish:
-        seconds = asyncio.run(operation.finish_following(session, chosen, origin))
+        seconds = asyncio.run(operation.finish_following(session, chosen, origin, yes=yes))
         print(f"{chosen.name} has the data of {origin.name}, after {seconds:.0f} s")
         return
     tables = asyncio.run(operation.follow_database(session, chosen, origin, yes=yes))
@@ -82,7 +82,7 @@ def export_database(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Save an app's database to a file, from a replica."""
+    """Save an app's database to a file, from a replica if that has all rows."""
     if target.exists():
         raise UserError(str(target), "exists already", "name another file", exit_code=Exit.USAGE)
     if not (folder := target.parent).is_dir():

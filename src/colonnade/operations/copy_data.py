@@ -16,6 +16,7 @@ from colonnade.operations.import_export import export_database, plan_database_im
 from colonnade.operations.session import Session
 from colonnade.operations.uploads import copy_uploads
 from colonnade.remote.fleet import open_fleet
+from colonnade.restore.dump_mask import Mask
 from colonnade.restore.dumps import Source
 from colonnade.spec.user_text import read_text
 
@@ -27,7 +28,7 @@ STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS 
 async def copy_data(source: Session, target: Session, app: App, mask: Path | None, *, yes: bool = False) -> None:
     """`app` is the target's. Its database is replaced all at once, and its jobs stay off."""
     original = _original(source.site, target.site, app)
-    finishing = {str(mask): read_text(mask)} if mask else {}
+    masking = Mask(str(mask), read_text(mask)) if mask else None
     await _require_stoppable_jobs(target, app)
     if not yes:
         servers = ", ".join(f"{server.name} ({server.address})" for server in target.site.with_role(Role.DB))
@@ -39,7 +40,7 @@ async def copy_data(source: Session, target: Session, app: App, mask: Path | Non
         target.log(f"reads the database of {source.site.name}")
         await export_database(source, original, dump)
         planned = await plan_database_import(target, app, Source(source.site.name, dump))
-        await run_import(target, replace(planned, finishing={**finishing, "jobs": STOP_JOBS}))
+        await run_import(target, replace(planned, mask=masking, finishing={"jobs": STOP_JOBS}))
     if original.uploads and app.uploads:
         with TemporaryDirectory(prefix="colonnade-") as folder:
             await copy_uploads(source, original, Path(folder), to_site=False)
@@ -57,9 +58,10 @@ def _original(source: Site, target: Site, app: App) -> App:
     if shared := {server.address for server in source.servers} & {server.address for server in target.servers}:
         problem = f"{min(shared)} is a server of both sites; nothing was changed"
         raise UserError("--to", problem, "give that environment servers of its own", exit_code=Exit.USAGE)
-    if original := next((other for other in source.apps if other.name == app.name), None):
+    if original := next((other for other in source.apps if other.spec_name == app.spec_name), None):
         return original
-    raise UserError("--from", f"{source.name} has no app {app.name}", "name another with --app", exit_code=Exit.USAGE)
+    problem = f"{source.name} has no app {app.spec_name}"
+    raise UserError("--from", problem, "name another with --app", exit_code=Exit.USAGE)
 
 
 async def _require_stoppable_jobs(target: Session, app: App) -> None:

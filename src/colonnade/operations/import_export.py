@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from time import perf_counter
 
-from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import silent
 from colonnade.model.site import Role
@@ -15,9 +14,12 @@ from colonnade.operations.session import Session
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
 from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.restore.ask_database import old_database
+from colonnade.restore.dump_export import export
 from colonnade.restore.dump_import import Import, plan_import
-from colonnade.restore.dumps import Source, export_command
+from colonnade.restore.dumps import Source
 from colonnade.restore.follow import copied, finish, follow
+from colonnade.restore.follow_checks import left_behind, require_followable
 
 
 async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
@@ -43,37 +45,41 @@ async def run_import(session: Session, planned: Import) -> float:
 async def follow_database(session: Session, app: App, source: Source, *, yes: bool = False) -> str:
     """Begins to copy a running database. Returns how many tables are complete, like `3 of 12`."""
     planned = await plan_database_import(session, app, source)
+    tables = await _check_old_database(session, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
         session.operator.confirm("Go on?")
     async with open_operation(session, "db follow") as fleet:
         primary = await find_primary(session, fleet)
-        await follow(primary, planned, session.log)
+        await follow(primary, planned, tables, session.log)
         return await copied(primary, app.name)
 
 
-async def finish_following(session: Session, app: App, source: Source) -> float:
+async def _check_old_database(session: Session, source: Source) -> str:
+    """Warns of the rows that stay behind, and returns the tables to publish."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        primary = await find_primary(session, fleet)
+        tables = await require_followable(primary, source)
+        for warning in await left_behind(old_database(primary, source)):
+            session.log(f"warning: {warning}")
+    return tables
+
+
+async def finish_following(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
     """Once the writes to the old database have stopped. Returns the seconds that it took."""
     started = perf_counter()
     async with open_operation(session, "db follow") as fleet:
-        await finish(await find_primary(session, fleet), app.name, source)
+        confirm = silent if yes else session.operator.confirm
+        await finish(await find_primary(session, fleet), app.name, source, session.log, confirm)
         await _migrate(session, fleet, app)
     return perf_counter() - started
 
 
 async def export_database(session: Session, app: App, target: Path) -> None:
-    half = target.with_name(f".{target.name}.part")
+    """Saves all that was committed before the call."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        replica = await find_replica(session, fleet)
-        try:
-            half.touch(mode=0o600)
-            status, errors = await replica.save(export_command(app.name), half, silent)
-            if status:
-                detail = errors.decode(errors="replace")
-                raise UserError(replica.server.name, "the database could not be read", detail=detail)
-            half.replace(target)
-        finally:
-            half.unlink(missing_ok=True)
+        primary, replica = await find_primary(session, fleet), await find_replica(session, fleet)
+        await export(primary, replica, app.name, target, session.log)
 
 
 async def plan_database_import(session: Session, app: App, source: Source) -> Import:

@@ -21,7 +21,9 @@ from colonnade.model.progress import Log, silent
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.remote.connection import LOST, Remote, Result
 from colonnade.remote.login import unreachable
+from colonnade.restore.ask_database import old_database, site_database
 from colonnade.restore.dump_files import unpacked
+from colonnade.restore.dump_mask import REQUIRE_COMMIT, Mask, run_as_app
 from colonnade.restore.dump_needs import require_extensions, sort_order_warnings
 from colonnade.restore.dumps import AS_SQL, Source, with_variables
 
@@ -45,14 +47,14 @@ class Import:
     warnings: tuple[str, ...] = ()
     finishing: Mapping[str, str] = field(default_factory=dict)
     """SQL by its name for errors. It runs as the app's user, before the app can see the data."""
+    mask: Mask | None = None
 
     async def run(self, primary: Remote, log: Log) -> None:
         """Raises UserError with what PostgreSQL says, and whether the app has its old data."""
         try:
             await self._sql(primary, PREPARE, f"has no database for the dump; {UNCHANGED}")
             loaded = await _read(primary, self.app, self.source, "load")
-            for name, sql in self.finishing.items():
-                await _finish(primary, self.app, name, sql)
+            await self._complete(primary, log)
             await self._sql(primary, UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
             await self._sql(primary, SWAP, f"cannot be replaced; {UNCHANGED}")
         except (UserError, asyncio.CancelledError):
@@ -65,6 +67,18 @@ class Import:
         )
         if (dropped := await _drop(primary, REPLACED_DATABASE)).status:
             log(f'warning: the old data is still in the database "{REPLACED_DATABASE}": {dropped.detail.strip()}')
+
+    async def _complete(self, primary: Remote, log: Log) -> None:
+        """Masks the loaded database, and warns of tables that behave differently from the others."""
+        if self.mask:
+            await self.mask.run(primary, self.app.name, log)
+        for name, sql in self.finishing.items():
+            await run_as_app(primary, self.app.name, name, sql)
+        relations = await site_database(primary, IMPORT_DATABASE).relations()
+        if names := ", ".join(relations.unlogged):
+            log(f"warning: a switchover, a crash or a restore empties what is unlogged: {names}")
+        if names := ", ".join(relations.foreign_tables):
+            log(f"warning: foreign tables read and write the same data as in {self.source.name}: {names}")
 
     async def _sql(self, primary: Remote, sql: str, problem: str) -> None:
         # pg_cron refuses a database with another name than the app's: apply-roles creates it afterwards.
@@ -98,7 +112,17 @@ async def plan_import(primary: Remote, app: App, source: Source) -> Import:
     present = await primary.require(psql("postgres"), "does not answer", with_values(LOCALE, app=app.name))
     locale = app.database.locale or present.decode().strip()
     warnings = tuple(sort_order_warnings(app, source.name, head["locale"], locale))
+    if not source.path:
+        await _require_all_rows(primary, source)
     return Import(app, source, head["extensions"], locale, warnings)
+
+
+async def _require_all_rows(primary: Remote, source: Source) -> None:
+    """Refuses a replica with unlogged tables: pg_dump would leave their rows out, and succeed."""
+    old = old_database(primary, source)
+    if await old.ask("SELECT pg_is_in_recovery()") == "t" and (unlogged := (await old.relations()).unlogged):
+        problem = f"is a replica, and has no data of what is unlogged: {', '.join(unlogged)}; {UNCHANGED}"
+        raise UserError(source.name, problem, "name its primary in the URL")
 
 
 def subscription(app: str) -> str:
@@ -117,6 +141,7 @@ def read_command(app: App, source: Source, step: str) -> str:
         DATABASE=IMPORT_DATABASE,
         SOCKETS=SOCKETS,
         READ_DUMP=READ_DUMP,
+        REQUIRE_COMMIT=REQUIRE_COMMIT,
         KEY=secrets.token_hex(16),
     )
     return f"{AS_POSTGRES} /bin/bash -c {shlex.quote(with_variables(script))}"
@@ -133,13 +158,6 @@ async def _read(primary: Remote, app: App, source: Source, step: str) -> Result:
         # pg_restore may stop before the end of the file, where the checksum of a compressed one is.
         deque(pieces, maxlen=0)
     return result
-
-
-async def _finish(primary: Remote, app: App, name: str, sql: str) -> None:
-    command = f"{psql(IMPORT_DATABASE)} -U {app.name} -o /dev/null -f -"
-    result = await primary.run(command, f"SET client_encoding = 'UTF8'; SET statement_timeout = 0; {sql}".encode())
-    if result.status:
-        raise UserError(name, f"failed; {UNCHANGED}", "correct it, then run the command again", detail=result.detail)
 
 
 def _failure(source: Source, result: Result) -> UserError:

@@ -2,124 +2,96 @@
 
 from __future__ import annotations
 
-import shlex
+import asyncio
+import json
+from collections.abc import Callable
 from dataclasses import replace
 
-from colonnade.components.shared.postgres.paths import AS_POSTGRES
-from colonnade.components.shared.postgres.psql import PSQL, psql, with_values
 from colonnade.errors import UserError
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.scripts import sql_script
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import Wait
+from colonnade.restore.ask_database import Database, old_database, site_database
 from colonnade.restore.dump_import import Import, subscription
-from colonnade.restore.dumps import Source, with_variables
+from colonnade.restore.dumps import Source
+from colonnade.restore.follow_checks import PUBLICATION, SEQUENCES, count_all, lacking, left_behind, surplus
 
-# Also in subscribe.sql.
-PUBLICATION = "colonnade"
 # Seconds until what was written last has arrived; the writes to the old database have stopped by then.
 CATCH_UP = 120.0
-SEQUENCES, SUBSCRIBE = sql_script("restore", "sequence-values"), sql_script("restore", "subscribe")
-TABLES, HAS_REACHED = sql_script("restore", "published-tables"), sql_script("restore", "has-reached")
-INSTEAD = "or stop the writes: colonnade db import"
+SUBSCRIBE, SET_SEQUENCES = sql_script("restore", "subscribe"), sql_script("restore", "set-sequences")
+HAS_REACHED, HAS_LATER_COMMIT = sql_script("restore", "has-reached"), sql_script("restore", "has-later-commit")
 COPIED = "SELECT count(*) FILTER (WHERE srsubstate = 'r') || ' of ' || count(*) FROM pg_subscription_rel"
+IS_FOLLOWING = "SELECT count(*) > 0 FROM pg_subscription WHERE subname = :'name'"
+STOP_WRITES = "stop the writes to the old database, then run it again"
 
 
-async def follow(primary: Remote, planned: Import, log: Log) -> None:
-    """Copies the schema, then begins to copy the rows."""
+async def follow(primary: Remote, planned: Import, tables: str, log: Log) -> None:
+    """Copies the schema, then begins to copy the rows. `tables` is what `require_followable` has returned."""
     app, source = planned.app.name, planned.source
-    await _require_replication(primary, source)
-    await _require_keys(primary, source)
-    tables = await published_tables(primary, source)
     await replace(planned, source=source.of_schema()).run(primary, log)
-    await _old(primary, source, f"DROP PUBLICATION IF EXISTS {PUBLICATION}")
-    await _old(primary, source, f"CREATE PUBLICATION {PUBLICATION} {tables}")
+    old = old_database(primary, source)
+    await old.ask(f"DROP PUBLICATION IF EXISTS {PUBLICATION}; CREATE PUBLICATION {PUBLICATION} {tables}")
     names = {"PGDATABASE": "dbname"}
     options = {names.get(key, key.removeprefix("PG").lower()): value for key, value in source.variables}
     connection = " ".join(f"{key}={_quoted(value)}" for key, value in options.items())
-    await _run_on_primary(primary, app, SUBSCRIBE, name=subscription(app), connection=connection)
-
-
-async def _require_replication(primary: Remote, source: Source) -> None:
-    """UserError if the old server, or its user, cannot send what is written."""
-    if await _old(primary, source, "SHOW wal_level") != "logical":
-        hint = f"ALTER SYSTEM SET wal_level = logical there, and restart it; {INSTEAD}"
-        raise UserError(source.name, "cannot be followed: its wal_level is not logical", hint)
-    try:
-        await _old(primary, source, "IDENTIFY_SYSTEM", "replication=database")
-    except UserError as error:
-        problem = "cannot be followed: its user may not replicate"
-        hint = f"ALTER ROLE … REPLICATION there, or on Amazon RDS GRANT rds_replication TO …; {INSTEAD}"
-        raise UserError(source.name, problem, hint, detail=error.detail) from None
-
-
-async def _require_keys(primary: Remote, source: Source) -> None:
-    """PostgreSQL refuses to change rows of a published table that it cannot identify: the old site would fail."""
-    if tables := await _old(primary, source, TABLES, without_key="true"):
-        hint = f"ALTER TABLE … REPLICA IDENTITY FULL there, or add primary keys; {INSTEAD}"
-        raise UserError(source.name, f"cannot be followed: tables without a primary key: {tables}", hint)
-
-
-async def published_tables(primary: Remote, source: Source) -> str:
-    """All of them, as CREATE PUBLICATION takes them from this user. UserError if it takes none."""
-    # Providers have roles of their own that may do what only superusers may elsewhere: trying is the only way to know.
-    for tables in ("FOR ALL TABLES", f"FOR TABLE {await _old(primary, source, TABLES, without_key='false')}"):
-        try:
-            await _old(primary, source, f"BEGIN; CREATE PUBLICATION {PUBLICATION}_trial {tables}; ROLLBACK")
-            return tables
-        except UserError as error:
-            detail = error.detail
-    hint = f"name a superuser, or the owner of all tables, in the URL; {INSTEAD}"
-    raise UserError(source.name, "cannot be followed: its user may not publish all tables", hint, detail=detail)
+    await site_database(primary, app).ask(SUBSCRIBE, name=subscription(app), connection=connection)
 
 
 async def copied(primary: Remote, app: str) -> str:
-    """How many tables are complete, like `3 of 12`."""
-    return await _run_on_primary(primary, app, COPIED)
+    """Returns how many tables are complete, like `3 of 12`."""
+    return await site_database(primary, app).ask(COPIED)
 
 
-async def finish(primary: Remote, app: str, source: Source) -> None:
-    """Once nothing is written to the old database any more: both are equal, and separate."""
-    end = await _old(primary, source, "SELECT pg_current_wal_lsn()")
-    name, wait = subscription(app), Wait(CATCH_UP, 0.5)
-    while True:
-        has_reached = await _run_on_primary(primary, app, HAS_REACHED, name=name, position=end) == "t"
-        tables = await copied(primary, app)
-        if has_reached and _is_complete(tables):
-            break
-        problem = f"{tables} tables are copied, and the rest has not arrived"
-        await wait.pause_or_raise(
-            UserError(source.name, problem, "stop the writes to the old database, then run it again")
+async def finish(primary: Remote, app: str, source: Source, log: Log, confirm: Callable[[str], None]) -> None:
+    """Compares both databases, completes this one and separates them. After a UserError, this one still follows."""
+    old, new, name = old_database(primary, source), site_database(primary, app), subscription(app)
+    if await new.ask(IS_FOLLOWING, name=name) != "t":
+        raise UserError(app, "follows no database", "to begin, run the command without --finish")
+    extra_rows = await _compare(old, new, name, log)
+    for warning in (*await left_behind(old), *(f"more rows here in {table}" for table in extra_rows)):
+        log(f"warning: {warning}")
+    if extra_rows:
+        confirm("Keep these rows, and stop following?")
+    await new.ask(SET_SEQUENCES, sequences=json.dumps(await old.records(SEQUENCES)))
+    if views := (await old.relations()).filled_views:
+        log(f"refreshes materialized views: {', '.join(views)}")
+        await new.refresh_views(views)
+    await new.ask('DROP SUBSCRIPTION :"name"', name=name)
+    await old.ask(f"DROP PUBLICATION {PUBLICATION}")
+
+
+async def _compare(old: Database, new: Database, name: str, log: Log) -> list[str]:
+    """Returns the tables with more rows here. Raises UserError if data is missing, or the old one is written to."""
+    end = await _catch_up(old, new, name, log)
+    log("counts the rows of both databases")
+    there, here = await asyncio.gather(count_all(old), count_all(new))
+    await _catch_up(old, new, name, log)
+    if await new.ask(HAS_LATER_COMMIT, name=name, position=end) == "t":
+        raise UserError(old.name, "is still written to, so it is still followed", STOP_WRITES)
+    if missing := list(lacking(there, here)):
+        hint = "copy that by hand and run it again, or begin anew without --finish"
+        raise UserError(
+            old.name, "has data that is missing here; it is still followed", hint, detail="\n".join(missing)
         )
-    await _run_on_primary(primary, app, await _old(primary, source, SEQUENCES))
-    await _run_on_primary(primary, app, 'DROP SUBSCRIPTION :"name"', name=name)
-    await _old(primary, source, f"DROP PUBLICATION {PUBLICATION}")
+    log(f"nothing is missing of {sum(table.rows for table in there.values()):,} rows")
+    return surplus(there, here)
 
 
-def _is_complete(copied: str) -> bool:
-    """Of `3 of 12`. Without any table there was nothing to follow."""
-    done, _, tables = copied.partition(" of ")
-    return done == tables != "0"
+async def _catch_up(old: Database, new: Database, name: str, log: Log) -> str:
+    """Waits until all that the old database has written so far has arrived, and returns that position."""
+    end, wait = await old.ask("SELECT pg_current_wal_lsn()"), Wait(CATCH_UP, 0.5, server_lines(log))
+    while True:
+        has_reached = await new.ask(HAS_REACHED, name=name, position=end) == "t"
+        done, _, tables = (await new.ask(COPIED)).partition(" of ")
+        if has_reached and done == tables:
+            return end
+        problem = f"{done} of {tables} tables are copied, and the rest has not arrived"
+        hint = f"{STOP_WRITES}; PostgreSQL's errors are in colonnade logs --unit patroni"
+        await wait.pause_or_raise(UserError(old.name, problem, hint))
 
 
 def _quoted(value: str) -> str:
     """As libpq reads it in a connection string."""
     escaped = value.replace("\\", "\\\\").replace("'", "\\'")
     return f"'{escaped}'"
-
-
-async def _old(primary: Remote, source: Source, statement: str, options: str = "", /, **values: str) -> str:
-    """On the old database. `options` are more of libpq's."""
-    words = f"{AS_POSTGRES} /bin/sh -c {shlex.quote(with_variables(f'{PSQL} {options}'))}"
-    return await _answer(primary, words, source.head + with_values(statement, **values), source.name)
-
-
-async def _run_on_primary(primary: Remote, app: str, statement: str, /, **values: str) -> str:
-    return await _answer(primary, psql(app), with_values(statement, **values), primary.server.name)
-
-
-async def _answer(remote: Remote, words: str, stdin: bytes, where: str) -> str:
-    status, output, errors = await remote.run(words, stdin)
-    if status:
-        raise UserError(where, "PostgreSQL refuses", detail=errors.decode(errors="replace"))
-    return output.decode().strip()

@@ -10,7 +10,12 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.operations import copy_data
+from colonnade.operations.operator import Operator
+from colonnade.operations.session import load_session
 from tests.lab.backups.queries import COUNT, ask
+from tests.lab.connections import complete
+from tests.lab.database import PATRONICTL, sql
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
@@ -32,6 +37,10 @@ CREATE ROLE reader; GRANT SELECT ON customers TO reader; CREATE EXTENSION pg_sta
 CREATE SCHEMA audit AUTHORIZATION reader; CREATE TABLE audit.log AS SELECT lo_from_bytea(4711, 'picture'), ''::citext"""
 HEROKU = Path(__file__).parents[2] / "restore" / "heroku.sql"
 LATER = "INSERT INTO customers (name) VALUES ('Grace')"
+HIDDEN_USERS = """
+CREATE TABLE people AS SELECT n || '@real.example' AS email FROM generate_series(1, 500) AS n;
+CREATE MATERIALIZED VIEW emails AS TABLE people;
+ALTER TABLE people ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY"""
 
 
 def test_an_export_can_be_imported(site: LabSite) -> None:
@@ -57,7 +66,7 @@ def test_a_broken_dump_changes_nothing(site: LabSite) -> None:
 
 
 @pytest.mark.parametrize(
-    ("sql", "message"),
+    ("dump", "message"),
     [
         ("--\n-- PostgreSQL database dump\n--\nCREATE TABLE half (id int);\n", "ends early"),
         ("CREATE EXTENSION IF NOT EXISTS vector WITH SCHEMA public;\n", 'extensions = ["vector"]'),
@@ -66,9 +75,9 @@ def test_a_broken_dump_changes_nothing(site: LabSite) -> None:
     ],
     ids=["truncated", "extension", "superuser", "meta-command"],
 )
-def test_what_is_refused_changes_nothing(site: LabSite, sql: str, message: str) -> None:
+def test_what_is_refused_changes_nothing(site: LabSite, dump: str, message: str) -> None:
     count = ask(site, COUNT)
-    (site.spec.parent / "refused.sql").write_text(sql)
+    (site.spec.parent / "refused.sql").write_text(dump)
     refused = site.run("db", "import", "refused.sql", "-e", "lab", "--yes", check=False)
     assert refused.returncode == 1 and message in refused.stderr and "nothing was changed" in refused.stderr
     assert ask(site, COUNT) == count
@@ -141,3 +150,58 @@ def test_an_old_site_that_does_not_answer_changes_nothing(site: LabSite) -> None
     refused = site.run("db", "import", "postgresql://x:s3cret@127.0.0.1:1/z", "-e", "lab", "--yes", check=False)
     assert refused.returncode == 1 and "nothing was changed" in refused.stderr and "s3cret" not in refused.stderr
     assert ask(site, "SELECT name FROM customers WHERE id = 1") == "Ada"
+
+
+def switch_over(site: LabSite, candidate: str) -> None:
+    on(site, candidate, f"{PATRONICTL} switchover --force --leader {site.primary('patroni')} --candidate {candidate}")
+    site.await_verdict()
+    assert site.primary("patroni") == candidate
+
+
+def test_following_outlasts_switchovers_and_ends_with_a_comparison(site: LabSite, old_server: str) -> None:
+    ask_old(site, old_server, "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM customers")
+    ask_old(site, old_server, "CREATE UNLOGGED TABLE drafts AS SELECT 1 AS id")
+    assert "unlogged tables stay" in site.run("db", "follow", URL, "-e", "lab", "--yes").stderr
+    # Only this server reaches the old database, so the primary must come back.
+    switch_over(site, other_than(site, old_server))
+    ask_old(site, old_server, LATER)
+    switch_over(site, old_server)
+    ask_old(site, old_server, "CREATE TABLE later AS SELECT 1 AS id")
+    refused = site.run("db", "follow", "--finish", URL, "-e", "lab", check=False)
+    assert refused.returncode == 1 and "public.later: the table is missing here" in refused.stderr
+    ask(site, "CREATE TABLE later AS SELECT 1 AS id")
+    assert "nothing is missing of 3 rows" in site.run("db", "follow", "--finish", URL, "-e", "lab").stderr
+    assert ask(site, "TABLE total") == "2"
+
+
+def other_than(site: LabSite, server: str) -> str:
+    return next(other.name for other in site.session.site.servers if other.name != server)
+
+
+def test_an_export_has_the_unlogged_rows_that_a_switchover_empties(site: LabSite, tmp_path: Path) -> None:
+    ask(site, "DROP TABLE IF EXISTS drafts")
+    assert "from the primary" not in site.run("db", "export", str(tmp_path / "logged"), "-e", "lab").stderr
+    ask(site, "CREATE UNLOGGED TABLE drafts AS SELECT generate_series(1, 1000) AS id")
+    assert "from the primary" in site.run("db", "export", str(tmp_path / "all"), "-e", "lab").stderr
+    switch_over(site, other_than(site, site.primary("patroni")))
+    assert ask(site, "SELECT count(*) FROM drafts") == "0"
+    assert "a switchover" in site.run("db", "import", str(tmp_path / "all"), "-e", "lab", "--yes").stderr
+    assert ask(site, "SELECT count(*) FROM drafts") == "1000"
+    ask(site, "DROP TABLE drafts")
+
+
+def test_a_mask_leaves_no_real_value(site: LabSite, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The site is copied onto itself. test_one_server.py copies to a second site."""
+    ask(site, HIDDEN_USERS)
+    (tmp_path / "mask.sql").write_text("UPDATE people SET email = 'masked'")
+    monkeypatch.setattr(copy_data, "_original", lambda source, target, app: app)
+    lines: list[str] = []
+    session = load_session(site.spec, "lab", Operator(log=lines.append))
+    complete(copy_data.copy_data(session, session, session.site.apps[0], tmp_path / "mask.sql", yes=True))
+    assert f"{tmp_path}/mask.sql: public.people had 500 rows: 500 changed, 0 unchanged" in lines
+    for relation in ("people", "emails", "pg_stats"):
+        real = f"SELECT count(*) FROM {relation} AS whole WHERE whole::text ~ '@real'"  # noqa: S608
+        assert sql(site, site.primary("patroni"), r"\c web", real) == "0"
+    assert ask(site, "SELECT count(*) FROM people") == "0"
+    site.run("db", "start-jobs", "-e", "lab")
+    ask(site, "DROP TABLE people CASCADE")

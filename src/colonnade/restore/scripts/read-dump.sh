@@ -26,7 +26,7 @@ if [ "$STEP" = load ]; then
     for limit in statement lock idle_in_transaction_session idle_session; do settings="$settings -c ${limit}_timeout=0"; done
     as_sql | "$READ_DUMP" filter |
         env -i PATH="$PATH" PGOPTIONS="$settings" PGCLIENTENCODING=UTF8 psql -qX -h "$SOCKETS" -U "$APP" -d "$DATABASE" \
-            -v ON_ERROR_STOP=1 -o /dev/null -c "\\restrict $KEY" -f - -c ANALYZE
+            -v ON_ERROR_STOP=1 -o /dev/null -c "\\restrict $KEY" -f - -c "$REQUIRE_COMMIT" -c ANALYZE
 elif [ "$KIND" = plain ]; then
     # It stops at the first row, which `cat` would take for a failure.
     "$READ_DUMP" head
