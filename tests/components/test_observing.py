@@ -36,6 +36,7 @@ def test_libraries_and_values_of_the_spec_stay():
     assert with_slow_queries({"Session_Preload_Libraries": "age", "Auto_Explain.log_min_duration": "5s"}) == {
         "session_preload_libraries": "age,auto_explain",
         "auto_explain.log_parameter_max_length": 0,
+        "log_recovery_conflict_waits": "on",
         "Auto_Explain.log_min_duration": "5s",
     }
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
@@ -33,4 +34,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Task("roles and databases", APPLY, on=(SQL, APPLY))
 
 
-COMPONENT = Component(name="databases", roles=frozenset({Role.DB}), after=("patroni",), resources=resources)
+COMPONENT = Component(
+    name="databases", roles=frozenset({Role.DB}), after=("patroni",), resources=resources, alerts=alerts
+)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from colonnade.components.exporters.alerts import alerts
-from colonnade.components.exporters.daemons import EXPORTERS, ROOT, VALKEY_PASSWORDS, WEB, Exporter
+from colonnade.components.exporters.daemons import EXPORTERS, POSTGRES_QUERIES, ROOT, VALKEY_PASSWORDS, WEB, Exporter
 from colonnade.components.exporters.diagnostics import diagnostics
 from colonnade.components.exporters.etcd import ETCD, etcd_resources
 from colonnade.components.exporters.patched import MARK_FIRST
@@ -76,6 +76,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from _common_resources(layout)
     if server.has(Role.CACHE):
         yield valkey_passwords(layout, server)
+    if server.has(Role.DB):
+        yield File(POSTGRES_QUERIES, render("exporters", POSTGRES_QUERIES))
     for exporter in on(server):
         yield from etcd_resources(layout, server) if exporter is ETCD else _exporter(layout, server, exporter)
 
@@ -101,6 +103,7 @@ def _exporter(layout: Layout, server: Server, exporter: Exporter) -> Iterable[Re
         port=exporter.port,
         web=WEB,
         textfiles=FOLDER,
+        postgres_queries=POSTGRES_QUERIES,
         units="|".join(either(name) for name in layout.monitored_units.get(server.name, ())),
         tls=layout.certificate("exporters", server),
         clients=CLIENTS,

@@ -9,6 +9,7 @@ from colonnade.model.site import Role
 ROOT = "/etc/colonnade/exporters"
 WEB = f"{ROOT}/web.yml"
 VALKEY_PASSWORDS = f"{ROOT}/valkey.json"
+POSTGRES_QUERIES = f"{ROOT}/postgres.yml"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,6 @@ EXPORTERS = (
     Exporter("node", "prometheus-node-exporter", 9100),
     Exporter("nginx", "prometheus-nginx-exporter", 9113, Role.WEB),
     Exporter("pgbouncer", "prometheus-pgbouncer-exporter", 9127, Role.APP, secret=True),
-    Exporter("postgres", "prometheus-postgres-exporter", 9187, Role.DB),
+    Exporter("postgres", "prometheus-postgres-exporter", 9187, Role.DB, also=(POSTGRES_QUERIES,)),
     Exporter("valkey", "prometheus-redis-exporter", 9121, Role.CACHE, also=(VALKEY_PASSWORDS,)),
 )

@@ -1,4 +1,4 @@
-"""PostgreSQL logs slow queries with their plans."""
+"""PostgreSQL logs slow queries with their plans, and queries that hold up a replica's replay."""
 
 from __future__ import annotations
 
@@ -8,7 +8,11 @@ from colonnade.components.shared.postgres.settings import EXPLAIN, Value
 
 # Not shared_preload_libraries: a change of this list needs no restart, and each new session takes it over.
 PRELOAD = "session_preload_libraries"
-DEFAULTS: Mapping[str, Value] = {f"{EXPLAIN}.log_min_duration": "1s", f"{EXPLAIN}.log_parameter_max_length": 0}
+DEFAULTS: Mapping[str, Value] = {
+    f"{EXPLAIN}.log_min_duration": "1s",
+    f"{EXPLAIN}.log_parameter_max_length": 0,
+    "log_recovery_conflict_waits": "on",
+}
 
 
 def with_slow_queries(settings: Mapping[str, Value]) -> dict[str, Value]:

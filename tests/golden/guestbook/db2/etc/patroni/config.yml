@@ -133,6 +133,7 @@ postgresql:
     session_preload_libraries: auto_explain
     auto_explain.log_min_duration: 1s
     auto_explain.log_parameter_max_length: 0
+    log_recovery_conflict_waits: 'on'
   pg_hba:
   - local all postgres peer
   - local postgres prometheus peer
