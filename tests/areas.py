@@ -41,9 +41,9 @@ AREAS = {
         "components/app components/pgbouncer observe",
     ),
     "backups": Area(
-        _in("lab/backups", "beside rehearsal damage dumps restore"),
-        "components/pgbackrest components/databases/programs/read_dump restore backups/listing "
-        "operations/backup operations/restore operations/import_export operations/database_servers",
+        _in("lab/backups", "beside rehearsal damage restore"),
+        "components/pgbackrest restore backups/listing "
+        "operations/backup operations/restore operations/database_servers",
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
@@ -68,6 +68,11 @@ AREAS = {
         _in("backups", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
         "components/ballast components/reserved_blocks components/pgbackrest/programs/backup.py "
         "components/pgbackrest/programs/watch backups/making operations/make_room",
+    ),
+    "copies": Area(
+        _in("restore", "whole_dumps whole_follow vacuum_alerts") + _in("lab/backups", "dumps old_transactions"),
+        "components/databases/programs/read_dump components/databases/alerts restore/dump restore/follow "
+        "restore/ask_database operations/import_export operations/copy_data",
     ),
     "dashboard": Area(_in("lab", "dashboard"), "components/dashboard dashboard"),
     "disasters": Area(

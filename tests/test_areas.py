@@ -37,7 +37,7 @@ def test_the_tests_of_all_areas_have_their_fixtures():
 
 def test_the_area_with_most_of_the_changed_files_is_chosen():
     changed = ["src/colonnade/restore/dumps.py", "tests/lab/backups/test_dumps.py", "src/colonnade/drill/clock.py"]
-    assert {choose(changed, turn) for turn in range(len(AREAS))} == {"backups"}
+    assert {choose(changed, turn) for turn in range(len(AREAS))} == {"copies"}
 
 
 def test_areas_take_turns_where_no_change_calls_for_one():

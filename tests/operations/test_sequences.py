@@ -140,7 +140,7 @@ def test_the_spec_is_not_scaled_during_a_restore(steps):
 
 def test_an_import_is_migrated_under_the_lock(steps):
     url = "postgresql://old:secret@old.example.com/shop"
-    for name in ("find_primary", "follow", "finish", "_migrate"):
+    for name in ("find_primary", "_check_old_database", "follow", "finish", "_migrate"):
         steps.note(import_export, name)
     steps.note(
         import_export, "plan_database_import", lambda session, app, source: import_export.Import(app, source, {}, "")
@@ -150,6 +150,7 @@ def test_an_import_is_migrated_under_the_lock(steps):
     assert steps.run("db", "import", url, "--yes").startswith("web has the data of old.example.com/shop, after ")
     assert steps.events == ["plan_database_import", "site_lock", "find_primary", "run", "_migrate", "end site_lock"]
     assert steps.run("db", "follow", url, "--yes") == "web follows old.example.com/shop: 1 of 2 tables are copied\n"
+    assert steps.events.index("_check_old_database") < steps.events.index("follow")
     assert steps.run("db", "follow", url, "--finish").startswith("web has the data of ")
     assert steps.events[-4:] == ["find_primary", "finish", "_migrate", "end site_lock"]
 

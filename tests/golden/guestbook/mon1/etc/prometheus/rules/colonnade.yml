@@ -241,6 +241,291 @@ groups:
         - Nothing, while it fires.
 
         - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
+- name: database
+  rules:
+  - alert: TransactionOld
+    expr: (max by (server, datname) (pg_stat_activity_max_tx_duration{backend_type="client backend"}) > 3600) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: a transaction in {{ $labels.datname }} on {{ $labels.server }} has been open for over an hour
+      description: It began {{ $value | humanizeDuration }} ago. Vacuum cannot remove the rows that it may still read.
+      runbook_url: docs/runbooks/TransactionOld.md
+      steps: 'Look at:
+
+        - Which session is it? On the alert''s server, in `runuser -u postgres psql`: `SELECT pid, usename, application_name,
+        state, now() - xact_start, query FROM pg_stat_activity WHERE xact_start < now() - interval ''1 hour'';`
+
+        Do:
+
+        - If it is a report, a migration or an export that you want, let it finish.
+
+        - Otherwise end it there: `SELECT pg_terminate_backend(PID);`. Its changes are rolled back.
+
+        - If its state is `idle in transaction`, a program has forgotten to commit. To end such sessions automatically, set
+        `idle_in_transaction_session_timeout` in `[postgres] settings`.'
+  - alert: PreparedTransactionOld
+    expr: (max by (datname) (pg_prepared_xacts_oldest_seconds) > 3600) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: a prepared transaction in {{ $labels.datname }} has waited for over an hour
+      description: It was prepared {{ $value | humanizeDuration }} ago. It keeps its locks, and vacuum removes no newer row.
+      runbook_url: docs/runbooks/PreparedTransactionOld.md
+      steps: 'Look at:
+
+        - In `colonnade psql --admin`: `SELECT gid, prepared, owner, database FROM pg_prepared_xacts;`
+
+        - Have the other systems that took part in this transaction committed it? Ask the program that coordinates them.
+
+        Do:
+
+        - Connect to that database: `colonnade psql --app DATABASE`.
+
+        - Decide as the other systems did: `COMMIT PREPARED ''GID'';` or `ROLLBACK PREPARED ''GID'';`.'
+  - alert: NoPrimary
+    expr: (sum(patroni_primary) or vector(0)) == 0
+    for: 45s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database has no primary
+      description: 'No reachable PostgreSQL is primary: nothing can be written.'
+      runbook_url: docs/runbooks/NoPrimary.md
+      steps: 'Look at:
+
+        - Run `colonnade status`: it names the servers that do not answer.
+
+        - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
+
+        - Run `journalctl -u patroni -n 50`. The usual reason is that Patroni cannot reach etcd: see EtcdNoLeader.
+
+        Do:
+
+        - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
+
+        - Then start the server that was primary last.
+
+        - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
+
+        - If all are back and none leads, run `colonnade recover`. It says what may be lost, and asks.
+
+        - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
+  - alert: TwoPrimaries
+    expr: sum(patroni_primary) > 1
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: '{{ $value }} PostgreSQL servers claim to be primary'
+      description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
+      runbook_url: docs/runbooks/TwoPrimaries.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
+
+        Do:
+
+        - Run `systemctl restart patroni` on the other one. It returns as a replica.
+
+        - Do not write to it.'
+  - alert: PrimaryChanged
+    expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
+    for: 0s
+    labels:
+      severity: info
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} became the primary'
+      description: '{{ $labels.server }} has taken over within five minutes: a failover or a switchover.'
+      runbook_url: docs/runbooks/PrimaryChanged.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml history`.
+
+        Do:
+
+        - Nothing, if you know the reason. Otherwise read `journalctl -u patroni` on the former primary.'
+  - alert: FailsafeMode
+    expr: max(patroni_failsafe_mode_is_active) == 1
+    for: 30s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database runs without etcd
+      description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
+      runbook_url: docs/runbooks/FailsafeMode.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the state of etcd.
+
+        - Run `journalctl -u etcd -n 50` on the etcd members.
+
+        Do:
+
+        - Bring back a majority of etcd. Do not restart a database server before that.'
+  - alert: NoSynchronousStandby
+    expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
+    for: 30s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: no replica confirms writes
+      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
+      runbook_url: docs/runbooks/NoSynchronousStandby.md
+      steps: 'Look at:
+
+        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
+
+        Do:
+
+        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: WritesHang
+    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: commits wait for a replica
+      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
+      runbook_url: docs/runbooks/WritesHang.md
+      steps: 'Look at:
+
+        - Run `colonnade status`. It tries a commit, and says which replicas receive WAL.
+
+        - Is a bulk write, an index build or an import running? Commits wait until one replica has received it.
+
+        Do:
+
+        - If a bulk write is the cause, wait, or cancel it.
+
+        - If no replica receives WAL, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: ReplicaNotStreaming
+    expr: (patroni_replica == 1 and on (server) patroni_postgres_streaming == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} does not follow the primary'
+      description: 'Its PostgreSQL has not streamed for two minutes: it falls behind and cannot take over.'
+      runbook_url: docs/runbooks/ReplicaNotStreaming.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the progress of a copy.
+
+        - Run `journalctl -u colonnade-heal -u patroni -n 50` on the replica.
+
+        Do:
+
+        - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
+
+        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `patronictl -c /etc/patroni/config.yml
+        reinit SITE SERVER`.'
+  - alert: ReplicationLag
+    expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
+      unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} lags behind the primary'
+      description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and a failover takes longer.'
+      runbook_url: docs/runbooks/ReplicationLag.md
+      steps: 'Look at:
+
+        - Is its disk or processor slower than the primary''s?
+
+        - Does a long query delay it? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start, query
+        FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
+
+        Do:
+
+        - End that query, or wait for it.
+
+        - If a bulk load causes the lag, slow it down or let it finish.'
+  - alert: AppConnectionsFull
+    expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}'
+      description: '{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].'
+      runbook_url: docs/runbooks/AppConnectionsFull.md
+      steps: 'Look at:
+
+        - `colonnade check` prints the limit.
+
+        - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
+        2, 3;`
+
+        Do:
+
+        - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
+
+        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
+  - alert: BackupsPruned
+    expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"db1|db2"}) < 86400) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} deletes backups for lack of room'
+      description: The database cannot go back as far as `days` says. It last deleted some {{ $value | humanizeDuration }}
+        ago.
+      runbook_url: docs/runbooks/BackupsPruned.md
+      steps: 'Look at:
+
+        - How far back can the database still go? `colonnade backup list`
+
+        - What takes the room? See DiskLow.
+
+        Do:
+
+        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free room
+        as the database has data.
+
+        - If a shorter time is enough for you, lower `days`.'
+  - alert: ArchiveGap
+    expr: (max by (server) (time() - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"} < 3600 and on () max(time()
+      - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"}) < 3600 or min_over_time(colonnade_backup_gap{server=~"db1|db2"}[1h])
+      == 1)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: WAL is missing in the archive on {{ $labels.server }}
+      description: From there the database cannot be restored to a time between the gap and the next good backup.
+      runbook_url: docs/runbooks/ArchiveGap.md
+      steps: 'Look at:
+
+        - Is there a backup after the gap? `colonnade backup list` says since when the database can go back to any second.
+
+        - Why was WAL dropped? `colonnade logs -u patroni`, lines with `archive-push`. Usually the storage was away for long.
+
+        Do:
+
+        - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
 - name: app
   rules:
   - alert: WorkerOut
@@ -595,246 +880,6 @@ groups:
         Do:
 
         - Nothing.'
-- name: database
-  rules:
-  - alert: NoPrimary
-    expr: (sum(patroni_primary) or vector(0)) == 0
-    for: 45s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: the database has no primary
-      description: 'No reachable PostgreSQL is primary: nothing can be written.'
-      runbook_url: docs/runbooks/NoPrimary.md
-      steps: 'Look at:
-
-        - Run `colonnade status`: it names the servers that do not answer.
-
-        - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
-
-        - Run `journalctl -u patroni -n 50`. The usual reason is that Patroni cannot reach etcd: see EtcdNoLeader.
-
-        Do:
-
-        - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
-
-        - Then start the server that was primary last.
-
-        - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
-
-        - If all are back and none leads, run `colonnade recover`. It says what may be lost, and asks.
-
-        - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
-  - alert: TwoPrimaries
-    expr: sum(patroni_primary) > 1
-    for: 20s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: '{{ $value }} PostgreSQL servers claim to be primary'
-      description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
-      runbook_url: docs/runbooks/TwoPrimaries.md
-      steps: 'Look at:
-
-        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
-
-        Do:
-
-        - Run `systemctl restart patroni` on the other one. It returns as a replica.
-
-        - Do not write to it.'
-  - alert: PrimaryChanged
-    expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
-    for: 0s
-    labels:
-      severity: info
-      tier: database
-    annotations:
-      summary: '{{ $labels.server }} became the primary'
-      description: '{{ $labels.server }} has taken over within five minutes: a failover or a switchover.'
-      runbook_url: docs/runbooks/PrimaryChanged.md
-      steps: 'Look at:
-
-        - Run `patronictl -c /etc/patroni/config.yml history`.
-
-        Do:
-
-        - Nothing, if you know the reason. Otherwise read `journalctl -u patroni` on the former primary.'
-  - alert: FailsafeMode
-    expr: max(patroni_failsafe_mode_is_active) == 1
-    for: 30s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: the database runs without etcd
-      description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
-      runbook_url: docs/runbooks/FailsafeMode.md
-      steps: 'Look at:
-
-        - `colonnade status` shows the state of etcd.
-
-        - Run `journalctl -u etcd -n 50` on the etcd members.
-
-        Do:
-
-        - Bring back a majority of etcd. Do not restart a database server before that.'
-  - alert: NoSynchronousStandby
-    expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
-    for: 30s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: no replica confirms writes
-      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
-      runbook_url: docs/runbooks/NoSynchronousStandby.md
-      steps: 'Look at:
-
-        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
-
-        Do:
-
-        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
-
-        - If writes must continue on one server meanwhile, run `colonnade recover`.'
-  - alert: WritesHang
-    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
-    for: 20s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: commits wait for a replica
-      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
-      runbook_url: docs/runbooks/WritesHang.md
-      steps: 'Look at:
-
-        - Run `colonnade status`. It tries a commit, and says which replicas receive WAL.
-
-        - Is a bulk write, an index build or an import running? Commits wait until one replica has received it.
-
-        Do:
-
-        - If a bulk write is the cause, wait, or cancel it.
-
-        - If no replica receives WAL, see ReplicaNotStreaming.
-
-        - If writes must continue on one server meanwhile, run `colonnade recover`.'
-  - alert: ReplicaNotStreaming
-    expr: (patroni_replica == 1 and on (server) patroni_postgres_streaming == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 2m
-    labels:
-      severity: warning
-      tier: database
-    annotations:
-      summary: '{{ $labels.server }} does not follow the primary'
-      description: 'Its PostgreSQL has not streamed for two minutes: it falls behind and cannot take over.'
-      runbook_url: docs/runbooks/ReplicaNotStreaming.md
-      steps: 'Look at:
-
-        - `colonnade status` shows the progress of a copy.
-
-        - Run `journalctl -u colonnade-heal -u patroni -n 50` on the replica.
-
-        Do:
-
-        - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
-
-        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `patronictl -c /etc/patroni/config.yml
-        reinit SITE SERVER`.'
-  - alert: ReplicationLag
-    expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
-      unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 2m
-    labels:
-      severity: warning
-      tier: database
-    annotations:
-      summary: '{{ $labels.server }} lags behind the primary'
-      description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and a failover takes longer.'
-      runbook_url: docs/runbooks/ReplicationLag.md
-      steps: 'Look at:
-
-        - Is its disk or processor slower than the primary''s?
-
-        - Does a long query delay it? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start, query
-        FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
-
-        Do:
-
-        - End that query, or wait for it.
-
-        - If a bulk load causes the lag, slow it down or let it finish.'
-  - alert: AppConnectionsFull
-    expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 1m
-    labels:
-      severity: warning
-      tier: database
-    annotations:
-      summary: '{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}'
-      description: '{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].'
-      runbook_url: docs/runbooks/AppConnectionsFull.md
-      steps: 'Look at:
-
-        - `colonnade check` prints the limit.
-
-        - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
-        2, 3;`
-
-        Do:
-
-        - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
-
-        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
-  - alert: BackupsPruned
-    expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"db1|db2"}) < 86400) unless on (server)
-      ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 1m
-    labels:
-      severity: warning
-      tier: database
-    annotations:
-      summary: '{{ $labels.server }} deletes backups for lack of room'
-      description: The database cannot go back as far as `days` says. It last deleted some {{ $value | humanizeDuration }}
-        ago.
-      runbook_url: docs/runbooks/BackupsPruned.md
-      steps: 'Look at:
-
-        - How far back can the database still go? `colonnade backup list`
-
-        - What takes the room? See DiskLow.
-
-        Do:
-
-        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free room
-        as the database has data.
-
-        - If a shorter time is enough for you, lower `days`.'
-  - alert: ArchiveGap
-    expr: (max by (server) (time() - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"} < 3600 and on () max(time()
-      - colonnade_backup_gap_timestamp_seconds{server=~"db1|db2"}) < 3600 or min_over_time(colonnade_backup_gap{server=~"db1|db2"}[1h])
-      == 1)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 1m
-    labels:
-      severity: warning
-      tier: database
-    annotations:
-      summary: WAL is missing in the archive on {{ $labels.server }}
-      description: From there the database cannot be restored to a time between the gap and the next good backup.
-      runbook_url: docs/runbooks/ArchiveGap.md
-      steps: 'Look at:
-
-        - Is there a backup after the gap? `colonnade backup list` says since when the database can go back to any second.
-
-        - Why was WAL dropped? `colonnade logs -u patroni`, lines with `archive-push`. Usually the storage was away for long.
-
-        Do:
-
-        - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
 - name: cache
   rules:
   - alert: NoCachePrimary
@@ -912,6 +957,50 @@ groups:
 - name: slow
   interval: 1m
   rules:
+  - alert: WraparoundNear
+    expr: max by (datname) ({__name__=~"pg_database_wraparound_age_dat(frozenxid|minmxid)_seconds"}) > 500000000
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the database {{ $labels.datname }} is running out of transaction IDs
+      description: '{{ $value | humanize }} IDs are in use. At 2.1G PostgreSQL refuses all writes.'
+      runbook_url: docs/runbooks/WraparoundNear.md
+      steps: 'Look at:
+
+        - Run `colonnade doctor`. It names the transaction or replication slot that holds vacuum back, and estimates the days
+        left.
+
+        - Is a vacuum running? In `colonnade psql --admin`: `SELECT datname, relid, phase FROM pg_stat_progress_vacuum;`
+
+        Do:
+
+        - End what holds vacuum back: see TransactionOld, PreparedTransactionOld and SlotKeepsWal.
+
+        - Then, on the primary: `runuser -u postgres -- vacuumdb --all --freeze`. Reads and writes go on meanwhile.'
+  - alert: WraparoundNear
+    expr: max by (datname) ({__name__=~"pg_database_wraparound_age_dat(frozenxid|minmxid)_seconds"}) > 1000000000
+    for: 4m
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database {{ $labels.datname }} is running out of transaction IDs
+      description: '{{ $value | humanize }} IDs are in use. At 2.1G PostgreSQL refuses all writes.'
+      runbook_url: docs/runbooks/WraparoundNear.md
+      steps: 'Look at:
+
+        - Run `colonnade doctor`. It names the transaction or replication slot that holds vacuum back, and estimates the days
+        left.
+
+        - Is a vacuum running? In `colonnade psql --admin`: `SELECT datname, relid, phase FROM pg_stat_progress_vacuum;`
+
+        Do:
+
+        - End what holds vacuum back: see TransactionOld, PreparedTransactionOld and SlotKeepsWal.
+
+        - Then, on the primary: `runuser -u postgres -- vacuumdb --all --freeze`. Reads and writes go on meanwhile.'
   - alert: EtcdDiskSlow
     expr: histogram_quantile(0.99, sum by (server, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.1
     for: 9m
