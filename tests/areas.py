@@ -92,6 +92,7 @@ AREAS = {
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
+    "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/copy_data"),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
@@ -102,6 +103,7 @@ AREAS = {
         _in("lab", "foreign_images container_engines"),
         "release/build/container release/build/build_ release/build/dockerignore",
     ),
+    "lua": Area("lua", "components/endpoints/files/etc/colonnade/endpoints/*.lua"),
     "machines": Area(
         _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
