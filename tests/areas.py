@@ -165,6 +165,7 @@ AREAS = {
     "trio": Area(
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"), "components/etcd design/ports"
     ),
+    "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
         "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
     ),
