@@ -25,6 +25,7 @@ from tests.sites import design_of, designed, example
 
 DESIGN = designed("guestbook")
 DOWN = UserError("web1", "no answer on port 22", "colonnade status", exit_code=Exit.UNREACHABLE)
+HASHES = "".join(f'{name} [{{"HashKV": {{"hash": 7}}}}]\n' for name in DESIGN.servers)
 
 
 class Servers:
@@ -49,6 +50,7 @@ class Servers:
         # These are never silent.
         healthy = {
             (remote.server.name, "openssl x509"): (0, "notAfter=Jan  8 00:00:00 2056 GMT\n"),
+            (remote.server.name, "hashkv"): (0, HASHES),
             (remote.server.name, METRIC): (0, f"{METRIC} {time():.0f}\n"),
         }
         outputs = {**healthy, **self.outputs}

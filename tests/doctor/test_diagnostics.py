@@ -44,6 +44,10 @@ def rows(*rows: Mapping[str, Any]) -> str:
     return "\n".join([warning, *(json.dumps(row) for row in rows)]) + "\n"
 
 
+def hashes(**members: int) -> str:
+    return "".join(f"{name} {json.dumps([{'HashKV': {'hash': value}}])}\n" for name, value in members.items())
+
+
 def certificate(**state: Any) -> str:
     return json.dumps({HOST: {"issuer": "CN=R12", "start": NOW - 60 * DAY, **state}})
 
@@ -55,6 +59,7 @@ AGE = {"age": 1_144_000_000, "holder": "replication slot db2", "held": 900_000_0
 GIGABYTE = 1e9
 
 HEALTHY: dict[str, Sequence[str]] = {
+    "data of etcd": [hashes(a=7, b=7, c=7), hashes(a=7, b=7), hashes(a=7, b=7, c=8)],
     "units": ["", "Failed to dump process list: Connection reset by peer\n"],
     "packages": ["ii  haproxy\nii  nginx\nrc  vim\nun  emacs\n"],
     "reboot": [""],
@@ -91,6 +96,17 @@ def test_every_diagnostic_is_tested() -> None:
 @pytest.mark.parametrize(
     ("name", "text", "expected"),
     [
+        (
+            "data of etcd",
+            hashes(a=8, b=7, c=7),
+            "0 etcd holds other data on a than on b and c, so a failover can promote a replica that lacks commits; "
+            "colonnade recover: it has a join etcd anew, while the site serves",
+        ),
+        (
+            "data of etcd",
+            hashes(b=7, c=7),
+            "- the data of etcd cannot be compared with that on b and c; colonnade status",
+        ),
         (
             "units",
             "backup-photos.service loaded failed failed Photos to the attic\n",

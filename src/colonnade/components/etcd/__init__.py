@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from functools import partial
 
 from colonnade.components.etcd.alerts import alerts
+from colonnade.components.etcd.hashes import hashes_command, read_hashes
 from colonnade.components.etcd.probes import HEALTH_URL, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import RESTARTS
@@ -14,6 +16,7 @@ from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import Component, Objection, Tier, healthy_servers, majority_tier, stop_ends_tier
+from colonnade.model.diagnostic import Diagnostic
 from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
@@ -102,6 +105,12 @@ def peer_url(server: Server) -> str:
     return f"https://{host_port(server.address, PEER_PORT)}"
 
 
+def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    urls = {member.name: client_url(member) for member in layout.with_role(Role.ETCD)}
+    if len(urls) > 1:
+        yield Diagnostic("etcd", "data of etcd", partial(read_hashes, server.name, tuple(urls)), hashes_command(urls))
+
+
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     yield from daemon_faults(Daemon("etcd", "etcd.service", server.name))
 
@@ -132,6 +141,7 @@ COMPONENT = Component(
     listen=listen,
     resources=resources,
     probes=probes,
+    diagnostics=diagnostics,
     alerts=alerts,
     faults=faults,
     journals=(JOURNAL,),
