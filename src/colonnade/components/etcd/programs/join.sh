@@ -25,6 +25,9 @@ own_field() { own_line | cut -d, -f "$1" | tr -d ' '; }
 
 if [ "${1:-}" = vote ]; then
     [ -n "$OTHERS" ] || exit 0
+    # The only member after a recovery has no other to ask, and Patroni waits for this unit at boot.
+    # Of: endpoint, id, version, size of the database, is leader, is learner, …
+    [ "$(ask "$CLIENT_URL" endpoint status 2>/dev/null | cut -d, -f 6 | tr -d ' ')" != false ] || exit 0
     for _ in $(seq 120); do
         find_cluster && { [ "$(own_field 6)" = true ] || exit 0; ask "$endpoint" member promote "$(own_field 1)" && exit 0; }
         sleep 0.5
