@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from colonnade.components.etcd.api import Comparison
 from colonnade.recover.decide import Action, next_step
 from colonnade.recover.read import outvoted
 from colonnade.recover.state import Cluster, Member, State, Voter
@@ -15,13 +16,16 @@ QUORUM = Cluster("a", frozenset("bc"), quorum=1, position=5000, is_strict=True)
 PRIMARY = Member("a", role="primary", is_confirming=True)
 
 
-def replica(name, position=1000, timeline=1, **more):
-    return Member(name, role="replica", position=position, timeline=timeline, **more)
+def replica(name, **more):
+    return Member(name, role="replica", **more)
 
 
-def step(*members, voters=None, cluster=QUORUM, lost=""):
+def step(*members, voters=None, cluster=QUORUM, lost="", hashes=None):
+    """`hashes` groups the members of etcd, as "ab c". Without it they are equal."""
     voters = tuple(Voter(member.name) for member in members) if voters is None else voters
-    return next_step(State(voters, members, cluster, voters_needed=2), frozenset(lost))
+    groups = hashes.split() if hashes else [[voter.name for voter in voters]]
+    state = State(voters, members, cluster, 2, 3, hashes=Comparison(tuple(map(tuple, groups))))
+    return next_step(state, frozenset(lost))
 
 
 def test_a_site_that_takes_writes_needs_nothing():
@@ -49,8 +53,43 @@ def test_without_any_data_no_database_is_started(has_quorum):
     assert found.action is Action.FAIL and "--from-nothing" in found.plan
 
 
-def test_the_newest_timeline_wins_and_then_the_most_wal():
-    assert step(replica("a", 9000), replica("b", 2000, 2), replica("c", 3000, 2)).servers == ("c",)
+def test_the_keys_of_a_minority_of_etcd_never_prove_that_no_commit_is_lost():
+    found = step(replica("a"), voters=(Voter("a", has_quorum=False),), lost="bc")
+    assert (found.action, found.survivors, found.has_all_commits) == (Action.NEW_ETCD, ("a",), False)
+
+
+def test_a_primary_without_etcd_has_all_commits_only_while_no_database_server_is_missing():
+    voters = (Voter("x", has_quorum=False),)
+    assert step(PRIMARY, replica("b"), replica("c"), voters=voters).has_all_commits
+    assert not step(PRIMARY, replica("b"), voters=voters).has_all_commits
+
+
+def test_an_interrupted_promotion_is_repeated_unless_the_site_has_a_primary_again():
+    held = Member("b", is_started=False, is_held=True)
+    found = step(held, cluster=Cluster())
+    assert (found.action, found.after, found.has_all_commits) == (Action.PROMOTE, 0, False)
+    assert step(PRIMARY, held).action is Action.START_PATRONI
+
+
+def test_patroni_is_not_started_or_resumed_if_it_could_elect_a_server_that_lacks_commits():
+    assert step(Member("b", is_started=False)).action is Action.PROMOTE
+    assert step(replica("b"), cluster=replace(QUORUM, is_paused=True)).action is Action.PROMOTE
+
+
+def test_a_divergent_member_of_etcd_joins_anew_only_while_the_others_are_a_majority():
+    members = (PRIMARY, replica("b"), replica("c"))
+    found = step(*members, hashes="ac b")
+    assert (found.action, found.servers) == (Action.REJOIN_ETCD, ("b",))
+    assert step(*members[:2], hashes="a b").action is Action.FAIL
+    assert not step(replica("b"), replica("c"), hashes="b c").has_all_commits
+
+
+def test_a_recovery_does_not_end_before_each_member_of_etcd_is_compared():
+    members = (PRIMARY, replica("b"), replica("c"))
+    assert step(*members, hashes="ab").action is Action.FAIL
+    assert step(*members, hashes="ab", lost="c") is None
+    voters = (Voter("a"), Voter("b"), Voter("c", has_data=False, is_started=False, has_quorum=False))
+    assert step(*members, voters=voters, hashes="ab").action is Action.START_ETCD
 
 
 def test_a_server_with_data_that_does_not_say_how_much_stops_the_promotion():
@@ -71,13 +110,11 @@ def test_a_server_with_data_that_does_not_say_how_much_stops_the_promotion():
     ],
 )
 def test_it_says_whether_acknowledged_commits_can_be_lost(running, cluster, is_safe):
-    risk = step(*(replica(name, silence=12) for name in running), cluster=cluster).risk
-    assert risk.startswith("No acknowledged") is is_safe
-    assert is_safe or ("4,000 bytes" in risk and "12 s" in risk)
+    assert step(*map(replica, running), cluster=cluster).has_all_commits is is_safe
 
 
 def test_a_paused_patroni_is_resumed_before_a_promotion():
-    assert step(replica("b"), cluster=replace(QUORUM, is_paused=True)).action is Action.RESUME
+    assert step(replica("b"), replica("c"), cluster=replace(QUORUM, is_paused=True)).action is Action.RESUME
 
 
 def test_a_primary_commits_alone_only_if_no_replica_comes():

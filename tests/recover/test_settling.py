@@ -36,7 +36,7 @@ class Scene:
         self.now += seconds
 
     async def _read_state(self, *_: object) -> State:
-        return State((), (Member("db1", progress=self.progress(self.now)),), None, voters_needed=2)
+        return State((), (Member("db1", progress=self.progress(self.now)),), None, 2, 3)
 
     def settle(self, last: Step | None = None) -> Step | None:
         recovery = recover.Recovery(designed("guestbook").layout, Fleet({}), frozenset(), self.lines.append, print)

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+from typing import Annotated
+
+import typer
 
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
@@ -12,13 +15,16 @@ from colonnade.operations import recover as operation
 
 def recover(
     lost: LostOption = None,
+    without_archive: Annotated[
+        bool, typer.Option("--without-archive", help="give up the commits that only the archive of the backups has")
+    ] = False,
     yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
     """Bring back a database that takes no writes. Says what it finds and what may be lost, and asks at each step."""
     session = open_session(file, environment)
-    primary, steps = asyncio.run(operation.recover(session, lost or (), yes=yes))
+    primary, steps = asyncio.run(operation.recover(session, lost or (), yes=yes, without_archive=without_archive))
     print(f"{session.site.name} takes writes on {primary}" + ("" if steps else "; there was nothing to recover"))
     if lost:
         names = " and ".join(sorted(set(lost)))

@@ -10,5 +10,7 @@ ONLY_SERVER = "/etc/colonnade/only-server"
 """On the only server of a site, until others have joined. With it, the cache serves without a replica."""
 UNFINISHED_RESTORE = "/etc/colonnade/unfinished-restore"
 """On database servers while a restore replaces their data. It has the command that finishes the restore."""
+UNFINISHED_RECOVERY = "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf"
+"""On database servers while `recover` promotes one of them. With it, Patroni does not start."""
 MARKERS = (HAS_DATABASE, LOST, ONLY_SERVER)
 """What an apply looks for."""

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime
 
 from colonnade.apply.lock import site_lock
 from colonnade.apply.run_metrics import recorded_run
+from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Status
@@ -18,7 +20,11 @@ from colonnade.operations.selection import require_lost_servers
 from colonnade.operations.session import Session
 from colonnade.recover.act import Repair
 from colonnade.recover.decide import Action, Step, next_step
+from colonnade.recover.promote import Takeover
+from colonnade.recover.promotion import Promotion, describe_loss, describe_plan
 from colonnade.recover.read import read_state, still_running
+from colonnade.recover.state import State
+from colonnade.recover.survey import BUCKET, Survey
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.waiting import Wait
 
@@ -28,8 +34,10 @@ EFFECT_SECONDS = 90.0
 VOTING = (Role.DB, Role.ETCD, Role.CACHE)
 
 
-async def recover(session: Session, lost: Collection[str] = (), *, yes: bool = False) -> tuple[str, int]:
-    """The primary, and how many steps it took. `lost`: servers that are given up for good."""
+async def recover(
+    session: Session, lost: Collection[str] = (), *, yes: bool = False, without_archive: bool = False
+) -> tuple[str, int]:
+    """Returns the primary, and how many steps it took. `lost`: servers that are given up for good."""
     site = session.site
     require_lost_servers(site, lost)
 
@@ -40,7 +48,7 @@ async def recover(session: Session, lost: Collection[str] = (), *, yes: bool = F
     async with open_fleet(site.servers, site.access) as fleet, recorded_run(site, fleet, "recover"):
         for error in fleet.failures.values():
             session.log(f"{error.where}: {error.problem}")
-        return await Recovery(session.layout(), fleet, frozenset(lost), session.log, confirm).run()
+        return await Recovery(session.layout(), fleet, frozenset(lost), session.log, confirm, without_archive).run()
 
 
 @dataclass(frozen=True)
@@ -52,6 +60,7 @@ class Recovery:
     log: Log
     confirm: Callable[[], None]
     """Raises UserError unless the operator agrees."""
+    without_archive: bool = False
 
     async def run(self) -> tuple[str, int]:
         """The primary, and how many steps it took. UserError if a write does not commit afterwards."""
@@ -64,7 +73,7 @@ class Recovery:
         async with site_lock(left, self.layout.vault, self.fleet, "recover"):
             done: list[Step] = []
             while step := await self._settled_step(done[-1] if done else None):
-                await self._take(step)
+                await (self._promote(step) if step.survivors else self._take(step))
                 done.append(step)
             return await self._committing_primary(), len(done)
 
@@ -98,13 +107,50 @@ class Recovery:
         self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
         if step.risk:
             await self._require_lost()
+        await self._confirmed_state(step)
+        await Repair(self.layout, self.fleet, self.lost).carry_out(step)
+
+    async def _promote(self, step: Step) -> None:
+        """Says what a promotion loses, and asks. Until then it only reads."""
+        self.log(f"Found: {step.finding}.")
+        await self._require_lost()
+        state = await read_state(self.layout, self.fleet, self.lost)
+        survey = Survey(self.fleet, step.survivors, () if step.has_all_commits else self._archive_places(state))
+        announced = await survey.promotion()
+        plan = ". Then ".join(filter(None, (describe_plan(announced), step.plan)))
+        self.log(f"Next: {plan}. {step.risk}\n{_loss(step, announced, state)}")
+        takeover = Takeover(self.layout, self.fleet, await self._confirmed_state(step), self.lost, self.log)
+        await takeover.hold_patroni()
+        # Until Patroni was stopped, the WAL could still grow.
+        promotion = await survey.promotion()
+        if announced.end.is_ahead_of(promotion.end):
+            raise UserError(self.layout.site.name, "less WAL is left than a moment ago", "run the command again")
+        await takeover.replay(promotion)
+        if step.action is Action.NEW_ETCD:
+            await takeover.new_etcd(step.servers[0], promotion)
+        else:
+            await takeover.write_keys(promotion)
+        await takeover.start_patroni(promotion)
+        if not step.has_all_commits:
+            await takeover.skip_upload_numbers(promotion)
+
+    def _archive_places(self, state: State) -> list[str]:
+        site = self.layout.site
+        if self.without_archive or not backup_servers(site):
+            return []
+        if site.option(BackupOptions).bucket:
+            return [BUCKET]
+        return [member.name for member in state.members if member.has_repository]
+
+    async def _confirmed_state(self, step: Step) -> State:
+        """Asks the operator, and returns the state afterwards. Raises UserError if that calls for another step."""
         self.confirm()
         # The operator may have read for minutes.
         state = await read_state(self.layout, self.fleet, self.lost)
         now = next_step(state, self.lost)
-        if now is None or (now.action, now.servers) != (step.action, step.servers):
+        if now is None or _essence(now) != _essence(step):
             raise UserError(self.layout.site.name, "the site has changed meanwhile", "run the command again")
-        await Repair(self.layout, self.fleet, self.lost).carry_out(step, state)
+        return state
 
     async def _require_lost(self) -> None:
         """A server that only this computer cannot reach may be the primary of a site that serves."""
@@ -131,3 +177,14 @@ class Recovery:
                 return primary
             problem = commits.text if commits else "there is no primary"
             await wait.pause_or_raise(UserError(primary, problem, "colonnade status"))
+
+
+def _loss(step: Step, promotion: Promotion, state: State) -> str:
+    if step.has_all_commits:
+        return "No acknowledged commit is lost."
+    return describe_loss(promotion, datetime.now(UTC), state.cluster.position if state.cluster else 0)
+
+
+def _essence(step: Step) -> tuple[object, ...]:
+    """Returns what the operator agrees to."""
+    return step.action, step.servers, step.survivors, step.has_all_commits

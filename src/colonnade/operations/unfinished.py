@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from colonnade.components.app.api import RELEASES
-from colonnade.model.recovery import UNFINISHED_RESTORE
+from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
 from colonnade.operations import rotation_texts
 from colonnade.operations.session import Session
@@ -16,7 +16,9 @@ from colonnade.patch.marks import BEGUN
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.store import open_contents
 
-READ = shell_script("operations", "unfinished", RESTORE=UNFINISHED_RESTORE, PATCH=BEGUN, APPS=RELEASES)
+READ = shell_script(
+    "operations", "unfinished", RESTORE=UNFINISHED_RESTORE, RECOVERY=UNFINISHED_RECOVERY, PATCH=BEGUN, APPS=RELEASES
+)
 
 
 @dataclass(frozen=True)
@@ -37,6 +39,8 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
         kind, _, rest = line.partition(" ")
         if kind == "restore" and rest:
             unfinished.append(Unfinished("a restore", rest, ("restore",)))
+        elif kind == "recovery":
+            unfinished.append(Unfinished("a recovery", "colonnade recover", ("recover",)))
         elif kind == "patch":
             unfinished.append(Unfinished(f"the patch of {server}", "colonnade patch", ("patch",)))
         elif kind == "deploy" and rest in apps:

@@ -15,6 +15,7 @@ STARTING = 120.0
 class Action(StrEnum):
     START_ETCD = "start etcd"
     NEW_ETCD = "new etcd"
+    REJOIN_ETCD = "rejoin etcd"
     START_PATRONI = "start Patroni"
     RESUME = "resume"
     PROMOTE = "promote"
@@ -34,75 +35,105 @@ class Step:
     """What may be lost. A step with a risk needs all servers that do not answer to be declared lost."""
     after: float = 0.0
     """Seconds without progress in which the site may still heal by itself."""
+    survivors: tuple[str, ...] = ()
+    """This step promotes one of these database servers. Their WAL and the archive decide which, and what is lost."""
+    has_all_commits: bool = False
+    """It is certain that one of the survivors has every acknowledged commit."""
 
 
 def next_step(state: State, lost: frozenset[str]) -> Step | None:
-    """None when the site takes writes."""
-    return _etcd(state, lost) or _database(state, lost) or _other_tiers(state)
+    """Returns None when the site takes writes, and all members of etcd hold the same data."""
+    return _etcd(state, lost) or _database(state, lost) or _other_tiers(state) or _etcd_members(state, lost)
 
 
 def _etcd(state: State, lost: frozenset[str]) -> Step | None:
     if any(voter.has_quorum for voter in state.voters):
         return None
     voters = [voter for voter in state.voters if voter.name not in lost]
-    if not any(member.has_data for member in state.members):
+    if not (survivors := _survivors(state, lost)):
         return _no_data()
     if not voters:
         return Step(Action.FAIL, (), "no server of etcd answers", "put new ones into the spec, and run colonnade apply")
     if stopped := tuple(voter.name for voter in voters if voter.has_data and not voter.is_started):
-        return Step(Action.START_ETCD, stopped, f"etcd is stopped on {_list(stopped)}", "start it")
+        return _start_etcd(stopped)
     keepers = [voter.name for voter in voters if voter.has_data]
     chosen = max(voters, key=lambda voter: (voter.has_data, voter.index)).name
+    # Without etcd, a primary goes on only while it reaches all replicas.
+    is_serving = len(survivors) == state.members_in_spec and any(member.role == "primary" for member in survivors)
     return Step(
         Action.NEW_ETCD,
         (chosen,),
         f"etcd has no majority: it needs {state.voters_needed} members, and has {_list(keepers) or 'none'}",
-        f"make {chosen} its only member; other servers join when they start",
-        "A lost server that returns finds itself removed, and its database follows the primary here. "
-        "What only it has is lost then.",
+        f"make {chosen} the only member of etcd; other servers join when they start",
+        ("The database still takes writes, and stops until that is done. " if is_serving else "")
+        + "A lost server that returns becomes a replica, and what only it has is erased.",
         after=SELF_HEALING if len(keepers) >= state.voters_needed else 0,
+        survivors=tuple(member.name for member in survivors),
+        # The keys of a minority prove nothing: the others may have gone on for a week without it.
+        has_all_commits=is_serving,
     )
+
+
+def _survivors(state: State, lost: frozenset[str]) -> list[Member]:
+    return [member for member in state.members if member.has_data and member.name not in lost]
+
+
+def _start_etcd(names: tuple[str, ...]) -> Step:
+    return Step(Action.START_ETCD, names, f"etcd is stopped on {_list(names)}", "start it")
 
 
 def _database(state: State, lost: frozenset[str]) -> Step | None:
     members = [member for member in state.members if member.name not in lost]
     primary = next((member for member in state.members if member.role == "primary"), None)
+    survivors = _survivors(state, lost)
+    if not primary and (step := _before_election(state, survivors)):
+        return step
     # Without a primary, a blank server has nothing to copy.
     if stopped := tuple(m.name for m in members if not m.is_started and (m.has_data or primary)):
         return Step(Action.START_PATRONI, stopped, f"Patroni is stopped on {_list(stopped)}", "start it")
-    keepers = [member for member in members if member.has_data]
-    if not keepers:
+    if not survivors:
         return _no_data()
     if state.cluster is None:
         return Step(Action.FAIL, (), "no database server reaches etcd", "colonnade logs -u patroni", after=STARTING)
     if primary:
         return _writes(primary, state.cluster, has_others=len(members) > 1)
     if state.cluster.is_paused:
-        return Step(Action.RESUME, (keepers[0].name,), "Patroni is paused, and elects no primary", "resume it")
-    if unknown := [member.name for member in keepers if not member.role]:
+        return Step(Action.RESUME, (survivors[0].name,), "Patroni is paused, and elects no primary", "resume it")
+    if unknown := [member.name for member in survivors if not member.role]:
         finding = f"PostgreSQL does not run on {_list(unknown)}, which may have the newest commits"
         hint = f"colonnade logs -u patroni; to go on without it: colonnade recover --lost {unknown[0]}"
         return Step(Action.FAIL, tuple(unknown), finding, hint, after=STARTING)
-    chosen = max(keepers, key=lambda member: (member.timeline, member.position))
-    return Step(
-        Action.PROMOTE,
-        (chosen.name,),
-        "the database has no primary, and Patroni promotes no replica",
-        f"promote {chosen.name}, which has the most WAL of those that answer",
-        _loss(chosen, {member.name for member in keepers}, state.cluster),
-        after=SELF_HEALING,
-    )
+    return _promote(state, survivors, "the database has no primary, and Patroni promotes no replica", SELF_HEALING)
 
 
-def _loss(chosen: Member, running: set[str], cluster: Cluster) -> str:
-    if cluster.last_primary in running or len(cluster.confirming & running) > cluster.quorum:
-        return "No acknowledged commit is lost."
-    missing = max(0, cluster.position - chosen.position)
-    seconds = f", and at most {chosen.silence} s of commits" if chosen.silence is not None else ""
-    return (
-        f"Acknowledged commits can be lost: {chosen.name} lacks {missing:,} bytes of the WAL that the last primary "
-        f"has reported{seconds}."
-    )
+def _before_election(state: State, survivors: list[Member]) -> Step | None:
+    """Returns a promotion if Patroni must not simply be started or resumed: it would elect without the archive."""
+    if any(member.is_held for member in survivors):
+        return _promote(state, survivors, "an earlier recovery has not finished", 0)
+    if not survivors or state.cluster is None:
+        return None
+    is_idle = state.cluster.is_paused or not all(member.is_started for member in survivors)
+    if is_idle and len(survivors) < state.members_in_spec and not _has_all_commits(state, survivors):
+        finding = (
+            "the database has no primary, Patroni is stopped or paused, and a missing server may have newer commits"
+        )
+        return _promote(state, survivors, finding, 0)
+    return None
+
+
+def _promote(state: State, survivors: list[Member], finding: str, after: float) -> Step:
+    names = tuple(member.name for member in survivors)
+    risk = "The other database servers become its replicas."
+    has_all = _has_all_commits(state, survivors)
+    return Step(Action.PROMOTE, names, finding, "", risk, after, survivors=names, has_all_commits=has_all)
+
+
+def _has_all_commits(state: State, survivors: list[Member]) -> bool:
+    """Asks Patroni's list of the replicas that have confirmed commits, unless the members of etcd disagree on it."""
+    cluster, names = state.cluster, {member.name for member in survivors}
+    if cluster is None or state.hashes.divergent:
+        return False
+    return cluster.last_primary in names or len(cluster.confirming & names) > cluster.quorum
 
 
 def _writes(primary: Member, cluster: Cluster, *, has_others: bool) -> Step | None:
@@ -128,6 +159,22 @@ def _other_tiers(state: State) -> Step | None:
         "let it serve without them, until an apply reaches all servers",
         "The cache can lose its last seconds of writes.",
     )
+
+
+def _etcd_members(state: State, lost: frozenset[str]) -> Step | None:
+    voters, hashes = [voter for voter in state.voters if voter.name not in lost], state.hashes
+    if stopped := tuple(voter.name for voter in voters if not voter.is_started):
+        return _start_etcd(stopped)
+    if silent := [voter.name for voter in voters if voter.has_data and voter.name not in hashes.compared]:
+        finding = f"etcd on {_list(silent)} has not joined the other members, so its data cannot be compared"
+        return Step(Action.FAIL, tuple(silent), finding, "colonnade logs -u etcd", after=STARTING)
+    if not hashes.divergent:
+        return None
+    if len(hashes.compared) <= state.voters_needed:
+        hint = "bring the missing member of etcd back, or replace it; then run the command again"
+        return Step(Action.FAIL, hashes.divergent, f"{hashes.finding}, and has no member to spare for a repair", hint)
+    name = hashes.divergent[0]
+    return Step(Action.REJOIN_ETCD, (name,), hashes.finding, f"have {name} join etcd anew, while the site serves")
 
 
 def _no_data() -> Step:

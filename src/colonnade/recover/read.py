@@ -12,13 +12,12 @@ from colonnade.components.etcd import api as etcd
 from colonnade.components.etcd.api import HEALTH_URL
 from colonnade.components.patroni import api as patroni
 from colonnade.components.patroni.api import POSTGRES_PORT, PROGRESS, REST_PORT, rest_url
+from colonnade.components.pgbackrest.api import REPOSITORY, STANZA
 from colonnade.components.shared.postgres.paths import DATA
-from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
-from colonnade.model.recovery import LOST
-from colonnade.model.scripts import shell_script
+from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
 from colonnade.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
@@ -28,8 +27,8 @@ from colonnade.remote.fleet import Fleet
 SECONDS = 30
 METRICS_URL = HEALTH_URL.replace("health", "metrics")
 KV = f". {patroni.ROOT}/settings; . {patroni.ROOT}/kv; kv"
+ARCHIVE_INFO = f"{REPOSITORY}/archive/{STANZA}/archive.info"
 KEYS = ("sync", "status", "config")
-SILENCE = shell_script("recover", "silence", PSQL=psql("postgres"))
 
 
 async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> State:
@@ -47,8 +46,18 @@ async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> Sta
         tuple(_member(name, answer) for name, answer in members.items()),
         next((cluster for answer in members.values() if (cluster := _cluster(answer))), None),
         len(site.with_role(Role.ETCD)) // 2 + 1,
+        len(site.with_role(Role.DB)),
         tuple(name for name in outvoted(site, serving) if not answers[name]["exempt"]),
+        await _compare_etcd(site, fleet, [voter.name for voter in voters if voter.has_quorum]),
     )
+
+
+async def _compare_etcd(site: Site, fleet: Fleet, names: list[str]) -> etcd.Comparison:
+    if not names:
+        return etcd.Comparison()
+    question = {"hashes": etcd.hashes_command({name: etcd.client_url(site.by_name[name]) for name in names})}
+    answers = await fleet.run_or_raise(lambda remote: _answers(remote, question), names[:1])
+    return etcd.compare_hashes(answers[names[0]]["hashes"])
 
 
 def outvoted(site: Site, serving: Collection[str]) -> list[str]:
@@ -86,7 +95,8 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
     if server.has(Role.ETCD):
         questions |= {
             "etcd data": f"[ ! -d {etcd.DATA}/member ] || echo yes",
-            "etcd unit": "systemctl is-active etcd",
+            "etcd configured": f"[ ! -e {etcd.JOIN} ] || echo yes",
+            "etcd unit": _unit_state("etcd"),
             "etcd health": f"curl -s -m 5 {HEALTH_URL}",
             "etcd metrics": f"curl -s -m 5 {METRICS_URL} | grep '^etcd_server_proposals_committed'",
         }
@@ -94,14 +104,20 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
         ca = layout.certificate("postgres", server).ca_path
         questions |= {
             "data": f"[ ! -e {DATA}/global/pg_control ] || echo yes",
-            "unit": "systemctl is-active patroni",
+            "unit": _unit_state("patroni"),
             "member": f"curl -s -m 10 --cacert {ca} {rest_url(server)}/patroni",
             "progress": f"[ ! -x {PROGRESS} ] || {PROGRESS}",
-            "silence": SILENCE,
-            "configured": f"[ ! -e {patroni.ROOT}/settings ] || echo yes",
+            "repository": f"[ ! -e {ARCHIVE_INFO} ] || echo yes",
+            "held": f"[ ! -e {UNFINISHED_RECOVERY} ] || echo yes",
+            "configured": f"[ ! -e {patroni.CONFIG} ] || echo yes",
             **{key: f"{KV} range {key}" for key in KEYS},
         }
     return questions
+
+
+def _unit_state(unit: str) -> str:
+    """A unit whose start waits for another unit is inactive too, but has a job."""
+    return f"systemctl is-active {unit}; systemctl show -P Job {unit}"
 
 
 def _voter(name: str, answer: Mapping[str, str]) -> Voter:
@@ -109,7 +125,7 @@ def _voter(name: str, answer: Mapping[str, str]) -> Voter:
     return Voter(
         name,
         has_data=bool(answer["etcd data"]),
-        is_started=answer["etcd unit"] not in ("inactive", "failed"),
+        is_started=not answer["etcd configured"] or answer["etcd unit"] not in ("inactive", "failed"),
         has_quorum=str(_json(answer["etcd health"]).get("health")).lower() == "true",
         index=int(float(index[1])) if index else 0,
     )
@@ -117,21 +133,20 @@ def _voter(name: str, answer: Mapping[str, str]) -> Voter:
 
 def _member(name: str, answer: Mapping[str, str]) -> Member:
     member = _json(answer["member"])
-    wal = member.get("xlog", {})
     return Member(
         name,
         has_data=bool(answer["data"]),
         # A blank server has no Patroni that could be started: that is for `apply`.
         is_started=not answer["configured"] or answer["unit"] not in ("inactive", "failed"),
         role=member["role"] if member.get("state") == "running" else "",
-        timeline=member.get("timeline") or 0,
-        position=max(wal.get(key) or 0 for key in ("location", "received_location", "replayed_location")),
         is_confirming=any(
             sender["state"] == "streaming" and sender["sync_state"] in ("sync", "quorum")
             for sender in member.get("replication", ())
         ),
-        silence=int(answer["silence"]) if answer["silence"].isdigit() else None,
         progress=answer["progress"],
+        is_configured=bool(answer["configured"]),
+        has_repository=bool(answer["repository"]),
+        is_held=bool(answer["held"]),
     )
 
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+
+from colonnade.components.etcd.api import Comparison
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,14 +29,15 @@ class Member:
     """Patroni's unit."""
     role: str = ""
     """primary or replica; empty unless PostgreSQL runs and Patroni answers."""
-    timeline: int = 0
-    position: int = 0
-    """Bytes of WAL that it has."""
     is_confirming: bool = False
     """Of a primary: a replica confirms its commits."""
-    silence: int | None = None
-    """Of a replica: seconds from its last commit until it had no primary any more."""
     progress: str = ""
+    is_configured: bool = True
+    """An apply has set up Patroni there."""
+    has_repository: bool = False
+    """It keeps backups and archived WAL on its own disk."""
+    is_held: bool = False
+    """A recovery that has not finished keeps its Patroni from starting."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,5 +63,7 @@ class State:
     """None while etcd does not answer."""
     voters_needed: int
     """The majority of those in the spec."""
+    members_in_spec: int
     outvoted: tuple[str, ...] = ()
     """Load balancers and cache servers that do not serve, because too many of the others are lost."""
+    hashes: Comparison = field(default_factory=Comparison)

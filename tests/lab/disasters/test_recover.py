@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+from datetime import UTC, datetime
 
 import pytest
 
@@ -12,31 +13,29 @@ from colonnade.cli.lab import spec_of
 from colonnade.components.shared.postgres.paths import DATA
 from colonnade.lab import root_filesystem
 from tests.lab.backups.queries import ask, keys
-from tests.lab.database import PATRONICTL, limited, roles, rows, sql
+from tests.lab.database import limited, roles, rows, sql
 from tests.lab.disasters.documented import documented, run_documented
+from tests.lab.disasters.recovered import (
+    ETCD,
+    TWO_LOST,
+    assert_survives_a_failover,
+    etcd_hashes,
+    is_strict,
+    lost_after,
+    written,
+)
 from tests.lab.machines import lost, on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
-from tests.lab.traffic import traffic
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
-TWO_LOST = "Two of three servers are lost"
-
-
-def written(site: LabSite) -> set[str]:
-    with traffic(site) as running:
-        running.await_writes(5)
-    return set(running.seen.acknowledged)
+ARCHIVER = "SELECT pid FROM pg_stat_activity WHERE backend_type = 'archiver'"
 
 
 def has_sessions(site: LabSite) -> bool:
     visit = ["curl", "-sf", "-m", "20", "--cacert", str(site.ca), f"{site.addresses[0]}visits.json"]
     return subprocess.run(visit, capture_output=True).returncode == 0
-
-
-def is_strict(site: LabSite) -> bool:
-    return "synchronous_mode: quorum" in on(site, site.primary("patroni"), f"{PATRONICTL} show-config")
 
 
 def test_the_last_server_takes_writes_and_the_lost_ones_return_as_replicas(site: LabSite):
@@ -45,16 +44,19 @@ def test_the_last_server_takes_writes_and_the_lost_ones_return_as_replicas(site:
     # The survivor is the primary of nothing.
     survivor = next(name for name in replicas if name != site.primary("valkey"))
     (other,) = set(replicas) - {survivor}
+    start = datetime.now(UTC).replace(microsecond=0)
     before = written(site)
     site.lab("stop", primary)
     site.lab("stop", other)
+    end = datetime.now(UTC)
 
     refused = site.run("recover", "-e", "lab", "--yes", check=False)
     assert refused.returncode == 4 and f"--lost {primary}" in refused.stderr and "not declared lost" in refused.stderr
     recover, apply = documented(TWO_LOST, db2=primary, db3=other)
     assert site.run(*recover[:-1], check=False).returncode == 3
     output = site.run(*recover).stderr
-    assert f"promote {survivor}" in output and re.search(r"lacks [\d,]+ bytes .* at most \d+ s", output)
+    assert f"promote {survivor}" in output and start <= lost_after(output) <= end
+    assert "No acknowledged commit is lost" not in output
     assert "nothing to recover" in site.run(*recover).stdout
     until(lambda: has_sessions(site), "the site serves no session", 60)
     after = written(site)
@@ -66,8 +68,7 @@ def test_the_last_server_takes_writes_and_the_lost_ones_return_as_replicas(site:
     until(lambda: site.status()["tiers"]["database"]["alive"] == 3 and is_strict(site), "they do not follow", 240)
     assert site.primary("patroni") == survivor
     site.run(*apply)
-    site.await_verdict()
-    assert before | after <= keys(site)
+    assert_survives_a_failover(site, before | after)
 
 
 def test_blank_servers_start_no_empty_database_and_join_after_a_recovery(site: LabSite):
@@ -89,6 +90,7 @@ def test_blank_servers_start_no_empty_database_and_join_after_a_recovery(site: L
     site.run("apply", "-e", "lab", "--yes", timeout=900)
     site.await_verdict()
     until(lambda: is_strict(site), "commits need no replica")
+    assert len(set(etcd_hashes(site))) == 1
     assert before <= keys(site)
 
 
@@ -96,6 +98,10 @@ def test_a_replica_that_is_too_far_behind_is_promoted_only_on_request(site: LabS
     with applied(site, '[postgres]\ndurability = "none"'):
         primary, *replicas = roles(site)
         with limited(site, *replicas):
+            sql(site, primary, rows("archived", 40))
+            on(site, primary, "/etc/colonnade/backups/archive")
+            # The archive gets nothing more.
+            on(site, primary, f"kill -STOP {sql(site, primary, ARCHIVER)}")
             sql(site, primary, rows("large", 40), "SELECT pg_sleep(3)")
             site.lab("stop", primary)
         with lost(site, primary):
@@ -103,7 +109,11 @@ def test_a_replica_that_is_too_far_behind_is_promoted_only_on_request(site: LabS
             output = run_documented(site, "No replica can be promoted", db1=primary)
             missing = re.search(r"lacks ([\d,]+) bytes", output)
             assert missing and 40e6 < int(missing[1].replace(",", "")) < 80e6
-            assert ask(site, "SELECT to_regclass('large') IS NULL", "--admin") == "t"
+            assert "replay the archive" in output
+            assert (
+                sql(site, site.primary("patroni"), "SELECT count(*), to_regclass('large') IS NULL FROM archived")
+                == "40000|t"
+            )
 
 
 def test_all_servers_are_back_and_none_leads(site: LabSite):
@@ -116,3 +126,20 @@ def test_all_servers_are_back_and_none_leads(site: LabSite):
         site.run("undrain", name, "-e", "lab")
     site.await_verdict()
     assert before <= keys(site)
+
+
+def test_doctor_finds_a_member_of_etcd_with_other_data_and_recover_repairs_it_while_the_site_serves(site: LabSite):
+    def findings() -> str:
+        return site.run("doctor", "-e", "lab", check=False).stdout
+
+    assert "etcd" not in findings()
+    primary = site.primary("patroni")
+    on(site, primary, f"{ETCD} put /divergent as-on-the-others && sleep 1 && systemctl stop etcd")
+    on(site, primary, "sed -i s/as-on-the-others/only-on-this-one/g /var/lib/etcd/colonnade/member/snap/db")
+    on(site, primary, "systemctl start etcd")
+    site.await_verdict()
+    assert len(set(etcd_hashes(site))) == 2
+    assert f"etcd holds other data on {primary} than on" in findings()
+    assert f"have {primary} join etcd anew" in run_documented(site, "The members of etcd hold different data")
+    assert len(set(etcd_hashes(site))) == 1
+    assert site.primary("patroni") == primary

@@ -2,7 +2,7 @@
 
 from colonnade.components.patroni import RESET, ROOT
 from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG, POSTGRES_PORT, REST_PORT, rest_url
-from colonnade.components.patroni.drains import LINK, WATCH
+from colonnade.components.patroni.drains import LINK
 from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
 from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
 from colonnade.components.patroni.programs.canary import KILLING
@@ -22,7 +22,6 @@ __all__ = [
     "REST_PORT",
     "ROOT",
     "UNIT",
-    "WATCH",
     "is_unknown",
     "rest_url",
     "role_of",
