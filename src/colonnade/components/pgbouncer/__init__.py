@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
 from colonnade.components.pgbouncer.programs import end_revoked
+from colonnade.components.pgbouncer.programs.reconnect import LIFETIME
 from colonnade.components.pgbouncer.scram import scram_verifier
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
@@ -66,6 +67,7 @@ def config(layout: Layout, path: str) -> str:
         ends_idle_transactions="idle_in_transaction_session_timeout" not in site.option(PatroniOptions).settings,
         tls=layout.certificate("pgbouncer", layout.with_role(Role.APP)[0]),
         hba=HBA,
+        lifetime=LIFETIME,
         sockets=SOCKETS,
         logins={app: [login.user for login in logins] for app, logins in app_logins(layout).items()},
         metrics=[login.user for login in metrics(layout)],

@@ -14,11 +14,13 @@ from colonnade.model.site import Site
 PROGRAM = "/etc/colonnade/pgbouncer/reconnect"
 SOCKET = "/etc/systemd/system/colonnade-reconnect.socket"
 SERVICE = "/etc/systemd/system/colonnade-reconnect@.service"
+RELOAD = "/etc/systemd/system/pgbouncer.service.d/60-reload.conf"
 
 
 def resources(site: Site) -> Iterable[Resource]:
     service = render("pgbouncer", SERVICE, program=PROGRAM, user=ADMINISTRATOR, host=SOCKETS, port=PORT, apps=site.apps)
     yield File(PROGRAM, program("pgbouncer", "reconnect.py"), mode=0o755)
     yield File(SERVICE, service)
+    yield File(RELOAD, render("pgbouncer", RELOAD, program=PROGRAM, host=SOCKETS, port=PORT))
     yield File(SOCKET, render("pgbouncer", SOCKET, address=RECONNECT_SOCKET, client=ENDPOINTS_USER))
     yield Unit("colonnade-reconnect.socket", restart_on=(SOCKET,), interrupts=False)
