@@ -4,6 +4,7 @@ An event changes one of them. Where the real ones need a while, other events may
 that Patroni keeps its own promises: a primary stops before its lease ends, and only a server that Patroni's record of
 synchronous replicas names, and that is not behind the others named there, takes over. Unless the budget has
 `stalls`, a Patroni that has compared itself with the others asks for the leader key before a whole term has passed.
+The check before a promotion is the real one.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from itertools import combinations
 from typing import NamedTuple
 
 from tests.failover_model.etcd import Etcd
+from tests.failover_model.hook import PROMOTE, REFUSE, next_step
 from tests.failover_model.program import NO_ETCD, SITE, Call, Run, next_call
 
 NAMES = ("db1", "db2", "db3")
@@ -38,6 +40,8 @@ class Server(NamedTuple):
     """Of a primary: any one of these confirms a commit."""
     is_candidate: bool = False
     """It has seen that no other is ahead."""
+    check: tuple[str, ...] | None = None
+    """While it has the leader key and is not promoted yet: the answers that the check has had."""
     fenced: str = ""
     run: Run | None = None
 
@@ -55,8 +59,12 @@ class Budget(NamedTuple):
     reboots: int = 0
     stalls: bool = False
     """A candidate's Patroni may stand still while the old primary takes its lease again and loses it again."""
+    slow_checks: bool = False
+    """Other events may come between the steps of the check before a promotion."""
+    freezes: bool = False
+    """A Patroni may also stand still after the check has passed, until its lease has ended."""
     revision: int = 4
-    """The last one of etcd: at 4 a server has been promoted. What follows is the same with other names."""
+    """From this one of etcd on, only a check is followed to its end. What comes then is the same with other names."""
 
 
 class Cluster(NamedTuple):
@@ -133,7 +141,8 @@ Event = tuple[str, Cluster]
 
 def events(cluster: Cluster) -> Iterator[Event]:
     """What can happen next, in words, and the cluster afterwards."""
-    if cluster.revision >= cluster.budget.revision:
+    is_checking = any(server.check is not None for server in cluster.servers)
+    if cluster.revision >= cluster.budget.revision and not is_checking:
         return
     yield from _faults(cluster)
     for server in cluster.servers:
@@ -158,7 +167,7 @@ def _faults(cluster: Cluster) -> Iterator[Event]:
         if server.follows and budget.reboots:
             less = budget._replace(reboots=budget.reboots - 1)
             boot = Run(server.name, "", server.follows, after_boot=True)
-            rebooted = server._replace(runs=False, fenced="", run=boot, is_candidate=False)
+            rebooted = server._replace(runs=False, fenced="", run=boot, is_candidate=False, check=None)
             yield f"{server.name} reboots", cluster.with_server(rebooted)._replace(budget=less)
 
 
@@ -250,6 +259,9 @@ def _replica(cluster: Cluster, server: Server) -> Iterator[Event]:
     primary = cluster.server(server.follows) if server.follows else None
     if primary and primary.is_primary and _streams(cluster, server, primary.name):
         yield from _receive(cluster, server, primary)
+    if server.check is not None:
+        yield from _check(cluster, server, server.check)
+        return
     if not cluster.connects(name, ETCD):
         return
     if cluster.leader == name:
@@ -279,11 +291,51 @@ def _following(cluster: Cluster, server: Server, primary: str) -> Server:
 def _election(cluster: Cluster, server: Server) -> Iterator[Event]:
     former, replicas = cluster.sync
     if server.is_candidate:
-        promoted = server._replace(follows="", runs=True, confirming=ANY, is_candidate=False)
-        chosen = cluster.with_server(promoted).put(LEADER, server.name).put_sync(server.name, ())
-        yield f"{server.name} is promoted", chosen._replace(newest=server.name)
+        elected = cluster.with_server(server._replace(is_candidate=False, check=()))
+        yield from _leader_key_taken(elected.put(LEADER, server.name), server.name)
     elif server.name == former or (server.name in replicas and _is_ahead(cluster, server, replicas)):
         yield f"{server.name} is a candidate", cluster.with_server(server._replace(is_candidate=True))
+
+
+def _leader_key_taken(cluster: Cluster, name: str) -> Iterator[Event]:
+    if cluster.budget.slow_checks:
+        yield f"{name} takes the leader key", cluster
+        return
+    while next_step(name, answers := cluster.server(name).check or (), NAMES) not in (PROMOTE, REFUSE):
+        ((_, cluster),) = _check(cluster, cluster.server(name), answers)
+    yield from _check(cluster, cluster.server(name), answers)
+
+
+def _check(cluster: Cluster, server: Server, answers: tuple[str, ...]) -> Iterator[Event]:
+    name, step = server.name, next_step(server.name, answers, NAMES)
+    if step == REFUSE:
+        yield f"{name} is refused", cluster.with_server(server._replace(check=None)).without(LEADER)
+    elif step == PROMOTE:
+        promoted = cluster.with_server(server._replace(follows="", runs=True, confirming=ANY, check=None))
+        promoted = promoted.put_sync(name, ())._replace(newest=name)
+        if not cluster.leader:
+            yield f"{name} resumes, and takes the free leader key as a primary", promoted.put(LEADER, name)
+        elif cluster.leader == name:
+            yield f"{name} is promoted", promoted
+            if cluster.budget.freezes:
+                yield f"{name} freezes, and its lease ends", cluster.without(LEADER)
+    else:
+        answer = _keys(cluster, server) if step.name == "keys" else _position(cluster, server, step.words[0])
+        going_on = server._replace(check=(*answers, answer))
+        yield f"{name} checks: {step.name} {' '.join(step.words)}: {answer}", cluster.with_server(going_on)
+
+
+def _keys(cluster: Cluster, server: Server) -> str:
+    """Any one replica confirms a commit, so Patroni's quorum is all others."""
+    leader, replicas = cluster.sync
+    sync = {"leader": leader, "sync_standby": ",".join(sorted(replicas)), "quorum": max(0, len(replicas) - 1)}
+    return json.dumps([cluster.leader, json.dumps(sync)]) if cluster.connects(server.name, ETCD) else ""
+
+
+def _position(cluster: Cluster, server: Server, name: str) -> str:
+    other = cluster.server(name)
+    is_heard = other.follows and name != server.fenced and _answers(cluster, server, name)
+    return str(other.commits.bit_count()) if is_heard or name == server.name else ""
 
 
 def _is_ahead(cluster: Cluster, server: Server, replicas: frozenset[str]) -> bool:

@@ -50,7 +50,7 @@ def _copy() -> ModuleType:
 failover: Any = _copy()
 
 
-class _Waiting(BaseException):
+class Waiting(BaseException):
     """The program waits for the answer to a call. No handler of the program catches it."""
 
     def __init__(self, call: Call) -> None:
@@ -70,7 +70,7 @@ def next_call(run: Run, members: tuple[str, ...]) -> Call | None:
             failover.review_fence(cluster)
         else:
             failover.replace_if_lost(cluster, run.follows)
-    except _Waiting as waiting:
+    except Waiting as waiting:
         return waiting.call
     except failover.CommandFailed:
         return None
@@ -102,7 +102,7 @@ class Outside:
     def ask(self, name: str, *words: str) -> str:
         answer = next(self.given, None)
         if answer is None:
-            raise _Waiting(Call(name, words))
+            raise Waiting(Call(name, words))
         return answer
 
     def etcd(self, *words: str, text: str = "") -> Any:

@@ -14,16 +14,21 @@ from colonnade.components.shared.managed import MANAGED
 from colonnade.model.resources import File
 
 READS_SQL = re.compile(r'Path\(__file__\)\.with_name\("([\w-]+\.sql)"\)\.read_text\(\)')
+IMPORTS_MODULE = re.compile(
+    r"^from colonnade\.components\.(\w+)\.programs\.(\w+) import (?:\([^)]*\)|.*)\n", re.MULTILINE
+)
+FUTURE = "from __future__ import annotations\n"
 
 
 @cache
 def program(component: str, name: str) -> str:
-    """The text of `components/COMPONENT/programs/NAME`, with the SQL that it reads from beside it.
+    """The text of `components/COMPONENT/programs/NAME`, with the SQL that it reads and the modules that it imports.
 
-    A server gets one file, so a program that starts during an apply never has the SQL of another version.
+    A server gets one file, so a program that starts during an apply never has a part of another version.
     """
     path = Path(__file__).parent.parent / component / "programs" / name
-    return READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
+    text = READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
+    return IMPORTS_MODULE.sub(lambda found: program(found[1], f"{found[2]}.py").partition(FUTURE)[2] + "\n", text)
 
 
 def shell_programs(component: str, folder: str, *names: str, **settings: str | int) -> Iterable[File]:

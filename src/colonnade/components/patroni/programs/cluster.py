@@ -1,0 +1,100 @@
+"""How the programs of a database server reach etcd and Patroni. Each program that imports this module gets a copy."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from binascii import a2b_base64, b2a_base64
+from contextlib import suppress
+from typing import NamedTuple
+
+# What a command, a daemon or an unreadable answer raises.
+FAILURES = (subprocess.SubprocessError, OSError, ValueError)
+# etcd's code for a revision that it has compacted.
+OUT_OF_RANGE = 11
+
+
+class Key(NamedTuple):
+    """A key of etcd, with the revisions of its last change and of its creation."""
+
+    value: str = ""
+    changed: int = 0
+    created: int = 0
+
+    @property
+    def record(self) -> dict:
+        return dict(json.loads(self.value or "{}"))
+
+
+ABSENT = Key()
+
+
+class Cluster:
+    """Patroni's REST API and etcd's JSON gateway, through curl: a database server may have no etcdctl."""
+
+    def __init__(self, settings: dict) -> None:
+        self.server, self.site, self.url = settings["server"], settings["site"], settings["url"]
+        self.etcd_urls, self.paths = list(settings["etcd"]), settings["paths"]
+        self.prefix = f"/service/{self.site}/"
+
+    def ask(self, url: str, seconds: int = 5) -> dict:
+        """Return the answer of a Patroni, also if its status is 503."""
+        return curl(url, seconds, "--cacert", self.paths["ca"])
+
+    def patroni_keys(self, revision: int = 0) -> dict[str, Key]:
+        """Return Patroni's keys as they are, or as they were at a revision. Empty if etcd has compacted that one."""
+        return self.keys(self.prefix, revision)
+
+    def keys(self, prefix: str, revision: int = 0) -> dict[str, Key]:
+        answer = self.etcd("range", key=encode(prefix), range_end=encode(f"{prefix}~"), revision=revision)
+        return {
+            decode(entry["key"]).removeprefix(prefix): Key(
+                decode(entry.get("value", "")), int(entry["mod_revision"]), int(entry["create_revision"])
+            )
+            for entry in answer.get("kvs", [])
+        }
+
+    def replace_sync(self, value: str, sync: Key, leader: Key) -> bool:
+        """Write /sync, unless /sync or the leader key has changed since it was read."""
+        sync_name, leader_name = encode(f"{self.prefix}sync"), encode(f"{self.prefix}leader")
+        compare = [
+            {"key": name, "target": "MOD", "mod_revision": key.changed}
+            for name, key in ((sync_name, sync), (leader_name, leader))
+        ]
+        put = {"request_put": {"key": sync_name, "value": encode(value)}}
+        return bool(self.etcd("txn", compare=compare, success=[put]).get("succeeded"))
+
+    def etcd(self, call: str, **request: object) -> dict:
+        """Send the request to the first member that answers. Raises OSError if none does."""
+        tls = ("--cacert", self.paths["etcd_ca"], "--cert", self.paths["certificate"], "--key", self.paths["key"])
+        for _ in range(len(self.etcd_urls)):
+            with suppress(*FAILURES):
+                answer = curl(f"{self.etcd_urls[0]}/v3/kv/{call}", 3, *tls, "-d", json.dumps(request))
+                if "header" in answer or answer.get("code") == OUT_OF_RANGE:
+                    return answer
+            # The next request does not wait for this member again.
+            self.etcd_urls.append(self.etcd_urls.pop(0))
+        raise OSError("no majority of etcd answers")
+
+
+def curl(url: str, seconds: int, *options: str) -> dict:
+    return dict(json.loads(run("curl", "-sSg", "--noproxy", "*", "-m", str(seconds), *options, url)))
+
+
+def run(*command: str, timeout: float | None = 120) -> str:
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=timeout)
+    if done.returncode:
+        raise subprocess.SubprocessError(" ".join((done.stderr or done.stdout or f"{command[0]} failed").split()))
+    return done.stdout
+
+
+def encode(text: str) -> str:
+    return b2a_base64(text.encode(), newline=False).decode()
+
+
+def decode(value: str) -> str:
+    return a2b_base64(value).decode()
+
+
+def warn(message: str) -> None:
+    print(f"<4>{message}", flush=True)

@@ -1,0 +1,54 @@
+"""The check before a promotion, one call at a time, in the same way as program.py runs the program."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from functools import cache
+
+from colonnade.components.patroni.programs import before_promotion
+from colonnade.components.patroni.programs.cluster import Key
+from tests.failover_model.program import Call, Waiting
+
+PROMOTE, REFUSE = Call("promote"), Call("refuse")
+QUORUM_MODE = Key(json.dumps({"synchronous_mode": "quorum"}))
+
+
+@cache
+def next_step(server: str, answers: tuple[str, ...], members: tuple[str, ...]) -> Call:
+    """Return PROMOTE, REFUSE, or the call that comes after these answers: `keys`, or `position` of a member.
+
+    One attempt is enough: the next one would be the same as a first attempt at a later moment.
+    """
+    try:
+        return REFUSE if before_promotion.compare(Answers(server, iter(answers), members)) else PROMOTE
+    except Waiting as waiting:
+        return waiting.call
+    except OSError:
+        return REFUSE
+
+
+class Answers:
+    """What the check asks etcd and Patroni. An empty answer is none."""
+
+    def __init__(self, server: str, given: Iterator[str], members: tuple[str, ...]) -> None:
+        self.server, self.url, self.given, self.members = server, server, given, members
+
+    def patroni_keys(self, revision: int = 0) -> dict[str, Key]:
+        if revision:
+            return {}  # In the model no operator forces a failover.
+        leader, sync = json.loads(self._answer(Call("keys")))
+        urls = json.dumps({name: f"{name}/patroni" for name in self.members})
+        return {"leader": Key(leader, 1, 1), "sync": Key(sync), "config": QUORUM_MODE, "failsafe": Key(urls)}
+
+    def ask(self, url: str, seconds: int) -> dict:
+        commits = int(self._answer(Call("position", (url.removesuffix("/patroni"),))))
+        return {"timeline": 1, "xlog": {"received_location": 1 + commits}}
+
+    def _answer(self, call: Call) -> str:
+        answer = next(self.given, None)
+        if answer is None:
+            raise Waiting(call)
+        if not answer:
+            raise OSError("no answer")
+        return answer
