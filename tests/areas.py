@@ -74,6 +74,11 @@ AREAS = {
         "components/databases/programs/read_dump components/databases/alerts restore/dump restore/follow "
         "restore/ask_database operations/import_export operations/copy_data",
     ),
+    "corruption": Area(
+        _in("daemons", "corruption") + _in("lab/healing", "corruption"),
+        "components/patroni/corruption components/patroni/programs/corruption components/patroni/programs/pages "
+        "components/patroni/programs/copy_anew components/patroni/programs/rewind",
+    ),
     "dashboard": Area(_in("lab", "dashboard"), "components/dashboard dashboard"),
     "disasters": Area(
         _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
@@ -131,6 +136,11 @@ AREAS = {
         "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
     ),
     "programs": Area("lab/programs", "components/databases"),
+    "promotion": Area(
+        _in("daemons", "promotion pool") + _in("lab/healing", "failover"),
+        "components/patroni/programs/before_promotion components/patroni/programs/cluster "
+        "components/pgbouncer/programs/reconnect",
+    ),
     "reads": Area(
         "lab/reads",
         "components/positions components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",

@@ -42,7 +42,8 @@ UNITS = {
         colonnade-haproxy-watch.service colonnade-failover.service colonnade-failover-boot.service
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
-        colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service colonnade-ballast.timer
+        colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
+        colonnade-corruption.service colonnade-ballast.timer
         colonnade-statements.timer colonnade-events.service colonnade-cache-guard@web.service""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",

@@ -93,7 +93,15 @@ def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
     assert "kill --signal=KILL patroni.service" in ran(settings)
 
 
-@pytest.mark.parametrize("other", ["", '{"state": "starting"}', '{"state": "running", "tags": {"nofailover": true}}'])
+@pytest.mark.parametrize(
+    "other",
+    [
+        "",
+        '{"state": "starting"}',
+        '{"state": "running", "tags": {"nofailover": true}}',
+        '{"state": "running", "tags": {"corrupt": {"global/1262": 0}}}',
+    ],
+)
 def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings, other: str) -> None:
     Path("members").write_text(other and f'/members/db1\n{{"state": "running"}}\n/members/db2\n{other}\n')
     os.mkfifo("pg_wal")

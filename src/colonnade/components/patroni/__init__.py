@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from colonnade.components.patroni import configuration as conf
+from colonnade.components.patroni import corruption
 from colonnade.components.patroni import drains as draining
 from colonnade.components.patroni import faults as breaking
 from colonnade.components.patroni.alerts import alerts
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC
 from colonnade.components.patroni.diagnostics import diagnostics
-from colonnade.components.patroni.guards import guards
+from colonnade.components.patroni.guards import guards, hooks
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, promotable, role_of
 from colonnade.components.pgbackrest.api import backup_servers
@@ -48,6 +49,7 @@ PROGRAMS = (
     "replay",
     "progress",
     "copy-primary",
+    "rewind",
 )
 DROP_IN = "/etc/systemd/system/patroni.service.d/50-colonnade.conf"
 NO_CLUSTER = "/etc/postgresql-common/createcluster.conf"
@@ -84,9 +86,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield Package(name)
     yield File(NO_CLUSTER, render("patroni", NO_CLUSTER), early=True)
     yield Directory("/etc/patroni")
+    # Before the configuration that names them: a Patroni that misses its hook promotes nothing.
+    yield from cluster_files(layout, server)
     yield File(CONFIG, conf.local(layout, server), group="postgres", mode=0o640, secret=True)
     yield File(DROP_IN, render("patroni", DROP_IN, config=CONFIG, folder=draining.FOLDER, archives=archives))
-    yield from cluster_files(layout, server)
     yield File(RESTART_SETTINGS, conf.restart_settings(layout, server))
     yield File(MEMORY, for_plan(memory_settings(layout, server)))
     yield Unit(
@@ -100,6 +103,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         effect="replica: none; primary: writes wait a few seconds for the switchover",
     )
     yield from guards(layout, server)
+    yield from corruption.resources(layout, server)
     yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC), within=900)
 
 
@@ -112,6 +116,7 @@ def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
         programs.append("end-transactions")
         settings["ENDPOINTS"] = " ".join(readiness_urls(layout))
     yield from shell_programs("patroni", ROOT, *programs, **settings)
+    yield from hooks(layout, server)
     yield from draining.files()
 
 
@@ -171,18 +176,27 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
         return Objection(f"Patroni on {server.name} does not answer in time, and may be the primary")
     roles = {name: role_of(server_readings) for name, server_readings in as_primary_sees(readings).items()}
     others = [name for name, role in roles.items() if role == "streaming" and name != server.name]
-    if roles.get(server.name) == "primary" and any(promotable(readings[name]) for name in others):
-        return Objection(
-            f"{server.name} is the primary",
-            f"patronictl -c {CONFIG} switchover {site.name} --force --leader {server.name}",
-        )
-    if roles.get(server.name) == "primary" and others:
-        return Objection(f"{server.name} is the primary, and {' and '.join(others)} may not become it: drained")
     if roles.get(server.name) == "primary":
-        return Objection(f"{server.name} is the primary and no replica streams from it")
+        return _primary_objection(site, server, {name: readings[name] for name in others})
     if survives(site, frozenset({*others, *(n for n, r in roles.items() if r == "primary")})).serving:
         return None
     return Objection(f"without {server.name} no replica would be left to acknowledge writes")
+
+
+def _primary_objection(site: Site, primary: Server, replicas: Mapping[str, tuple[Reading, ...]]) -> Objection:
+    """Return a switchover to one of the streaming replicas, or why there is none."""
+    if not replicas:
+        return Objection(f"{primary.name} is the primary and no replica streams from it")
+    corrupt = [name for name, readings in replicas.items() if corruption.is_corrupt(readings)]
+    candidates = [name for name, readings in replicas.items() if promotable(readings) and name not in corrupt]
+    if not candidates:
+        causes = " or ".join(sorted({"corrupt" if name in corrupt else "drained" for name in replicas}))
+        return Objection(f"{primary.name} is the primary, and {' and '.join(replicas)} may not become it: {causes}")
+    switchover = f"patronictl -c {CONFIG} switchover {site.name} --force --leader {primary.name}"
+    # Patroni learns a few seconds late that it must not choose a corrupt member that was the primary.
+    return Objection(
+        f"{primary.name} is the primary", switchover + (f" --candidate {candidates[0]}" if corrupt else "")
+    )
 
 
 def loss_budget(reading: Reading, fault: Fault) -> str | None:

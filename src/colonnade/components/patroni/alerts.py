@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.patroni import corruption
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG
 from colonnade.components.shared.postgres.connections import budgets, database_connections
 from colonnade.components.shared.postgres.disk import reserve
@@ -19,6 +20,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     yield from _leader()
     if len(layout.with_role(Role.DB)) > 1:
         yield from _followers(layout)
+    yield corruption.ALERT
     yield from _upkeep()
     yield from _load(layout)
 

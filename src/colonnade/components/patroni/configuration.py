@@ -32,7 +32,9 @@ ETCD_PORT = 2379
 # old versions of rows for it, too.
 SLOTS_TTL = "2h"
 BEFORE_STOP = "/etc/colonnade/patroni/before-stop"
+BEFORE_PROMOTION = "/etc/colonnade/patroni/before-promotion"
 COPY_PRIMARY = "/etc/colonnade/patroni/copy-primary"
+REWIND = "/etc/colonnade/patroni/rewind"
 ON_ROLE_CHANGE = "/etc/colonnade/patroni/on-role-change"
 SYNCHRONOUS_MODE = {"none": False, "sync": True, "quorum": "quorum"}
 # Bytes that a replica may lack and still be promoted, where commits do not wait for replicas.
@@ -63,6 +65,11 @@ def dynamic(layout: Layout) -> dict[str, Any]:
         "member_slots_ttl": SLOTS_TTL,
         "postgresql": {"use_pg_rewind": True, "use_slots": True, "parameters": cluster_parameters(layout)},
     }
+
+
+def is_synchronous(layout: Layout) -> bool:
+    """Whether commits wait for a replica."""
+    return layout.site.option(PatroniOptions).durability != "none" and len(layout.with_role(Role.DB)) >= 2
 
 
 def is_strict(layout: Layout) -> bool:
@@ -140,13 +147,13 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "use_unix_socket_repl": True,
         "data_dir": DATA,
         "bin_dir": BIN,
-        "bin_name": {"pg_basebackup": COPY_PRIMARY},
+        "bin_name": {"pg_basebackup": COPY_PRIMARY, "pg_rewind": REWIND},
         "before_stop": BEFORE_STOP,
+        **({"pre_promote": BEFORE_PROMOTION} if is_synchronous(layout) else {}),
         "callbacks": {"on_role_change": ON_ROLE_CHANGE},
         # A former primary returns to where the new one began, and needs its WAL since the checkpoint before that. If it
-        # has less, it copies the new primary's data. Otherwise it would stay out until that is done by hand.
+        # has less, it copies the new primary's data. `rewind` first makes sure that the primary has no bad page.
         "remove_data_directory_on_rewind_failure": True,
-        "remove_data_directory_on_diverged_timelines": True,
         "pgpass": "/var/lib/postgresql/.pgpass_patroni",
         "authentication": {
             "superuser": {"username": "postgres"},

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
+from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
@@ -18,6 +18,7 @@ from colonnade.model.site import Role, Server, host_port
 FAILOVER = "/etc/colonnade/patroni/failover"
 CANARY = "/etc/colonnade/patroni/canary"
 HEAL = "/etc/colonnade/patroni/heal"
+COPY_ANEW = "/etc/colonnade/patroni/copy-anew"
 UNITS = "/etc/systemd/system"
 CANARY_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
@@ -47,6 +48,38 @@ def start_command(layout: Layout) -> str:
     return f"{guards}systemctl start --no-block patroni"
 
 
+def hooks(layout: Layout, server: Server) -> Iterable[Resource]:
+    """Return the checks before a promotion and before a copy. A single server has them too: it may get replicas."""
+    for path, source in ((BEFORE_PROMOTION, "before_promotion.py"), (COPY_ANEW, "copy_anew.py")):
+        yield File(f"{path}.json", cluster_settings(layout, server))
+        yield File(path, program("patroni", source), mode=0o755)
+
+
+def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
+    """Return the settings of a program that uses programs/cluster.py."""
+    client = layout.certificate("patroni", server)
+    # This server's own member first: the other one may be lost with the primary.
+    voters = sorted(layout.with_role(Role.ETCD), key=lambda voter: voter != server)
+    return json_settings(
+        server=server.name,
+        site=layout.site.name,
+        url=rest_url(server),
+        etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
+        paths={
+            "data": DATA,
+            "sockets": SOCKETS,
+            "psql": f"{BIN}/psql",
+            "config": CONFIG,
+            "dynamic": DYNAMIC,
+            "ca": layout.certificate("postgres", server).ca_path,
+            "etcd_ca": client.ca_path,
+            "certificate": client.certificate_path,
+            "key": client.key_path,
+        },
+        **more,
+    )
+
+
 def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
     settings = json_settings(
         server=server.name,
@@ -63,27 +96,14 @@ def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
 
 
 def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
-    client = layout.certificate("patroni", server)
     # Its own repository first.
     numbered = sorted(enumerate(repositories(layout.site, server), 1), key=lambda pair: pair[1] != server)
-    settings = json_settings(
-        server=server.name,
-        site=layout.site.name,
+    settings = cluster_settings(
+        layout,
+        server,
         members=[member.name for member in layout.with_role(Role.DB)],
-        url=rest_url(server),
-        etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in layout.with_role(Role.ETCD)],
+        copy_anew=COPY_ANEW,
         repositories=[[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
-        paths={
-            "data": DATA,
-            "sockets": SOCKETS,
-            "psql": f"{BIN}/psql",
-            "config": CONFIG,
-            "dynamic": DYNAMIC,
-            "ca": layout.certificate("postgres", server).ca_path,
-            "etcd_ca": client.ca_path,
-            "certificate": client.certificate_path,
-            "key": client.key_path,
-        },
     )
     yield File(f"{HEAL}.json", settings)
     yield File(HEAL, program("patroni", "heal.py"), mode=0o755)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from colonnade.components.patroni.programs import canary, failover, heal
+from colonnade.components.patroni.programs import before_promotion, canary, failover, heal
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
 
 PATRONI = (
     (r"promoted self to leader", "promoted itself"),
+    (pattern_of(before_promotion.REFUSED), r"is not promoted: \g<reason>"),
     (r"received promote request", "PostgreSQL promotes"),
     (r"selected new timeline ID: (\d+)", r"timeline \1"),
     (r"[Dd]emot(?:ing|ed) self", "demotes itself"),

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from colonnade.components.patroni import corruption
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG, rest_url
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
@@ -102,6 +103,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     ca, url = layout.certificate("postgres", server).ca_path, rest_url(server)
     member = shell_script("components/patroni", "ask-member", CA=ca, URL=f"{url}/patroni", PROGRESS=PROGRESS)
     yield Probe("patroni", UNIT, member, read_member)
+    yield corruption.PROBE
     has_replicas = len(layout.with_role(Role.DB)) > 1
     is_asynchronous = layout.site.option(PatroniOptions).durability == "none"
     yield Probe("patroni", "commits", TRY_COMMIT, partial(read_commit, has_replicas and not is_asynchronous))

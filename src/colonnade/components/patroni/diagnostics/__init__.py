@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
+from colonnade.components.patroni import corruption
 from colonnade.components.patroni.diagnostics import cluster, pooling, tables
 from colonnade.components.patroni.diagnostics.query import in_each_database, on_every_member, on_primary
 from colonnade.model.diagnostic import Diagnostic
@@ -27,6 +28,7 @@ def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
         ("bloat", tables.read_bloat, in_each_database(tables.BLOAT), ""),
     ):
         yield Diagnostic("patroni", name, read, command, promql)
+    yield corruption.DIAGNOSTIC
     if pooled := tuple(app.name for app in layout.site.apps if app.database.pool == "transaction"):
         session_state = on_every_member(sql_script("components/patroni", "session-state"))
         yield Diagnostic("patroni", "pooling", partial(pooling.read_session_state, pooled), session_state)

@@ -114,8 +114,13 @@ def has_successor(server: str, site: str) -> bool:
                 for key, value in zip(lines[::2], lines[1::2], strict=True)
                 if not key.endswith(f"/{server}")
             )
-            return any(other["state"] == "running" and not other.get("tags", {}).get("nofailover") for other in others)
+            return any(map(can_take_over, others))
     return False
+
+
+def can_take_over(member: dict) -> bool:
+    tags = member.get("tags", {})
+    return member["state"] == "running" and not tags.get("nofailover") and not tags.get("corrupt")
 
 
 def kill_primary(server: str, site: str) -> None:

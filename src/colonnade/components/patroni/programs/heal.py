@@ -2,7 +2,8 @@
 # managed by colonnade: change colonnade.toml and apply, not this file
 """Repairs replication where Patroni does not. Runs on each database server, and keeps nothing between two checks.
 
-- A replica asks for WAL that the primary has removed: fetch it from the archive, or else copy the database anew.
+- A replica asks for WAL that the primary has removed: fetch it from the archive, or else copy the database anew,
+  unless the primary has a bad page.
 - A replication slot was invalidated: drop it, because it protects nothing any more. Patroni creates it again.
 - The primary is lost while no replica is listed as synchronous: list them all, so that Patroni can elect.
 - `colonnade recover` has let commits go without a replica: end that when a replica streams again.
@@ -17,9 +18,10 @@ import os
 import re
 import subprocess
 import time
-from binascii import a2b_base64, b2a_base64
 from contextlib import suppress
 from pathlib import Path
+
+from colonnade.components.patroni.programs.cluster import ABSENT, FAILURES, Cluster, run, warn
 
 SETTINGS = f"{__file__}.json"
 # Seconds between two checks.
@@ -55,7 +57,7 @@ def main() -> None:
         for repair in (drop_lost_slots, *repairs):
             try:
                 repair(member)
-            except (subprocess.SubprocessError, OSError, ValueError) as error:
+            except FAILURES as error:
                 print(f"<5>{repair.__name__}: {error}", flush=True)
         time.sleep(INTERVAL)
 
@@ -92,10 +94,8 @@ def fetch_wal(member: Member, first: str) -> int:
 
 
 def copy_anew(member: Member, segment: str) -> None:
-    cluster = member.ask(f"{member.url}/cluster")
-    leader = next((other for other in cluster["members"] if other["role"] == "leader"), None)
-    primary = member.ask(leader["api_url"]) if leader else {}
-    if reason := reason_to_wait(member.server, cluster, primary):
+    # The primary reads the whole database for its check, and the cluster may change meanwhile.
+    if reason := member.reason_to_wait() or member.primary_problem() or member.reason_to_wait():
         warn(WAITS.format(reason=reason))
     else:
         warn(COPIES.format(segment=segment))
@@ -114,10 +114,10 @@ def allow_election(member: Member) -> None:
     ):
         return
     keys = member.patroni_keys()
-    sync, revision = keys.get("sync", ("{}", 0))
-    known = {*member.members, *json.loads(keys.get("failsafe", ("{}", 0))[0])}
-    complete = None if "leader" in keys else completed_sync(json.loads(sync), known)
-    if complete and member.replace_sync(json.dumps(complete), revision):
+    sync = keys.get("sync", ABSENT)
+    known = {*member.members, *keys.get("failsafe", ABSENT).record}
+    complete = None if "leader" in keys else completed_sync(sync.record, known)
+    if complete and member.replace_sync(json.dumps(complete), sync, leader=ABSENT):
         warn(LISTED.format(servers=complete["sync_standby"]))
 
 
@@ -186,18 +186,31 @@ def completed_sync(sync: dict, members: set[str]) -> dict | None:
 # This server
 
 
-class Member:
+class Member(Cluster):
     """PostgreSQL, Patroni and the archive, as this server reaches them."""
 
     def __init__(self, settings: dict) -> None:
-        self.server, self.site, self.members = settings["server"], settings["site"], settings["members"]
-        self.url, self.etcd_urls, self.paths = settings["url"], settings["etcd"], settings["paths"]
+        super().__init__(settings)
+        self.members, self.copy_anew = settings["members"], settings["copy_anew"]
         self.data, self.dynamic_file = self.paths["data"], self.paths["dynamic"]
         # pgBackRest's options for each.
         self.repositories = settings["repositories"]
 
     def is_replica(self) -> bool:
         return os.path.exists(f"{self.data}/standby.signal")
+
+    def reason_to_wait(self) -> str:
+        cluster = self.ask(f"{self.url}/cluster")
+        leader = next((other for other in cluster.get("members", ()) if other["role"] == "leader"), None)
+        return reason_to_wait(self.server, cluster, self.ask(leader["api_url"]) if leader else {})
+
+    def primary_problem(self) -> str:
+        """Return nothing if the primary has just found all its pages right."""
+        try:
+            run(self.copy_anew, "--check-primary", timeout=None)
+        except subprocess.SubprocessError as error:
+            return str(error)
+        return ""
 
     def accepts_connections(self) -> bool:
         with suppress(FileNotFoundError), open(f"{self.data}/postmaster.pid") as file:
@@ -241,54 +254,6 @@ class Member:
 
     def patronictl(self, *words: str) -> None:
         run("patronictl", "-c", self.paths["config"], *words)
-
-    def ask(self, url: str) -> dict:
-        return dict(json.loads(run("curl", "-sSf", "-m", "5", "--cacert", self.paths["ca"], url)))
-
-    def patroni_keys(self) -> dict[str, tuple[str, int]]:
-        """Value and revision of each."""
-        prefix = f"/service/{self.site}/"
-        entries = self._etcd("range", {"key": encode(prefix), "range_end": encode(f"{prefix}~")}).get("kvs", [])
-        return {
-            decode(entry["key"]).removeprefix(prefix): (decode(entry.get("value", "")), int(entry["mod_revision"]))
-            for entry in entries
-        }
-
-    def replace_sync(self, value: str, revision: int) -> bool:
-        """Unless it has changed, or there is a leader again."""
-        sync, leader = (encode(f"/service/{self.site}/{name}") for name in ("sync", "leader"))
-        compare = [{"key": key, "target": "MOD", "mod_revision": at} for key, at in ((sync, revision), (leader, 0))]
-        put = {"request_put": {"key": sync, "value": encode(value)}}
-        return bool(self._etcd("txn", {"compare": compare, "success": [put]}).get("succeeded"))
-
-    def _etcd(self, call: str, request: dict) -> dict:
-        """Through its JSON gateway, on the first member that answers."""
-        tls = ("--cacert", self.paths["etcd_ca"], "--cert", self.paths["certificate"], "--key", self.paths["key"])
-        for url in self.etcd_urls:
-            with suppress(subprocess.SubprocessError):
-                return dict(
-                    json.loads(run("curl", "-sf", "-m", "3", *tls, "-d", json.dumps(request), f"{url}/v3/kv/{call}"))
-                )
-        raise OSError("no majority of etcd answers")
-
-
-def run(*command: str) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, errors="replace", timeout=120)
-    if done.returncode:
-        raise subprocess.SubprocessError(" ".join((done.stderr or done.stdout or f"{command[0]} failed").split()))
-    return done.stdout
-
-
-def encode(text: str) -> str:
-    return b2a_base64(text.encode(), newline=False).decode()
-
-
-def decode(value: str) -> str:
-    return a2b_base64(value).decode()
-
-
-def warn(message: str) -> None:
-    print(f"<4>{message}", flush=True)
 
 
 if __name__ == "__main__":

@@ -21,6 +21,10 @@ if [ -n "$pid" ]; then
             }'
     exit 0
 fi
+if grep -qas 'application_name=colonnade-[v]erify' /proc/[0-9]*/cmdline; then
+    echo "waits until the primary has verified its pages, at $(date +%T)"
+    exit 0
+fi
 pid=$(process_of pg_rewind)
 [ -z "$pid" ] || exec awk '$1 == "rchar:" { printf "rewinds: %d MB read\n", $2 / 1e6 }' "/proc/$pid/io"
 grep -qs '^starting' "$DATA/postmaster.pid" || exit 0

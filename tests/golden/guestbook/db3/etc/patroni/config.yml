@@ -62,11 +62,12 @@ postgresql:
   bin_dir: /usr/lib/postgresql/17/bin
   bin_name:
     pg_basebackup: /etc/colonnade/patroni/copy-primary
+    pg_rewind: /etc/colonnade/patroni/rewind
   before_stop: /etc/colonnade/patroni/before-stop
+  pre_promote: /etc/colonnade/patroni/before-promotion
   callbacks:
     on_role_change: /etc/colonnade/patroni/on-role-change
   remove_data_directory_on_rewind_failure: true
-  remove_data_directory_on_diverged_timelines: true
   pgpass: /var/lib/postgresql/.pgpass_patroni
   authentication:
     superuser:

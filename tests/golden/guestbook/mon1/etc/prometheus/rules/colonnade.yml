@@ -434,8 +434,10 @@ groups:
 
         - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
 
-        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `patronictl -c /etc/patroni/config.yml
-        reinit SITE SERVER`.'
+        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `/etc/colonnade/patroni/copy-anew`
+        on the replica.
+
+        - If it keeps its data because the primary is corrupt, follow DatabaseCorrupt first.'
   - alert: ReplicationLag
     expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
       unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -459,6 +461,34 @@ groups:
         - End that query, or wait for it.
 
         - If a bulk load causes the lag, slow it down or let it finish.'
+  - alert: DatabaseCorrupt
+    expr: colonnade_postgres_corrupt == 1
+    for: 0s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database on {{ $labels.server }} is corrupt
+      description: The file {{ $labels.file }} has a page with a wrong checksum. Queries and backups that read it fail.
+      runbook_url: docs/runbooks/DatabaseCorrupt.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which servers are corrupt, in which files, and which server is the primary.
+
+        - Run `/etc/colonnade/patroni/corruption check` on each other database server. It reads the whole database.
+
+        - Run `journalctl -k -p warning` on the server. If its disk fails, replace the server instead of repairing it.
+
+        Do:
+
+        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. It verifies the primary, asks, and copies
+        it.
+
+        - The primary is corrupt: run `colonnade drain SERVER`, which makes a healthy replica the primary. Then run `/etc/colonnade/patroni/copy-anew`
+        on the server, and `colonnade undrain SERVER`.
+
+        - No server is healthy, or the site has only one: run `colonnade restore --to TIME` with the present time. It rebuilds
+        the page from a good backup and the archive. Commits after that time are lost, so stop writes first.'
   - alert: AppConnectionsFull
     expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m

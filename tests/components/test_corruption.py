@@ -1,0 +1,96 @@
+"""What makes a member corrupt, and what follows from the mark. tests/daemons has the pages of a real PostgreSQL."""
+
+from __future__ import annotations
+
+import json
+import random
+import struct
+from dataclasses import replace
+
+import pytest
+
+from colonnade.components.patroni import stop_objection
+from colonnade.components.patroni.corruption import NO_MARK, PROBE, find_problems, read_mark
+from colonnade.components.patroni.programs import pages
+from colonnade.components.patroni.programs.corruption import files_in_log, tags
+from colonnade.model.diagnostic import Answer
+from colonnade.model.probe import Output, Status
+from tests.readings import all_well
+from tests.sites import example
+
+MARK = json.dumps({"tags": tags({"base/5/16384": 3}, is_follower=True, checks_without_leader=0)})
+
+
+def plain_checksum(page: bytes, block: int) -> int:
+    """Word by word, as PostgreSQL describes it."""
+    sums = list(struct.unpack(">32I", pages.SEEDS))
+    for index, word in enumerate(struct.unpack("<2112I", page[:8] + bytes(2) + page[10:] + bytes(256))):
+        mixed = sums[index % 32] ^ word
+        sums[index % 32] = (mixed * pages.FNV_PRIME ^ mixed >> 17) & 0xFFFFFFFF
+    for value in sums:
+        block ^= value
+    return block % 65535 + 1
+
+
+def good_page(block: int) -> bytes:
+    page = random.Random(block).randbytes(pages.PAGE)
+    return page[:8] + plain_checksum(page, block).to_bytes(2, "little") + page[10:]
+
+
+@pytest.mark.parametrize(("name", "first"), [("base/5/16384", 0), ("base/5/16384.2", 2 * pages.PAGES_PER_FILE)])
+def test_a_page_is_bad_if_a_bit_differs_or_it_is_in_another_place(tmp_path, name, first):
+    path = tmp_path / name
+    path.parent.mkdir(parents=True)
+    assert pages.first_bad_page(str(tmp_path), name) is None
+    start = good_page(first) + bytes(pages.PAGE)
+    third = good_page(first + 2)
+    for rest, bad in ((third + b"half a page", None), (third[:-1] + bytes([third[-1] ^ 1]), 2), (good_page(first), 2)):
+        path.write_bytes(start + rest)
+        assert pages.first_bad_page(str(tmp_path), name) == pages.first_bad_page(str(tmp_path), name, known=7) == bad
+    (tmp_path / "base/5/pg_filenode.map").touch()
+    assert list(pages.relation_files(str(tmp_path))) == [name]
+
+
+def test_the_log_names_the_file_of_the_segment():
+    log = """[7] web@web ERROR:  invalid page in block 262145 of relation base/16384/16390
+    [7] ERROR:  invalid page in block 0 of relation global/1262_vm
+    [9] WARNING:  checksum verification failed in file "./base/5/2619.1", block 1: calculated 1 but expected 2
+    [8] web@web ERROR:  invalid page in block 0 of relation ../../etc/shadow"""
+    assert files_in_log(log) == ["base/16384/16390.2", "base/5/2619.1", "global/1262_vm"]
+
+
+@pytest.mark.parametrize(
+    ("is_follower", "checks", "priority"), [(True, 0, 0), (True, 1, 0), (True, 2, None), (False, 0, None)]
+)
+def test_a_corrupt_replica_is_the_last_resort(is_follower, checks, priority):
+    assert (
+        tags({"global/1262": 0}, is_follower=is_follower, checks_without_leader=checks).get("failover_priority")
+        == priority
+    )
+
+
+def test_status_and_doctor_name_the_file():
+    status, text, _ = read_mark(Output(0, MARK))
+    (problem,) = find_problems(Answer(0, MARK))
+    assert status is Status.DEGRADED and "base/5/16384" in text and "base/5/16384" in problem.text
+    assert read_mark(Output(0, NO_MARK))[0] is Status.OK and not list(find_problems(Answer(0, NO_MARK)))
+
+
+def objection_with_corrupt(*servers):
+    site = example("trio")
+    readings = all_well(site)
+    for server in servers:
+        readings[server] = tuple(
+            replace(r, status=Status.DEGRADED) if r.name == PROBE.name else r for r in readings[server]
+        )
+    return stop_objection(site, readings, site.by_name["a"])
+
+
+def test_no_switchover_chooses_a_corrupt_replica():
+    assert objection_with_corrupt("a").remedy.endswith("--leader a")
+    assert objection_with_corrupt("b").remedy.endswith("--leader a --candidate c")
+    objection = objection_with_corrupt("b", "c")
+    assert (objection.reason, bool(objection.remedy)) == (
+        "a is the primary, and b and c may not become it: corrupt",
+        False,
+    )

@@ -1,0 +1,1 @@
+"""Real daemons with the files of a site, in containers that share one loopback interface."""

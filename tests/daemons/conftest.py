@@ -1,0 +1,3 @@
+from tests.golden.test_accepted import root
+
+__all__ = ["root"]

@@ -1,0 +1,95 @@
+"""A replica is compared with the others again before its promotion, and each promotion that loses nothing goes on."""
+
+from __future__ import annotations
+
+import pytest
+
+from colonnade.components.patroni.api import RESET
+from colonnade.components.shared.postgres.paths import DATA
+from tests.daemons.database import database
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+HELD = "held before the leader key"
+REFUSED = "is not promoted"
+RECOVERY = f"$(pgrep -P $(head -n 1 {DATA}/postmaster.pid) -f 'startup')"
+
+
+@pytest.mark.parametrize(("durability", "synchronous"), [("quorum", 2), ("sync", 1)])
+def test_a_candidate_that_stood_still_for_a_whole_term_is_not_promoted(root, tmp_path, durability, synchronous):
+    with database(root, tmp_path, spec=f'postgres.durability = "{durability}"') as running:
+        primary, stalled, other = running.await_whole(synchronous)
+        primary.sql("CREATE TABLE commits (name text)")
+        end = primary.sql("SELECT pg_current_wal_flush_lsn()")
+        until(lambda: stalled.sql(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", "the table does not arrive")
+        for replica in (stalled, other):
+            replica.run("touch /run/hold")
+        running.crash(primary)
+        until(lambda: HELD in stalled.log("patroni"), "it is no candidate", 60)
+        # Without its startup process a replica does not connect again.
+        stalled.run(f"kill -STOP {RECOVERY}")
+
+        running.start(primary)
+        running.await_primary(primary)
+        other.run("rm /run/hold")
+        primary.sql("INSERT INTO commits VALUES ('acknowledged')")
+        until(lambda: running.sync() == (primary.name, {other.name}), "the other replica is not listed", 60)
+        other.run("touch /run/hold")
+        running.crash(primary)
+        stalled.run(f"kill -CONT {RECOVERY}; rm /run/hold")
+        until(lambda: running.is_primary(stalled) or REFUSED in stalled.log("patroni"), "it does not go on", 60)
+        other.run("rm /run/hold")
+
+        assert running.await_primary(stalled, other).sql("TABLE commits") == "acknowledged"
+        assert f"{other.name} may have commits that it lacks" in stalled.log("patroni")
+
+
+def test_promotions_that_lose_nothing_or_that_an_operator_forces_go_on(root, tmp_path):
+    with database(root, tmp_path) as running:
+        everyone = tuple(running.members.values())
+        primary, *replicas = running.await_whole()
+        running.patronictl(primary, f"switchover --force --leader {primary.name}")
+        running.await_primary(*replicas)
+
+        primary, *replicas = running.await_whole()
+        running.crash(primary)
+        running.await_primary(*replicas)
+        running.start(primary)
+
+        # After a power cut only the last primary returns.
+        primary, *replicas = running.await_whole()
+        for member in (*replicas, primary):
+            member.run("kill -STOP $(cat /run/patroni.pid)")
+        for member in (*replicas, primary):
+            running.crash(member)
+        running.start(primary)
+        running.await_primary(primary)
+        for replica in replicas:
+            running.start(replica)
+
+        # One replica is left, and Patroni does not elect it.
+        primary, survivor, lost = running.await_whole()
+        primary.run("kill -STOP $(cat /run/patroni.pid)")
+        running.crash(lost)
+        running.crash(primary)
+        running.patronictl(survivor, f"failover --force --candidate {survivor.name}")
+        running.await_primary(survivor)
+
+        # As after a restore.
+        running.crash(survivor)
+        survivor.run(RESET)
+        running.start(survivor)
+        running.await_primary(survivor)
+        assert not [member.name for member in everyone if REFUSED in member.log("patroni")]
+        assert survivor.log("patroni").count("before-promotion` exited with 0") >= 2
+
+
+def test_each_of_two_servers_takes_over_from_the_other(root, tmp_path):
+    with database(root, tmp_path, "ab") as running:
+        for _ in range(2):
+            primary, replica = running.await_whole()
+            running.crash(primary)
+            running.await_primary(replica)
+            replica.sql("SELECT pg_logical_emit_message(true, 'test', 'it commits alone')")
+            running.start(primary)
+        assert not [name for name, member in running.members.items() if REFUSED in member.log("patroni")]

@@ -1,0 +1,17 @@
+"""A table whose page is spoiled on the disk of one member."""
+
+from __future__ import annotations
+
+from colonnade.components.shared.postgres.paths import DATA
+
+# Frozen, so that nothing writes its pages again.
+FROZEN_TABLE = (
+    "CREATE TABLE spoiled AS SELECT md5(i::text) FROM generate_series(1, 1000) AS i",
+    "VACUUM (FREEZE, ANALYZE) spoiled",
+    "CHECKPOINT",
+)
+
+
+def spoil(name: str) -> str:
+    """Return a command that overwrites 64 bytes of the second page of that file."""
+    return f"dd if=/dev/urandom of={DATA}/{name} bs=64 count=1 seek=200 conv=notrunc,fsync status=none"
