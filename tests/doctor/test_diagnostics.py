@@ -70,6 +70,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     PUBLIC: [certificate(end=NOW + 31 * DAY, renewal=NOW + DAY), certificate(end=NOW + 29 * DAY, renewal=NOW - DAY)],
     "destinations of alerts": [""],
     "disks": [""],
+    "ballast": [""],
     "last patch": [f"{METRIC} {NOW - 20 * DAY:.0f}\n"],
     "tests of backups": [""],
     "capacity": [""],
@@ -319,3 +320,8 @@ def test_a_peak_near_the_measured_capacity_is_a_warning(
     assert [(f.severity, f.problem) for f in findings] == (
         [("warning", f"the week's peak of {expected}")] if expected else []
     )
+
+
+def test_a_ballast_file_that_has_not_returned_is_a_problem() -> None:
+    (problem,) = problems("ballast", "/var/lib/postgresql/ballast-1\n")
+    assert "1 of 2 ballast files are missing" in problem

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
+from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Task, Unit
 from colonnade.model.site import Role, Server
@@ -33,4 +34,17 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Task("ballast files", "systemctl start colonnade-ballast.service || true", on=(PROGRAM,))
 
 
-COMPONENT = Component(name="ballast", roles=frozenset({Role.DB}), after=("patroni",), resources=resources)
+def read_ballast(answer: Answer) -> Iterable[Problem]:
+    if missing := len(answer.text.split()):
+        text = f"{missing} of {len(FILES)} ballast files are missing: `db make-room` needs them when the disk is full"
+        yield Problem(text, "free space: they return within five minutes if a tenth of the disk stays free")
+
+
+def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    missing = "; ".join(f"[ -e {file} ] || echo {file}" for file in FILES)
+    yield Diagnostic("ballast", "ballast", read_ballast, missing)
+
+
+COMPONENT = Component(
+    name="ballast", roles=frozenset({Role.DB}), after=("patroni",), resources=resources, diagnostics=diagnostics
+)
