@@ -151,6 +151,10 @@ AREAS = {
         "release/build recognition",
     ),
     "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "release/build/static_files onhost/collect"),
+    "recovery": Area(
+        _in("recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
+        "recover/promot recover/survey recover/wal recover/scripts components/etcd/hashes components/etcd/scripts",
+    ),
     "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
     "restores": Area(
         _in("restore", "programs"),

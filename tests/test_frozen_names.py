@@ -108,6 +108,11 @@ STATE = (
     (recovery.HAS_DATABASE, "/etc/colonnade/has-database", "Blank servers start an empty database."),
     (recovery.LOST, "/etc/colonnade/lost-servers", "A recovered site stops serving."),
     (recovery.UNFINISHED_RESTORE, "/etc/colonnade/unfinished-restore", "An apply starts a partly restored database."),
+    (
+        recovery.UNFINISHED_RECOVERY,
+        "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf",
+        "Patroni never starts again after an interrupted recovery.",
+    ),
     (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
     (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
     (textfile.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),

@@ -16,6 +16,7 @@ from colonnade.spec.secrets.store import change
 
 MARKS = {
     "etc/colonnade/unfinished-restore": "colonnade restore --undo",
+    "etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf": "",
     "var/lib/colonnade-patch": "",
     "srv/colonnade/web/deploy.json": "{}",
     "srv/colonnade/removed/deploy.json": "{}",
@@ -50,6 +51,7 @@ def test_each_is_named_with_its_command(steps, warnings, tmp_path):
     change(session.loaded, lambda old: begin(old, Rotation(secret=Secret.CA, began=now), session.site, now))
     assert warnings("drain") == [
         "warning: a restore is unfinished: colonnade restore --undo",
+        "warning: a recovery is unfinished: colonnade recover",
         "warning: the patch of b is unfinished: colonnade patch",
         "warning: a deploy of web is unfinished: colonnade deploy --app web",
         "warning: the rotation of the site's CA is unfinished: colonnade secrets rotate ca",
