@@ -155,6 +155,7 @@ AREAS = {
         _in("recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
         "recover/promot recover/survey recover/wal recover/scripts components/etcd/hashes components/etcd/scripts",
     ),
+    "renaming": Area("lab/renaming", "apply/stored_data */delete_data doctor/unused_data spec/checks/app_names"),
     "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
     "restores": Area(
         _in("restore", "programs"),
