@@ -183,7 +183,8 @@ def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server
 def test_a_copy_reaches_no_other_database(server):
     """The running database stands for any other."""
     server.start("listen_addresses = '*'", *TLS)
-    server.ask("""CREATE EXTENSION postgres_fdw; CREATE EXTENSION dblink; CREATE PUBLICATION everything FOR TABLE rows;
+    server.back_up()
+    server.ask("""CREATE EXTENSION postgres_fdw; CREATE EXTENSION dblink; CREATE PUBLICATION everything;
         CREATE SERVER outside FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '5432');
         CREATE USER MAPPING FOR postgres SERVER outside;
         CREATE FOREIGN TABLE outside (n int) SERVER outside OPTIONS (table_name 'rows')""")
