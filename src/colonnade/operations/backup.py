@@ -12,6 +12,7 @@ from colonnade.model.site import Role, Server, Site
 from colonnade.operations.database_servers import find_replica
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
+from colonnade.restore.server_programs import run_with_progress
 
 
 async def list_backups(session: Session) -> tuple[tuple[Backup, ...], datetime | None]:
@@ -33,8 +34,8 @@ async def verify_backup(session: Session) -> str:
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         replica = await find_replica(session, fleet)
         session.log(f"on {replica.server.name}")
-        output = await replica.require(f"{ROOT}/verify now", "the newest backup cannot be restored", hint="")
-    return output.decode().strip().splitlines()[-1]
+        problem = "the newest backup cannot be restored"
+        return await run_with_progress(replica, f"{ROOT}/verify now", session.log, problem)
 
 
 def _keepers(site: Site) -> tuple[Server, ...]:
