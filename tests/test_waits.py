@@ -52,6 +52,7 @@ WITHOUT_DEADLINE = {
     ),
     "pgbackrest/sandbox.sh": "each round raises a limit, and waits with await_replay",
     "release/watch-locks.sql": "ends with the migration, or with the copy",
+    "restore/refresh-views.sql": "each round refreshes a view, or fails",
     "valkey/guard-password.sh": DAEMON,
 }
 

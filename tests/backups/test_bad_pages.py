@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.backups.listing import parse
-from colonnade.components.pgbackrest.api import INFO, ROOT
-from colonnade.components.shared.postgres.paths import CORRUPTION, DATA
+from colonnade.components.pgbackrest.api import INFO, ROOT, STANZA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, CORRUPTION, DATA
 from tests.backups.members import PG_CTL, Member, little_room, members
 from tests.golden.test_accepted import root as root  # the image
 from tests.lab.waiting import until
@@ -132,3 +132,11 @@ def days_kept(member: Member, days: int) -> Iterator[None]:
         yield
     finally:
         member.require(f"echo '{before}' >{ROOT}/watch.json")
+
+
+def test_every_member_finds_the_backups_of_both_keepers(trio: list[Member]) -> None:
+    trio[1].require(f"{BACKUP} full")
+    for member in trio:
+        choice, *warnings = member.require(f"{AS_POSTGRES} {ROOT}/choose-backup {STANZA}").splitlines()
+        assert choice.split()[:2] == ["2", trio[1].info()[-1]["label"]]
+        assert not [warning for warning in warnings if "cannot be read" in warning]

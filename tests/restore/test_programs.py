@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import time
 from datetime import datetime
@@ -14,6 +15,7 @@ from colonnade.restore.recovery_target import Goal
 from colonnade.restore.replace_database import recover_commands, restore_commands
 from tests.golden.test_accepted import root
 from tests.restore.server import ADDRESS, ARCHIVE, PGBACKREST, Server, booted
+from tests.sites import ROOT as PROJECT
 
 __all__ = ["root"]
 
@@ -254,6 +256,25 @@ def test_a_server_that_returns_after_a_total_loss_is_shut_out(server):
     assert server.rows() == [1] and server.ask(identifier) not in former
     server.back_up()
     server.run(VERIFY)
+
+
+def test_a_site_that_was_shut_out_by_mistake_gets_its_repository_back(server):
+    server.archive()
+    server.stop()
+    server.run(f"cp -a {DATA} {OLD}")
+    restore(server, None)
+    server.start()
+    server.back_up()
+    server.stop()
+    server.run(f"rm -r {DATA}; mv {OLD} {DATA}")
+    server.start(*TLS)
+    (command,) = re.findall(r"(?m)^runuser .* stanza-upgrade$", (PROJECT / "docs/backups.md").read_text())
+    server.run(command)
+    server.back_up()
+    server.write(1)
+    server.archive()
+    rehearse(server)
+    assert server.rows(*REHEARSAL) == [1]
 
 
 def test_a_repository_that_takes_no_writes_stops_no_recovery(server):
