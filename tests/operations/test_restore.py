@@ -43,6 +43,7 @@ def in_place(steps):
     steps.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), TARGET, None, []))
     steps.note(restore, "unfinished_restore")
     steps.note(restore, "find_target")
+    steps.note(restore, "forget_migrations")
     steps.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: f"maintenance {state}")
     steps.note(restore, "record_restore", label=lambda _, past: "finished" if past.is_finished else "begun")
     steps.note(DatabaseReplacement, "archive", Archived(1, "0/1"))
@@ -54,8 +55,8 @@ def test_the_page_is_up_while_the_database_is_replaced(in_place):
     assert " is back at " in in_place.run(*TO, "--yes")
     assert in_place.events == [
         *PREPARATION,
-        *("find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
-        "maintenance off",
+        *("find_target", "find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
+        *("forget_migrations", "maintenance off"),
         *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
         *END,
     ]
@@ -82,6 +83,20 @@ def test_the_site_serves_again_if_the_last_commits_cannot_be_archived(in_place):
     assert in_place.events == [*PREPARATION, "unmarked", "start", "maintenance off", "end unmounted_uploads", *END]
 
 
+def test_a_restore_that_could_not_be_undone_needs_without_undo(in_place):
+    in_place.note(restore, "find_target", gap_before_the_last_commit)
+    with pytest.raises(UserError, match="could not be undone"):
+        in_place.run(*TO, "--yes")
+    assert "replace, b leads" not in in_place.events and "maintenance off" in in_place.events
+    in_place.run(*TO, "--yes", "--without-undo")
+    assert "replace, b leads" in in_place.events and "begun" not in in_place.events
+
+
+def gap_before_the_last_commit(remote, goal):
+    if goal.position:
+        raise UserError("b", "WAL is missing")
+
+
 def test_without_undo_it_goes_on_without_them(in_place):
     in_place.note(DatabaseReplacement, "archive", UserError("b", "no archive"))
     in_place.run(*TO, "--yes", "--without-undo")
@@ -93,7 +108,7 @@ def test_a_partly_restored_database_keeps_its_mark_and_the_page(in_place):
     in_place.note(DatabaseReplacement, "run", UserError("b", "the restore failed"))
     with pytest.raises(UserError, match="the restore failed"):
         in_place.run(*TO, "--yes")
-    assert in_place.events == [*PREPARATION, "find_target", "begun", "run", "end unmounted_uploads", *END]
+    assert in_place.events == [*PREPARATION, *["find_target"] * 2, "begun", "run", "end unmounted_uploads", *END]
 
 
 @pytest.fixture
@@ -105,7 +120,7 @@ def from_nothing(steps):
     replace_steps(steps, restore_from_bucket)
     steps.connect(restore_from_bucket)
     steps.note(restore_from_bucket, "apply", Applied(example("trio"), Plan((), ()), 0, 3))
-    steps.note(restore_from_bucket, "read_backups", ["one"])
+    steps.note(restore_from_bucket, "read_all_backups", ["one"])
     steps.note(restore_from_bucket.ReleaseStore, "load")
     steps.note(restore_from_bucket, "deploy")
     steps.note(restore_from_bucket, "find_target", TARGET)
@@ -122,7 +137,7 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
     assert steps.events == [
         "site_lock",
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
-        *("end site_lock", "apply", "site_lock", "recorded_run", "read_backups", "primary_by_files"),
+        *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
         *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
         "b: systemctl start --no-block colonnade-backup",
         *("find_unused_data", "end recorded_run", "end site_lock", "load", "deploy", "back_up"),
@@ -142,7 +157,7 @@ def test_a_warning_about_the_bucket_needs_a_second_confirmation(from_nothing, ta
 @pytest.fixture
 def beside(steps):
     steps.connect(restore_beside)
-    for name in ("read_backups", "require_within"):
+    for name in ("read_all_backups", "require_within"):
         steps.note(restore_beside, name)
     steps.note(restore_beside, "read_past_restores", ())
     steps.note(restore_beside, "find_target", TARGET)

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from time import perf_counter
 
 from colonnade.apply.unfinished_restore import mark_restore, unfinished_restore
-from colonnade.backups.listing import read_backups
+from colonnade.backups.listing import read_all_backups
 from colonnade.errors import UserError
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.maintenance import switch_maintenance
@@ -15,12 +15,13 @@ from colonnade.operations.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.restore.moments import describe_length, describe_moment, require_within
 from colonnade.restore.past_restores import read_past_restores, record_restore
 from colonnade.restore.recovery_target import Goal, PastRestore, RecoveryTarget, goal_at, goal_before, restore_to_undo
 from colonnade.restore.replace_database import UNPROTECTED, DatabaseReplacement, restore_commands
-from colonnade.restore.restore_releases import AppRelease, Choice, changed_since, match_release
+from colonnade.restore.restore_releases import AppRelease, Choice, changed_since, forget_migrations, match_release
 from colonnade.restore.server_programs import find_target
 from colonnade.uploads.mounts import unmounted_uploads
 
@@ -106,6 +107,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         if begun and not begun.is_undo:
             # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.
             await record_restore(databases, replace(begun, is_finished=True))
+        await forget_migrations(_app_servers(session, fleet))
         for releases, change in plan.changes:
             await match_release(releases, change, request.release)
         await switch_maintenance(site, fleet, "off", apps)
@@ -117,17 +119,21 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
 
 
 async def _plan(session: Session, fleet: Fleet, databases: Fleet, request: RestoreRequest) -> RestorePlan:
-    backups, past = await read_backups(session.site, databases), await read_past_restores(databases)
+    backups, past = await read_all_backups(session.site, databases), await read_past_restores(databases)
     if request.moment:
         require_within(request.moment, backups, datetime.now(UTC))
         goal = goal_at(past, request.moment)
     else:
         goal = goal_before(restore_to_undo(session.site, past))
     target = await find_target(next(iter(databases.remotes.values())), goal)
-    servers = (AppServers(session.layout(), fleet, app) for app in session.site.apps)
-    all_releases = [Releases(steps, session.visitor_cas, session.log) for steps in servers if steps.apps]
+    all_releases = [Releases(steps, session.visitor_cas, session.log) for steps in _app_servers(session, fleet)]
     unfinished = past[-1] if past and not past[-1].is_finished else None
     return RestorePlan(goal, target, unfinished, await changed_since(all_releases, goal.moment))
+
+
+def _app_servers(session: Session, fleet: Fleet) -> list[AppServers]:
+    all_servers = (AppServers(session.layout(), fleet, app) for app in session.site.apps)
+    return [servers for servers in all_servers if servers.apps]
 
 
 def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
@@ -146,18 +152,29 @@ async def _record_last_commit(
     replacement: DatabaseReplacement, plan: RestorePlan, request: RestoreRequest
 ) -> PastRestore | None:
     """So that `--undo` can return to the last commit. Raises UserError while nothing has changed yet."""
-    end = None
+    primary, restore = replacement.fleet.remotes[replacement.primary], None
     try:
         end = await replacement.archive()
+        is_undo = request.moment is None
+        last = PastRestore(datetime.now(UTC), plan.moment, end.timeline, end.position, is_undo, is_finished=False)
+        # After a failed attempt, `--undo` returns to the state before that attempt.
+        if not plan.unfinished:
+            await _require_undoable(primary, last)
+        restore = last
     except UserError as error:
         if not request.without_undo:
             raise
         replacement.log(f"warning: {error.where}: {error.problem}")
     # What the storage did not take may have been dropped meanwhile.
-    await find_target(replacement.fleet.remotes[replacement.primary], plan.goal)
-    if not end:
-        return None
-    is_undo = request.moment is None
-    restore = PastRestore(datetime.now(UTC), plan.moment, end.timeline, end.position, is_undo, is_finished=False)
-    await record_restore(replacement.fleet, restore)
+    await find_target(primary, plan.goal)
+    if restore:
+        await record_restore(replacement.fleet, restore)
     return restore
+
+
+async def _require_undoable(primary: Remote, restore: PastRestore) -> None:
+    try:
+        await find_target(primary, goal_before(restore))
+    except UserError as error:
+        hint = "colonnade backup now, and run the command again; --without-undo gives the present state up"
+        raise UserError(error.where, "this restore could not be undone", hint, detail=error.problem) from error

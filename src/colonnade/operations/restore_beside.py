@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from datetime import UTC, datetime
 
-from colonnade.backups.listing import read_backups
+from colonnade.backups.listing import read_all_backups
 from colonnade.components.pgbackrest.api import ROOT
 from colonnade.errors import UserError
 from colonnade.model.site import Role
@@ -24,7 +24,7 @@ HAS_STOPPED = f"test -x {ROOT}/fetch-wal || journalctl -I -u colonnade-beside -q
 async def restore_beside(session: Session, moment: datetime) -> str:
     """When the copy's last commit was made, as PostgreSQL writes it."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        backups, past = await read_backups(session.site, fleet), await read_past_restores(fleet)
+        backups, past = await read_all_backups(session.site, fleet), await read_past_restores(fleet)
         require_within(moment, backups, datetime.now(UTC))
         await archive_wal(session, fleet)
         replica = await find_replica(session, fleet)

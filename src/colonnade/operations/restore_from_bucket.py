@@ -9,7 +9,7 @@ from pathlib import Path
 
 from colonnade.apply.unfinished_restore import mark_restore
 from colonnade.backups.kept_release import ReleaseStore
-from colonnade.backups.listing import read_backups
+from colonnade.backups.listing import read_all_backups
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.doctor.unused_data import find_unused_data
 from colonnade.errors import UserError
@@ -58,7 +58,7 @@ async def restore_from_bucket(
     on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
     async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
         databases = database_fleet(session.site, fleet)
-        if not await read_backups(session.site, databases):
+        if not await read_all_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
         primary = await primary_by_files(databases) or next(iter(databases.remotes))
         target = await find_target(databases.remotes[primary], None)

@@ -10,6 +10,7 @@ from enum import StrEnum
 from colonnade.model.app import App
 from colonnade.release.deploy import Releases
 from colonnade.release.fleet_state import live_at
+from colonnade.release.server_steps import AppServers
 
 
 class Choice(StrEnum):
@@ -51,9 +52,14 @@ async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> l
     return changed
 
 
+async def forget_migrations(all_servers: Iterable[AppServers]) -> None:
+    """Removes the marks of migrations that have run. The rest of an interrupted deploy would skip its migration."""
+    for servers in all_servers:
+        await servers.run_on(servers.all, "unmigrated")
+
+
 async def match_release(releases: Releases, change: AppRelease, choice: Choice) -> None:
     if change.fitting(choice) is Choice.NOW:
         await releases.migrate()
         return
-    await releases.servers.run_on(releases.servers.all, "unmigrated")
     await releases.rollback(change.then, across=True)
