@@ -66,6 +66,12 @@ def test_what_a_restore_has_left_behind_can_still_be_reached():
     assert before(11, RESTORED, ended=1) == ("at-9", "current")
 
 
+def test_a_restore_that_no_server_remembers_is_read_from_the_archive():
+    assert before(11, RESTORED) == ("at-9", "current")
+    # Its history file came late. Meanwhile the site was on the new timeline.
+    assert before(13, RESTORED._replace(histories={2: 14 * HOUR})) == ("at-2", "latest")
+
+
 def test_a_backup_that_a_restore_has_left_behind_leads_nowhere_later():
     assert before(13, RESTORED) == ("at-2", "latest")
     assert before(15, RESTORED) == ("at-14", "latest")

@@ -154,8 +154,8 @@ def choose_before(
     if database is None or not earlier:
         raise nothing
     is_given_up = database is not databases[-1] and not is_undo
-    if is_given_up:
-        # The servers that knew of its restores are lost.
+    if is_given_up or not ended:
+        # The servers know nothing of restores before a total loss, nor of those that could not be undone.
         ended = _ended_after(database, moment)
     timeline = Timeline(database, ended or latest_timeline(database, earlier))
     fitting = [backup for backup in database.backups if timeline.descends_from(backup)]
@@ -179,7 +179,9 @@ def _ended_after(database: Database, moment: float) -> int | None:
     """Returns the timeline that the first restore after the moment has ended, if there was such a restore."""
     for number, archived in sorted(database.histories.items()):
         if archived > moment and not database.read_history(number).rstrip().endswith(FAILOVER):
-            return max((other for other in map(timeline_of, database.segments) if other < number), default=None)
+            running = (timeline_of(name) for name, written in database.segments.items() if written > moment)
+            if ended := max((timeline for timeline in running if timeline < number), default=None):
+                return ended
     return None
 
 

@@ -1405,6 +1405,8 @@ groups:
 
         - Was there only too little room on the disk for the copy?
 
+        - Does it say that WAL is missing? Then no backup leads to the present, and a new one is needed.
+
         Do:
 
         - Make a new full backup, and check it: `colonnade backup now --full`, then `colonnade backup verify`. Without `--full`
