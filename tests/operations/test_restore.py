@@ -33,6 +33,7 @@ END = ["end recorded_run", "end site_lock"]
 def replace_steps(steps, module):
     steps.note(module, "primary_by_files", "b")
     steps.note(module, "mark_restore", label=lambda fleet, command: "marked" if command else "unmarked")
+    steps.note(restore, "update_extensions")
     steps.around(module, "unmounted_uploads")
     steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
 
@@ -56,7 +57,7 @@ def test_the_page_is_up_while_the_database_is_replaced(in_place):
     assert in_place.events == [
         *PREPARATION,
         *("find_target", "find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
-        *("forget_migrations", "maintenance off"),
+        *("update_extensions", "forget_migrations", "maintenance off"),
         *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
         *END,
     ]
@@ -139,7 +140,7 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
         *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
-        "b: systemctl start --no-block colonnade-backup",
+        *("update_extensions", "b: systemctl start --no-block colonnade-backup"),
         *("find_unused_data", "end recorded_run", "end site_lock", "load", "deploy", "back_up"),
     ]
 

@@ -9,10 +9,12 @@ from time import perf_counter
 from colonnade.apply.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.backups.listing import read_all_backups
 from colonnade.errors import UserError
+from colonnade.model.progress import server_lines
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.maintenance import switch_maintenance
 from colonnade.operations.opening import open_operation
 from colonnade.operations.session import Session
+from colonnade.patch.extensions import update_extensions
 from colonnade.release.deploy import Releases
 from colonnade.release.server_steps import AppServers
 from colonnade.remote.connection import Remote
@@ -107,6 +109,8 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         if begun and not begun.is_undo:
             # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.
             await record_restore(databases, replace(begun, is_finished=True))
+        if not request.lost:
+            await update_restored_extensions(session, databases, replacement.primary)
         await forget_migrations(_app_servers(session, fleet))
         for releases, change in plan.changes:
             await match_release(releases, change, request.release)
@@ -116,6 +120,14 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         # From a moment that was left behind no later one can be reached.
         await databases.run_on(lambda remote: remote.run("systemctl start --no-block colonnade-backup"))
     return Restored(plan.moment, perf_counter() - started)
+
+
+async def update_restored_extensions(session: Session, databases: Fleet, primary: str) -> None:
+    """Updates the extensions whose packages are newer than the restored state. A failure is a warning."""
+    try:
+        await update_extensions(session.site, databases, databases.remotes[primary], server_lines(session.log))
+    except UserError as error:
+        session.log(f"warning: {error}")
 
 
 async def _plan(session: Session, fleet: Fleet, databases: Fleet, request: RestoreRequest) -> RestorePlan:

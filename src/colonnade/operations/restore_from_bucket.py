@@ -20,6 +20,7 @@ from colonnade.operations.backup import back_up
 from colonnade.operations.database_servers import database_fleet, primary_by_files
 from colonnade.operations.deploy import Deployed, deploy
 from colonnade.operations.opening import open_operation
+from colonnade.operations.restore import update_restored_extensions
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
 from colonnade.restore.moments import describe_moment
@@ -68,6 +69,7 @@ async def restore_from_bucket(
             await mark_restore(databases, COMMAND)
             await replacement.run(recover_commands(databases.remotes, primary, target))
         await mark_restore(databases, None)
+        await update_restored_extensions(session, databases, primary)
         session.log(UNPROTECTED)
         # It runs during the deploy, and also if the deploy fails.
         await databases.remotes[primary].run("systemctl start --no-block colonnade-backup")

@@ -69,6 +69,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     note.write_text("only in the release that was live")
     site.run("deploy", "-e", "lab")
     (release,) = site.status()["releases"]
+    ask(site, "CREATE EXTENSION hstore VERSION '1.4'", "--admin")
     before_loss, earlier = ask(site, "SELECT clock_timestamp()"), keys(site)
     with traffic(site) as running:
         running.await_writes(20)
@@ -84,6 +85,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     assert refused.returncode and "the passphrase does not open the backups" in refused.stderr
     with_passphrase(site, passphrase)
     said = run_documented(site, "All servers are lost")
+    assert "extension hstore in web updated to" in said
     assert "The archive ends at " in said and "warning: new writes cannot be restored" not in said
     assert written <= keys(site)
     assert list(site.status()["releases"]) == [release]
@@ -91,7 +93,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
 
     site.run("backup", "verify", "-e", "lab")
     assert "do not match" in archive_as_old_server(site, before_loss)
-    site.run("restore", "-e", "lab", "--to", before_loss, "--yes")
+    assert "extension hstore" in site.run("restore", "-e", "lab", "--to", before_loss, "--yes").stderr
     assert keys(site) == earlier
     site.await_verdict()
     site.run("backup", "now", "-e", "lab")
