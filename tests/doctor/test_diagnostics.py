@@ -82,6 +82,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     "pooling": ["", rows({"app": "web", "statement": "SET TimeZone='Etc/UTC'"})],
     "dead rows": [""],
     "bloat": [""],
+    "corruption": ["unmarked\n"],
 }
 
 

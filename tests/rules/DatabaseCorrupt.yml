@@ -14,7 +14,7 @@ tests:
     eval_time: 50s
     exp_samples: []
   - expr: 'count by (alertname, server, file) (ALERTS{alertname="DatabaseCorrupt",alertstate="firing"})'
-    eval_time: 80s
+    eval_time: 90s
     exp_samples:
     - labels: '{alertname="DatabaseCorrupt", server="a", file="base/5/16384"}'
       value: 1

@@ -69,4 +69,5 @@ ALERT = AlertRule(
     "database",
     "the database on {{ $labels.server }} is corrupt",
     "The file {{ $labels.file }} has a page with a wrong checksum. Queries and backups that read it fail.",
+    for_="20s",
 )

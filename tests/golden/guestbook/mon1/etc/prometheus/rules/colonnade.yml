@@ -463,7 +463,7 @@ groups:
         - If a bulk load causes the lag, slow it down or let it finish.'
   - alert: DatabaseCorrupt
     expr: colonnade_postgres_corrupt == 1
-    for: 0s
+    for: 20s
     labels:
       severity: critical
       tier: database
