@@ -4,7 +4,8 @@ An event changes one of them. Where the real ones need a while, other events may
 that Patroni keeps its own promises: a primary stops before its lease ends, and only a server that Patroni's record of
 synchronous replicas names, and that is not behind the others named there, takes over. Unless the budget has
 `stalls`, a Patroni that has compared itself with the others asks for the leader key before a whole term has passed.
-The check before a promotion is the real one.
+The check before a promotion is the real one. It runs only if the budget has `checks`: otherwise it would hide a fault
+of the fence, which must hold without it.
 """
 
 from __future__ import annotations
@@ -59,6 +60,8 @@ class Budget(NamedTuple):
     reboots: int = 0
     stalls: bool = False
     """A candidate's Patroni may stand still while the old primary takes its lease again and loses it again."""
+    checks: bool = False
+    """Patroni runs the check before a promotion."""
     slow_checks: bool = False
     """Other events may come between the steps of the check before a promotion."""
     freezes: bool = False
@@ -297,7 +300,15 @@ def _election(cluster: Cluster, server: Server) -> Iterator[Event]:
         yield f"{server.name} is a candidate", cluster.with_server(server._replace(is_candidate=True))
 
 
+def _promoted(cluster: Cluster, name: str) -> Cluster:
+    primary = cluster.server(name)._replace(follows="", runs=True, confirming=ANY, check=None)
+    return cluster.with_server(primary).put_sync(name, ())._replace(newest=name)
+
+
 def _leader_key_taken(cluster: Cluster, name: str) -> Iterator[Event]:
+    if not cluster.budget.checks:
+        yield f"{name} is promoted", _promoted(cluster, name)
+        return
     if cluster.budget.slow_checks:
         yield f"{name} takes the leader key", cluster
         return
@@ -311,8 +322,7 @@ def _check(cluster: Cluster, server: Server, answers: tuple[str, ...]) -> Iterat
     if step == REFUSE:
         yield f"{name} is refused", cluster.with_server(server._replace(check=None)).without(LEADER)
     elif step == PROMOTE:
-        promoted = cluster.with_server(server._replace(follows="", runs=True, confirming=ANY, check=None))
-        promoted = promoted.put_sync(name, ())._replace(newest=name)
+        promoted = _promoted(cluster, name)
         if not cluster.leader:
             yield f"{name} resumes, and takes the free leader key as a primary", promoted.put(LEADER, name)
         elif cluster.leader == name:

@@ -7,9 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from colonnade.components.patroni.programs import before_promotion
 from tests.failover_model.cluster import Budget, Cluster, cluster_of_three, events, next_call_of
-from tests.failover_model.hook import next_step
 from tests.failover_model.program import Outside, Run, failover
 
 ALONE = (("db1", "db2"), ("db1", "db3"))
@@ -48,10 +46,8 @@ def test_a_primary_that_only_etcd_hears() -> None:
 def changed(monkeypatch: pytest.MonkeyPatch) -> Iterator[pytest.MonkeyPatch]:
     """For a changed program or model."""
     next_call_of.cache_clear()
-    next_step.cache_clear()
     yield monkeypatch
     next_call_of.cache_clear()
-    next_step.cache_clear()
 
 
 @pytest.mark.slow
@@ -79,15 +75,16 @@ def test_it_finds_a_vote_that_outlives_its_fence(changed: pytest.MonkeyPatch) ->
 
 
 @pytest.mark.long
-def test_it_finds_what_the_check_before_a_promotion_is_for(changed: pytest.MonkeyPatch) -> None:
-    changed.setattr(before_promotion, "missing_votes", lambda *_: "")
+def test_it_finds_what_the_check_before_a_promotion_is_for() -> None:
     way = way_to_a_loss(cluster_of_three(Budget(repairs=2, stalls=True), ALONE))
     assert way.index("db2 is a candidate") < way.index("db1 takes the lease again") < way.index("db2 is promoted")
 
 
 @pytest.mark.long
 @pytest.mark.timeout(1200)
-@pytest.mark.parametrize("budget", [Budget(repairs=2, stalls=True), Budget(slow_checks=True)], ids=str)
+@pytest.mark.parametrize(
+    "budget", [Budget(repairs=2, stalls=True, checks=True), Budget(checks=True, slow_checks=True)], ids=str
+)
 def test_an_election_or_its_check_that_stalls(budget: Budget) -> None:
     assert way_to_a_loss(cluster_of_three(budget, ALONE)) == []
 
@@ -96,7 +93,7 @@ def test_an_election_or_its_check_that_stalls(budget: Budget) -> None:
 @pytest.mark.timeout(1200)
 def test_it_finds_the_known_limit_of_a_promotion_that_outlasts_its_lease() -> None:
     """Patroni lets a running primary take a free leader key without any comparison. The design note has this limit."""
-    way = way_to_a_loss(cluster_of_three(Budget(repairs=1, freezes=True), ALONE))
+    way = way_to_a_loss(cluster_of_three(Budget(repairs=1, checks=True, freezes=True), ALONE))
     assert way[-1].endswith("resumes, and takes the free leader key as a primary")
 
 
