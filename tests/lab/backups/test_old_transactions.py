@@ -39,7 +39,7 @@ def test_a_report_on_a_replica_is_an_alert_until_replay_cancels_it(site: LabSite
     ask(site, "CREATE TABLE reported (id int)")
     site.await_verdict()
     with impatient(site, MONITOR):
-        on(site, MONITOR, f"sed -i 's/> 3600$/> 5/' {RULES} && {RELOAD}")
+        on(site, MONITOR, f"sed -i 's/> 3600)/> 5)/' {RULES} && grep -q 'backend.*> 5)' {RULES} && {RELOAD}")
         on(site, replica, f"systemd-run --uid=postgres --collect psql -d web -c {shlex.quote(REPORT)}")
         wait_for_alerts(site, {replica})
         ask(site, "DROP TABLE reported")
