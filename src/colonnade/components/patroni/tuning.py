@@ -58,6 +58,8 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
         "checkpoint_completion_target": 0.9,
         "wal_compression": "lz4",
         "jit": "off",
+        # Otherwise the statement of a killed client keeps its locks, and may commit much later.
+        "client_connection_check_interval": "2s",
     }
     own = {key: value for key, value in sorted(options.settings.items()) if key not in CLUSTER_WIDE}
     return tuned | with_preloading(layout.site, with_slow_queries(own))
