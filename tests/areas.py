@@ -114,6 +114,10 @@ AREAS = {
         "lab/ components/nftables components/base design",
     ),
     "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members"),
+    "migrations": Area(
+        _in("migrations", "guard") + _in("lab/sessions", "migrations"),
+        "release/migration onhost/migrate components/app/*migration",
+    ),
     "model": Area(
         _in("failover_model", "every_order reads") + _in("components", "mover"),
         "components/patroni/programs/failover.py",
@@ -169,9 +173,8 @@ AREAS = {
     ),
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
     "sessions": Area(
-        _in("lab/sessions", "sessions pools migrations top"),
-        "release/migration onhost/migrate components/app/*migration components/endpoints/*login "
-        "components/shared/postgres/c components/patroni/diagnostics/pooling",
+        _in("lab/sessions", "sessions pools top"),
+        "components/endpoints/*login components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),

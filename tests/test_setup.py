@@ -21,4 +21,5 @@ def lacking(*words: str) -> set[str]:
 def test_images_are_built_in_tests_alone() -> None:
     assert lacking() == set()
     assert "mmdebstrap" in lacking("lab")
-    assert lacking("lab", "tests") - lacking("lab") == {"chromium", "libatomic1", "podman", "busybox-static"}
+    for_tests = {"chromium", "libatomic1", "lua-check", "podman", "busybox-static", "ruby-activerecord", "ruby-pg"}
+    assert lacking("lab", "tests") - lacking("lab") == for_tests

@@ -24,9 +24,11 @@ class Machine:
     asked: int = 0
     """Of a release that tires: each of its two workers answers once."""
     migrations: int = 0
-    cancels: list[dict[str, Any]] = field(default_factory=list)
-    """What the guard reports of the next migrations, which fail."""
+    failures: list[list[dict[str, Any]]] = field(default_factory=list)
+    """What the guard reports of each of the next migrations, which fail."""
     reports: list[dict[str, Any]] = field(default_factory=list)
+    result: str = "success"
+    """What systemd says of a unit that has ended."""
     collections: int = 0
     ended: list[str] = field(default_factory=list)
     """First workers of generations that were asked to end."""
@@ -50,6 +52,8 @@ class Machine:
             self._collect(command)
         elif command[0] == "systemd-run":
             self._migrate(command)
+        elif verb == "show" and words[1] == "Id,Result":
+            printed = f"Result={self.result}\n"
         elif verb == "show":
             blocks = [self.units.get(unit, ["inactive", 0]) for unit in words[2:]]
             printed = "\n".join(f"NRestarts={restarts}\nActiveState={state}\n" for state, restarts in blocks)
@@ -117,8 +121,8 @@ class Machine:
         here = log.parent / "app"
         self.migrations += 1
         log.write_text((here / "says").read_text() if (here / "says").exists() else "done\n")
-        self.reports = [self.cancels.pop(0)] if self.cancels else []
-        if not (here / "migrate-fails").exists() and not self.reports:
+        self.reports = self.failures.pop(0) if self.failures else []
+        if (here / "ignores-errors").exists() or not ((here / "migrate-fails").exists() or self.reports):
             Path(properties["ExecStartPost"].split()[-1]).touch()
 
     def text(self, path: str) -> str:

@@ -97,6 +97,17 @@ def test_deploys_and_rollbacks_pass_the_grants_of_all_servers(bench: Bench) -> N
     assert bench.world.serving(first)
 
 
+def test_a_release_that_becomes_live_anew_is_migrated_again(bench: Bench) -> None:
+    bench = KeyBench(bench.world, bench.folder, bench.app, [])
+    bench.deploy()
+    bench.write(main="x")
+    bench.deploy()
+    bench.rollback()
+    assert bench.world.machines["app1"].migrations == 2
+    assert bench.world.serving(bench.deploy())
+    assert bench.world.machines["app1"].migrations == 3
+
+
 @pytest.mark.parametrize("verb", ["deploy", "rollback"])
 def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> None:
     monitor = replace(bench.world.fleet.remotes["app1"], server=LAYOUT.site.by_name["mon1"])

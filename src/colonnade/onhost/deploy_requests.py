@@ -154,6 +154,8 @@ def release_fields(granted: dict, request: dict) -> dict:
             return {**generation(granted, "names", request), "kill": bool(request["kill"])}
         case "migrated":
             return document(request, "release irreversible")
+        case "forget_migration":
+            return document(request, "release")
         case "note":
             return {
                 "line": document(request["line"], "release at who verb from result", "revision runtime irreversible")

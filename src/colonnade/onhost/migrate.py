@@ -13,7 +13,7 @@ import time
 from contextlib import suppress
 
 from colonnade.onhost.release_state import ROOT, active, said_irreversible, text
-from colonnade.onhost.shared import Failed, flush, reply, run
+from colonnade.onhost.shared import Failed, flush, reply, run, shown_by_systemd
 from colonnade.onhost.waiting import operator_is_gone
 
 PAUSE = 0.1
@@ -25,8 +25,10 @@ def main(request: dict) -> None:
     try:
         if not active(unit) and request["start"] and not os.path.exists(f"{folder}/migrated"):
             begin(unit, folder, request)
-        is_running = wait(unit, request)
-        reply({"answer": {"running": is_running, "reports": reports(request), **outcome(folder)}})
+        if wait(unit, request):
+            reply({"answer": {"running": True, "reports": reports(request)}})
+        else:
+            reply({"answer": {"running": False, **outcome(unit, folder, request)}})
     except Failed as failed:
         reply({"problem": failed.problem, "detail": failed.detail[-4000:]})
 
@@ -43,6 +45,8 @@ def begin(unit: str, folder: str, request: dict) -> None:
         *request["properties"],
         f"TimeoutStartSec={request['limit']}",
         f"Wants={request['guard']}",
+        # Waits until the guard listens. With After= the unit would count as inactive meanwhile.
+        f"ExecStartPre=+/usr/bin/systemctl start {request['guard']}",
         # The old release's workers serve here meanwhile.
         "Nice=10",
         f"StandardOutput=append:{log}",
@@ -72,8 +76,22 @@ def wait(unit: str, request: dict) -> bool:
     return False
 
 
-def outcome(folder: str) -> dict:
-    printed = text(f"{folder}/migrate.log")
-    if done := os.path.exists(f"{folder}/migrated"):
-        flush(folder)
-    return {"done": done, "irreversible": done and said_irreversible(folder), "printed": printed[-4000:]}
+def outcome(unit: str, folder: str, request: dict) -> dict:
+    # As it stops, the guard ends the migration's processes in PostgreSQL and writes its last report.
+    run(["systemctl", "stop", request["guard"]])
+    events, log, mark = reports(request), f"{folder}/migrate.log", f"{folder}/migrated"
+    has_started = os.path.exists(log)
+    # A command may ignore the error that a cancel causes, and exit with 0.
+    if has_started and any(event["event"] == "cancelled" for event in events):
+        with suppress(FileNotFoundError):
+            os.unlink(mark)
+    flush(folder)
+    done = os.path.exists(mark)
+    return {
+        "started": has_started,
+        "done": done,
+        "timed_out": shown_by_systemd([unit], "Result")[unit].get("Result") == "timeout",
+        "irreversible": done and said_irreversible(folder),
+        "reports": events,
+        "printed": text(log)[-4000:],
+    }

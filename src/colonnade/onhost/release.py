@@ -211,6 +211,12 @@ def migrated(root: str, request: dict) -> None:
         write_atomically(f"{root}/releases/{request['release']}/{name}", b"", 0o644)
 
 
+def forget_migration(root: str, request: dict) -> None:
+    """Removes what an earlier deploy of this release has left, before the release's migration runs again."""
+    for name in ("migrated", "migrate.log"):
+        discard(f"{root}/releases/{request['release']}/{name}")
+
+
 def unmigrated(root: str, request: dict) -> None:
     """The database is an earlier one: the next release that needs a migration runs it again."""
     for release in os.listdir(f"{root}/releases"):
@@ -257,6 +263,7 @@ DO = {
     "retire": retire,
     "why": why,
     "migrated": migrated,
+    "forget_migration": forget_migration,
     "unmigrated": unmigrated,
     "note": note,
     "prune": prune,

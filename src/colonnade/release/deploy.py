@@ -22,7 +22,7 @@ from colonnade.release.build.cache import default_cache
 from colonnade.release.collect_static import Collection
 from colonnade.release.fleet_state import AppState, Intent, irreversible_since, last_live, previous
 from colonnade.release.health_gate import HealthGate
-from colonnade.release.migration import Migration
+from colonnade.release.migration import Migration, MigrationUnseen
 from colonnade.release.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.release.server_steps import AppServers
 from colonnade.release.server_update import ServerUpdates
@@ -53,7 +53,7 @@ class Releases:
         self, bundle: Bundle, scratch: Path, sending: AbstractContextManager[UploadProgress]
     ) -> str | None:
         """The release that is live now; None when it was live already, and nothing was left to do."""
-        state = await self._read_state()
+        state = await self._read_state(will_migrate=True)
         if state.complete(bundle.release):
             if not self.again:
                 return None
@@ -116,14 +116,17 @@ class Releases:
         async with self._intent(state, "migrate", {"release": state.live}) as intent:
             await Migration(self.servers, self.log).run(await self.servers.survey(), intent)
 
-    async def _read_state(self) -> AppState:
+    async def _read_state(self, *, will_migrate: bool = False) -> AppState:
         """The app's state, once no operation is running."""
         state = await self.servers.survey()
         if state.intent:
             self.log(
                 f"{state.intent.who} left a deploy of {state.intent.target} unfinished, since {state.intent.since}"
             )
-            await Migration(self.servers, self.log).settle(state)
+            if failure := await Migration(self.servers, self.log).settle(state, state.intent):
+                if will_migrate:
+                    raise failure
+                self.log(f"warning: {failure.where}: {failure.problem}")
             await self._note_interrupted(state, state.intent)
             state = await self.servers.survey()
         return state
@@ -166,15 +169,18 @@ class Releases:
 
     @asynccontextmanager
     async def _intent(self, app_state: AppState, verb: str, record: dict[str, Any]) -> AsyncIterator[Intent]:
-        """On every server while it lasts; it stays there only when its runner dies, or the way back fails too."""
+        """On every server while it lasts; it stays only if the deploy's end is unknown, or its way back fails."""
         intent = Intent(record["release"], app_state.live, who(), now())
+        if verb == "deploy" and app_state.intent and app_state.migrated_by_unfinished(intent.target):
+            intent = replace(intent, migrating_on=app_state.intent.migrating_on)
         line = {"at": now(), "who": who(), "verb": verb, "from": app_state.live}
         try:
             await self.servers.run_on(self.servers.all, "intend", intent=intent.document())
             yield intent
         except UserError as failure:
             result = f"failed: {failure.where}: {failure.problem}"
-            await self._end({**record, **line, "result": result}, finished=not isinstance(failure, RollbackFailed))
+            is_unfinished = isinstance(failure, RollbackFailed | MigrationUnseen)
+            await self._end({**record, **line, "result": result}, finished=not is_unfinished)
             raise
         await self._end({**record, **line, "result": "live"}, finished=True)
         await self._prune(record["release"])

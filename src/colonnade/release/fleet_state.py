@@ -171,6 +171,24 @@ class AppState:
     def migrated(self, release: str) -> bool:
         return any(state.releases.get(release, {}).get("migrated") for state in self.all)
 
+    def migrated_by_unfinished(self, release: str) -> bool:
+        """Returns whether the unfinished deploy of this release has got past its migration.
+
+        A deploy removes older marks before it names the server that migrates. A server that was away may keep one.
+        """
+        intent = self.intent
+        if not (intent and intent.target == release and intent.migrating_on):
+            return False
+        witnesses = (state for state in self.all if state.server.name == intent.migrating_on or state.intent == intent)
+        return any(state.releases.get(release, {}).get("migrated") for state in witnesses)
+
+    def needs_migration(self, release: str) -> bool:
+        """Returns whether a deploy runs `migrate`. An older mark proves nothing: users can undo a migration."""
+        if self.intent:
+            return not self.migrated_by_unfinished(release)
+        is_live = next(_latest_first(self.history), "") == release
+        return not (is_live and self.migrated(release))
+
     def irreversible(self, release: str) -> bool:
         return any(state.releases.get(release, {}).get("irreversible") for state in self.all)
 

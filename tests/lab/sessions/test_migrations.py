@@ -1,7 +1,8 @@
-"""A migration that waits for a lock does not stop the site."""
+"""A migration that waits for a lock gives way where that is safe, never runs twice, and leaves no statement behind."""
 
 from __future__ import annotations
 
+import shlex
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -10,9 +11,10 @@ import pytest
 
 from tests.lab.database import roles, sql
 from tests.lab.machines import on
-from tests.lab.releases import rewritten
+from tests.lab.releases import configured, rewritten
 from tests.lab.sessions.clients import as_worker, running
 from tests.lab.traffic import traffic
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
@@ -20,7 +22,8 @@ MIGRATION = """
 import os, psycopg
 with psycopg.connect(os.environ["DATABASE_URL"], autocommit={autocommit}) as connection:
     connection.execute("SELECT pg_advisory_lock(1)")
-    connection.execute({statement!r}, binary={extended})
+    for statement in {statements!r}:
+        connection.execute(statement)
 """
 BLOCKS = """
 import time
@@ -42,9 +45,9 @@ STALLED = 15
 
 
 @contextmanager
-def deploying(site, statement, *, autocommit=False, extended=False) -> Iterator[subprocess.Popen]:
+def deploying(site, *statements, autocommit=False) -> Iterator[subprocess.Popen]:
     file = site.spec.parent.parent / "guestbook/guestbook/migrate.py"
-    text = MIGRATION.format(statement=statement, autocommit=autocommit, extended=extended)
+    text = MIGRATION.format(statements=statements, autocommit=autocommit)
     command = [site.command, "deploy", "-e", "lab"]
     with (
         rewritten(file, text),
@@ -62,6 +65,14 @@ def line_with(deploy, text):
         if text in line:
             return line
     pytest.fail(f"the deploy has ended without: {text}")
+
+
+def in_database(site, *statements):
+    return sql(site, roles(site)[0], "\\c web", *statements)
+
+
+def is_running(site, statement):
+    return statement in in_database(site, "SELECT query FROM pg_stat_activity WHERE state = 'active'").splitlines()
 
 
 def test_a_blocked_migration_gives_way_to_visitors_and_is_tried_again(site):
@@ -82,17 +93,67 @@ def test_a_blocked_migration_gives_way_to_visitors_and_is_tried_again(site):
     assert visitors.seen.longest_gap < STALLED
 
 
-@pytest.mark.parametrize("extended", [False, True])
-def test_a_statement_outside_a_transaction_is_not_repeated(site, extended):
-    statement = "ALTER TABLE entries ADD COLUMN never text"
+def test_a_migration_that_has_committed_keeps_waiting_and_runs_once(site):
+    in_database(site, "SET ROLE web", "CREATE TABLE prices AS SELECT generate_series(1, 30) AS id, 5 AS amount")
+    holder = BLOCKS.format(statement="SELECT * FROM prices AS held WHERE id = 30 FOR UPDATE")
+    visitor = 'print("ready")\nask(new(), "UPDATE prices SET id = id WHERE id = 21")\nprint("served")'
+    update = "UPDATE prices SET amount = amount * 100 WHERE id "
+    batches = (f"{update}<= 20", "BEGIN", f"{update}> 20", "COMMIT")
+    with running(site, "b", "holder", holder), deploying(site, *batches, autocommit=True) as deploy:
+        assert "prices AS held" in line_with(deploy, "waits for process")
+        with running(site, "c", "visitor", visitor) as waiting:
+            assert "id = 21" in line_with(deploy, "1 query waits for migrate")
+            assert batches[0] in line_with(deploy, "is not cancelled")
+            command = line_with(deploy, "colonnade psql").partition("colonnade psql")[2]
+            site.run("psql", "-e", "lab", *shlex.split(command))
+            waiting.await_line("served")
+        assert deploy.wait() == 0
+    assert in_database(site, "SELECT DISTINCT amount FROM prices") == "500"
+
+
+def test_a_migration_that_its_limit_ends_is_ended_in_postgresql(site):
+    in_database(site, "SET ROLE web", "CREATE TABLE quiet ()")
+    statement = "ALTER TABLE quiet ADD COLUMN never text"
     with (
-        traffic(site) as visitors,
-        running(site, "b", "report", REPORT),
-        deploying(site, statement, autocommit=True, extended=extended) as deploy,
+        configured(site, "migrate_limit = 20"),
+        running(site, "b", "report", BLOCKS.format(statement="TABLE quiet")),
+        deploying(site, statement, autocommit=True) as deploy,
     ):
-        assert "monthly_report" in line_with(deploy, "may be half done")
+        assert "TABLE quiet" in line_with(deploy, "ended at migrate_limit, 20 s")
+        assert not is_running(site, statement)
         assert deploy.wait() == 1
-    assert visitors.seen.failures == []
+
+
+def test_a_migration_outlives_its_deploy_but_not_its_unit(site):
+    in_database(site, "SET ROLE web", "CREATE TABLE stopped ()")
+    statement = "ALTER TABLE stopped ADD COLUMN later text"
+    with running(site, "b", "report", BLOCKS.format(statement="TABLE stopped")):
+        with deploying(site, statement, autocommit=True) as deploy:
+            line_with(deploy, "waits for process")
+        assert is_running(site, statement)
+        on(site, "a", "systemctl stop colonnade-migrate-web")
+        until(lambda: not is_running(site, statement), "the statement goes on")
+    with deploying(site, statement, autocommit=True) as deploy:
+        assert statement in line_with(deploy, "in the interrupted deploy")
+        assert deploy.wait() == 1
+
+
+def test_a_release_that_is_deployed_again_is_migrated_again(site):
+    for _ in range(2):
+        with deploying(site, "CREATE TABLE again ()") as deploy:
+            line_with(deploy, "migrated on")
+            assert deploy.wait() == 0
+        site.run("rollback", "-e", "lab")
+        in_database(site, "DROP TABLE again")
+
+
+@pytest.mark.parametrize("variable", ["DATABASE_SESSION_URL", "DATABASE_URL"])
+def test_the_statement_of_any_killed_client_ends(site, variable):
+    """As when `limit` ends a job: its next run would overlap with it."""
+    statement = "SELECT pg_sleep(600)"
+    with running(site, "b", "killed", f'print("ready")\nask(new(), "{statement}")', variable):
+        until(lambda: is_running(site, statement), "the statement has not begun")
+    until(lambda: not is_running(site, statement), "the statement goes on", 120)
 
 
 def test_an_index_that_is_built_concurrently_may_wait(site):
@@ -108,4 +169,4 @@ def test_an_index_that_is_built_concurrently_may_wait(site):
         on(site, "b", "systemctl stop writer")
         assert deploy.wait() == 0
     assert visitors.seen.failures == []
-    assert sql(site, roles(site)[0], "\\c web", "SELECT count(*) FROM pg_index WHERE NOT indisvalid") == "0"
+    assert in_database(site, "SELECT count(*) FROM pg_index WHERE NOT indisvalid") == "0"

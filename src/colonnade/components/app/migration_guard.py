@@ -1,19 +1,20 @@
-"""What runs beside a migration, so that visitors do not queue behind it."""
+"""What runs beside a migration: it gives way to visitors where that is safe, and ends the migration in PostgreSQL."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER
-from colonnade.components.shared.postgres.clients import GUARD, PRIMARY_PORT, Client
+from colonnade.components.shared.postgres.clients import GUARD, GUARD_SOCKET, PRIMARY_PORT, Client
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.resources import File, Resource
+from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Role, Server
 
-PROGRAM = "/etc/colonnade/apps/guard-migration"
+PACKAGE = "/etc/colonnade/apps/migration_guard"
+MODULES = ("guard_migration.py", "migration_ledger.py", "migration_relay.py")
 UNIT = "/etc/systemd/system/colonnade-migration-guard@.service"
 REPORTS = "/run/colonnade-migration-guard-{app}.json"
 
@@ -25,6 +26,8 @@ def guard_unit(app: App) -> str:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     tls = layout.certificate(Client.MIGRATIONS, server)
     login = {"host": layout.site.role_name(Role.DB), "port": PRIMARY_PORT, "role": GUARD, "tls": tls}
-    unit = render("app", UNIT, program=PROGRAM, user=ENDPOINTS_USER, reports=REPORTS.format(app="%i"), **login)
-    yield File(PROGRAM, program("app", "guard_migration.py"), mode=0o755)
-    yield File(UNIT, unit)
+    paths = {"reports": REPORTS.format(app="%i"), "socket": GUARD_SOCKET.format(app="%i")}
+    yield Directory(PACKAGE)
+    for module in MODULES:
+        yield File(f"{PACKAGE}/{module}", program("app", module))
+    yield File(UNIT, render("app", UNIT, user=ENDPOINTS_USER, **paths, **login))

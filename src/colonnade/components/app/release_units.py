@@ -11,12 +11,16 @@ from colonnade.components.app.sandbox import account, root, unit_properties
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.model.app import App
 
+MIGRATION_STOP = 5
+"""Seconds from SIGTERM to SIGKILL. A tool that waits for its statement keeps its locks for so long after its limit."""
+
 
 def migrate_unit(app: App, release: str) -> dict[str, Any]:
     unit = f"colonnade-{app.name}-migrate"
+    properties = unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)
     return {
         "command": release_command(app, str(app.migrate)),
-        "properties": unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS),
+        "properties": (*properties, f"TimeoutStopSec={MIGRATION_STOP}"),
         "guard": guard_unit(app),
         "reports": REPORTS.format(app=app.name),
     }

@@ -20,7 +20,14 @@ from colonnade.components.shared.generations import generation
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
-from colonnade.components.shared.postgres.clients import PORTS, PRIMARY_PORT, REPLICA_PORT, Client, client_certificate
+from colonnade.components.shared.postgres.clients import (
+    GUARD_SOCKET,
+    PORTS,
+    PRIMARY_PORT,
+    REPLICA_PORT,
+    Client,
+    client_certificate,
+)
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import local_proxy_threads, open_files
@@ -153,6 +160,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number:
         logins=session_logins(layout),
         certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
         cancel_sockets=CANCEL_SOCKETS,
+        guard_socket=GUARD_SOCKET,
         login_lua=LOGIN_LUA,
         replaced_lua=REPLACED_LUA,
         barrier_lua=BARRIER_LUA,

@@ -1,29 +1,71 @@
-#!/usr/bin/python3 -I
 # managed by colonnade: change colonnade.toml and apply, not this file
-"""guard-migration APP: cancels the statement of a migration that waits for a lock while others wait for the migration.
+"""guard_migration APP SOCKET: runs beside one run of a migration, whose connections arrive at the socket.
 
-A migration that holds up nobody may wait. Prints a line of JSON for each session that blocks it, and for each cancel.
-`lock_timeout` would also end CREATE INDEX CONCURRENTLY, and a tool that waits for its own advisory lock.
+If the migration waits for a lock while others wait for the migration, the guard cancels it, but only if a second run
+can repeat nothing. When the guard stops, it ends the migration's processes in PostgreSQL.
+
+It prints a line of JSON for each event: `waits`, `cancelled`, and at last `ended`. docs/design/connections.md
 """
 
 from __future__ import annotations
 
+import asyncio
 import json
+import os
+import signal
+import socket
 import sys
-import time
-from contextlib import closing
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+from .migration_ledger import SHOWN
+from .migration_relay import Relay
 
 POLL_SECONDS = 0.2
 # A visitor's query waits for so long, and for one poll more.
 PATIENCE = 1.5
 # Ordinary transactions release their locks sooner.
 SHORT = 0.5
+# For a login, and for a query. The unit's TimeoutStopSec has room for those of the guard's end.
+TIMEOUT_SECONDS = 5
+NAME = "colonnade migration guard"
 
 WAITS = Path(__file__).with_name("lock-waits.sql").read_text()
 # Without pg_locks, which briefly stops all who take a lock.
-WAITING = Path(__file__).with_name("waiting-migrations.sql").read_text()
+WAITING = "SELECT pid FROM pg_stat_activity WHERE pid = any(%(pids)s) AND wait_event_type = 'Lock'"
+WRITERS = Path(__file__).with_name("possible-writers.sql").read_text()
+END = Path(__file__).with_name("end-migration.sql").read_text()
+
+
+class Database:
+    """A connection that is made again after a failure."""
+
+    def __init__(self, **login: str) -> None:
+        self._login = {**login, "application_name": NAME}
+        self._connection: Any = None
+
+    async def rows(self, statement: str, **values: object) -> list[dict[str, Any]] | None:
+        """Runs the statement. Returns None if PostgreSQL does not answer."""
+        return await asyncio.to_thread(self._rows, statement, values)
+
+    def _rows(self, statement: str, values: dict[str, object]) -> list[dict[str, Any]] | None:
+        import psycopg2.extras  # Only servers have it.
+
+        # The first attempt may find a connection that a failover has closed.
+        for _ in range(2 if self._connection else 1):
+            try:
+                if not self._connection:
+                    options = f"-c statement_timeout={TIMEOUT_SECONDS}s -c search_path=pg_catalog"
+                    self._connection = psycopg2.connect(connect_timeout=TIMEOUT_SECONDS, options=options, **self._login)
+                    self._connection.autocommit = True
+                with self._connection.cursor(cursor_factory=psycopg2.extras.RealDictCursor) as cursor:
+                    cursor.execute(statement, values)
+                    return list(cursor.fetchall())
+            except psycopg2.Error as error:
+                print(f"no answer from the primary: {error}", file=sys.stderr, flush=True)
+                self._connection = None
+        return None
 
 
 def holds_others_up(wait: dict[str, Any]) -> bool:
@@ -32,52 +74,88 @@ def holds_others_up(wait: dict[str, Any]) -> bool:
     return bool(wait["waited"] >= SHORT and longest >= PATIENCE)
 
 
-def report(**fields: Any) -> None:
-    print(json.dumps(fields), flush=True)
+def report(event: str, **fields: Any) -> None:
+    print(json.dumps({"event": event, **fields}), flush=True)
 
 
-def cancel(cursor: Any, wait: dict[str, Any]) -> None:
-    """Reports first: the migration may end at once, and this unit with it."""
-    report(event="cancelled", statement=wait["query"][:200], is_undone=wait["is_in_block"], blockers=wait["blockers"])
-    cursor.execute("SELECT pg_cancel_backend(%s)", (wait["pid"],))
-    # With the extended protocol a statement on its own also starts after its transaction. It leaves the session idle.
-    for _ in range(100):
-        cursor.execute("SELECT state, query FROM pg_stat_activity WHERE pid = %s", (wait["pid"],))
-        now = cursor.fetchone()
-        if not now or now["query"] != wait["query"] or now["state"] != "active":
-            break
-    if now and (now["state"], now["query"]) == ("idle", wait["query"]):
-        report(event="cancelled", statement=wait["query"][:200], is_undone=False, blockers=wait["blockers"])
+class Guard:
+    def __init__(self, app: str) -> None:
+        self.app, self.relay = app, Relay()
+        self.cluster, self.own_database = Database(), Database(user=app, dbname=app)
+        self._named: set[tuple] = set()
+
+    async def watch(self, stopping: asyncio.Event) -> None:
+        # Connects now: visitors who queue behind the migration can use up the app's connections.
+        await self.own_database.rows("SELECT 1")
+        while not stopping.is_set():
+            for wait in await self._waits():
+                await self._judge(wait)
+            with suppress(TimeoutError):
+                await asyncio.wait_for(stopping.wait(), POLL_SECONDS)
+
+    async def end(self) -> None:
+        """Reports whether PostgreSQL has ended the migration's work, and what a second run could repeat."""
+        self.relay.stop()
+        is_over = await self._end_processes()
+        report("ended", unrecorded=await self._unrecorded(), is_over=is_over)
+
+    async def _waits(self) -> list[dict[str, Any]]:
+        waiting = await self.cluster.rows(WAITING, pids=self.relay.pids) if self.relay.pids else None
+        if not waiting:
+            return []
+        return await self.cluster.rows(WAITS, pids=[row["pid"] for row in waiting]) or []
+
+    async def _judge(self, wait: dict[str, Any]) -> None:
+        fields = {"statement": wait["query"][:SHOWN], "blockers": wait["blockers"]}
+        if not holds_others_up(wait):
+            if wait["waited"] >= 2 * PATIENCE:
+                self._report_once(**fields)
+        elif unrecorded := await self._unrecorded():
+            self._report_once(**fields, unrecorded=unrecorded, held_up=wait["held_up"])
+        elif not self.relay.is_stopped:
+            # No other task has run since the ledger was read, so PostgreSQL has got nothing more.
+            self.relay.stop()
+            # A deploy key's older colonnade reads is_undone.
+            report("cancelled", **fields, is_undone=True)
+            await self._end_processes()
+
+    def _report_once(self, **fields: Any) -> None:
+        """Reports each blocker when the migration waits for it, and again when that holds others up."""
+        names = {(blocker["pid"], blocker["since"], "held_up" in fields) for blocker in fields["blockers"] or ()}
+        if names - self._named:
+            self._named |= names
+            report("waits", **fields)
+
+    async def _unrecorded(self) -> str:
+        """Returns a statement that a second run could repeat, or nothing."""
+        if write := self.relay.unrecorded().write:
+            return write
+        writers = await self.own_database.rows(WRITERS)
+        return self.relay.unrecorded().suspect(None if writers is None else [row["writer"] for row in writers])
+
+    async def _end_processes(self) -> bool:
+        """Returns whether none is left."""
+        await self.cluster.rows(END, app=self.app)
+        return await self.cluster.rows(END, app=self.app) == []
 
 
-def watch(cursor: Any, app: str) -> None:
-    named: set[tuple[int, float]] = set()
-    while True:
-        cursor.execute(WAITING, {"app": app})
-        if waiting := [row["pid"] for row in cursor.fetchall()]:
-            cursor.execute(WAITS, {"pids": waiting})
-        for wait in cursor.fetchall():
-            blockers = {(blocker["pid"], blocker["since"]) for blocker in wait["blockers"] or ()}
-            if holds_others_up(wait):
-                cancel(cursor, wait)
-            elif wait["waited"] >= 2 * PATIENCE and blockers - named:
-                named |= blockers
-                report(event="waits", statement=wait["query"][:200], blockers=wait["blockers"])
-        time.sleep(POLL_SECONDS)
+def notify_systemd() -> None:
+    """Lets the migration's unit start."""
+    if path := os.environ.get("NOTIFY_SOCKET"):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as connection:
+            connection.sendto(b"READY=1", path)
 
 
-def main(app: str) -> None:
-    import psycopg2.extras  # Only servers have it.
-
-    while True:
-        try:
-            with closing(psycopg2.connect(cursor_factory=psycopg2.extras.RealDictCursor)) as connection:
-                connection.autocommit = True
-                watch(connection.cursor(), app)
-        except psycopg2.OperationalError as error:
-            print(f"no connection to the primary: {error}", file=sys.stderr, flush=True)
-            time.sleep(1)
+async def main(app: str, path: str) -> None:
+    guard, stopping = Guard(app), asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
+    await asyncio.start_unix_server(guard.relay.accept, path)
+    notify_systemd()
+    try:
+        await guard.watch(stopping)
+    finally:
+        await guard.end()
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    asyncio.run(main(*sys.argv[1:]))

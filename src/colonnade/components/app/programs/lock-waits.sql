@@ -1,14 +1,9 @@
 SELECT
     a.pid,
     a.query,
-    a.xact_start < a.query_start AS is_in_block,
+    queued.waited AS others_waited,
+    queued.statements AS held_up,
     extract(EPOCH FROM clock_timestamp() - l.waitstart)::float AS waited,
-    (
-        SELECT max(extract(EPOCH FROM clock_timestamp() - w.waitstart))::float FROM pg_locks AS w
-        WHERE
-            NOT w.granted AND w.mode <> 'ShareUpdateExclusiveLock' AND w.locktype NOT IN ('advisory', 'virtualxid')
-            AND a.pid = any(pg_blocking_pids(w.pid))
-    ) AS others_waited,
     exists(
         SELECT 1 FROM pg_locks AS h
         WHERE
@@ -25,5 +20,16 @@ SELECT
         )
     FROM pg_stat_activity AS b
     WHERE b.pid = any(pg_blocking_pids(a.pid))) AS blockers
-FROM pg_stat_activity AS a INNER JOIN pg_locks AS l ON a.pid = l.pid AND NOT l.granted
+FROM pg_stat_activity AS a
+INNER JOIN pg_locks AS l ON a.pid = l.pid AND NOT l.granted
+CROSS JOIN
+    LATERAL (
+        SELECT
+            max(extract(EPOCH FROM clock_timestamp() - w.waitstart))::float AS waited,
+            array_agg(left(q.query, 200) ORDER BY w.waitstart) AS statements
+        FROM pg_locks AS w LEFT JOIN pg_stat_activity AS q ON w.pid = q.pid
+        WHERE
+            NOT w.granted AND w.mode <> 'ShareUpdateExclusiveLock' AND w.locktype NOT IN ('advisory', 'virtualxid')
+            AND a.pid = any(pg_blocking_pids(w.pid))
+    ) AS queued
 WHERE a.pid = any(%(pids)s) AND l.waitstart IS NOT NULL

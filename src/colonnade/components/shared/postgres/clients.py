@@ -24,6 +24,8 @@ PRIMARY_PORT, REPLICA_PORT = 15432, 15433
 """On 127.0.0.2, for programs that show a certificate themselves."""
 GUARD = "migration-guard"
 """The role that watches a migration's locks. No app's name has a hyphen."""
+GUARD_SOCKET = "/run/colonnade-migration-guard-{app}/socket"
+"""A migration's connections pass its guard, which listens here while the migration runs."""
 
 
 def client_name(client: Client, server: Server) -> str:

@@ -130,6 +130,7 @@ postgresql:
     checkpoint_completion_target: 0.9
     wal_compression: lz4
     jit: 'off'
+    client_connection_check_interval: 2s
     shared_preload_libraries: pg_stat_statements
     session_preload_libraries: auto_explain
     auto_explain.log_min_duration: 1s

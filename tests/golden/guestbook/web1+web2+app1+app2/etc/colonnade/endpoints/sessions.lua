@@ -61,7 +61,7 @@ end
 
 -- replaced.lua calls it too.
 function leads_to_primary(backend)
-    return backend == "primary" or backend:find("^cache%-") or backend:find("^sessions%-") or backend:find("^migrations%-")
+    return backend == "primary" or backend:find("^cache%-") or backend:find("^sessions%-")
 end
 
 core.register_init(function()
