@@ -17,6 +17,7 @@ SHELL_LOOP = re.compile(r"(?ms)^( *)(?:[^\n]*\| *)?((?:while|until)\b(?:[^\n]*\b
 SHELL_WAITS = (r"\bflock (?!-[nw]\b)", r"(?m)^ *wait\b", r"(?m)\bcurl (?!.*(-m |--max-time ))", r"\bWHILE\b")
 
 DAEMON = "the main loop of a daemon"
+IN_UNIT = "run_in_unit shows its progress, and stops it after SILENCE"
 # Each wait without a deadline of its own. A Python file's waits are named by their function.
 WITHOUT_DEADLINE = {
     "app/end_workers.py:close_one_by_one": "closes at least one connection in each round",
@@ -25,6 +26,7 @@ WITHOUT_DEADLINE = {
     "app/run_job.py:send_heartbeats": "ends with the job",
     "app/run_uvicorn.py:close_websockets": "closes at least one connection in each round",
     "base/unreachable-mirrors.sh": "each download has a timeout",
+    "etcd/hashes.sh": "each request has a timeout",
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",
     "keepalived/mover.py:main": DAEMON,
     "keepalived/watch-haproxy.sh": DAEMON,
@@ -39,18 +41,25 @@ WITHOUT_DEADLINE = {
     "onhost/run_attached.py:main": "ends with the operator's command or connection",
     "patroni/apply-dynamic.sh": "its task has a time limit",
     "patroni/canary.py:main": DAEMON,
+    "patroni/corruption.py:watch": DAEMON,
     "patroni/end-transactions.sh": "statement_timeout",
     "patroni/failover.py:main": DAEMON,
     "patroni/failover.py:withdraw_after_boot": "the unit has TimeoutStartSec",
     "patroni/heal.py:main": DAEMON,
     "patroni/heal.py:repair_replica": "each round fetches WAL and logs that, or ends the loop",
     "patroni/on-role-change.sh": "each request has a timeout",
+    "patroni/pages.py:stays_bad": "goes on only while the page keeps changing",
+    "patroni/rewind.sh": "must not end while the primary is corrupt, and logs the reason",
     "pgbackrest/restore.sh": (
         "reaps a PostgreSQL that await_replay has seen end",
         "each round raises a limit, or fails",
         "each round fetches a history file, or ends the loop",
     ),
     "pgbackrest/sandbox.sh": "each round raises a limit, and waits with await_replay",
+    "pgbouncer/reconnect.py:reconnect": "ends after LOGIN_SECONDS",
+    "pgbouncer/reconnect.py:without_new_logins": "the unit has RuntimeMaxSec",
+    "recover/new-etcd-cluster.sh": IN_UNIT,
+    "recover/replay.sh": (IN_UNIT, IN_UNIT),
     "release/watch-locks.sql": "ends with the migration, or with the copy",
     "restore/refresh-views.sql": "each round refreshes a view, or fails",
     "valkey/guard-password.sh": DAEMON,
