@@ -21,7 +21,6 @@ IN_UNIT = "run_in_unit shows its progress, and stops it after SILENCE"
 # Each wait without a deadline of its own. A Python file's waits are named by their function.
 WITHOUT_DEADLINE = {
     "app/end_workers.py:close_one_by_one": "closes at least one connection in each round",
-    "app/guard_migration.py:main": "ends with the migration's unit, and logs each failed connection",
     "app/guard_migration.py:watch": "ends with the migration's unit",
     "app/run_job.py:send_heartbeats": "ends with the job",
     "app/run_uvicorn.py:close_websockets": "closes at least one connection in each round",
