@@ -76,7 +76,7 @@ def test_applications(loads: Loads, tmp_path: Path) -> None:
         'jobs = { a = { command = "j", at = "hourly" }, b = { command = "j", at = "*-*-* 3:0 Europe/Vienna" } }\n'
     )
     web, api = loads(HEAD + ALL + apps).site.apps
-    assert (web.command, web.env, web.secrets, web.position) == ("serve", (("B", "2"), ("A", "1")), ("KEY",), 0)
+    assert (web.command, web.env, web.secrets, web.position) == ("serve", (("A", "1"), ("B", "2")), ("KEY",), 0)
     assert (web.server, web.workers, web.drain, web.health) == ("granian", 2, 30, "/")
     assert (api.path, api.wsgi, api.server) == (tmp_path / "api", "api:app", "gunicorn")
     assert (api.workers, api.drain, api.position) == (8, 5, 1)
