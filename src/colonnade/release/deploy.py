@@ -155,7 +155,7 @@ class Releases:
         if before != app.runtime:
             needed = {"image": "dockerfile or image", "command": "command", "python": "asgi or wsgi"}[before]
             problem = f"this release runs with {needed}, and the spec has something else; nothing was changed"
-            hint = f"put {needed} back into [apps.{app.name}], colonnade apply, then colonnade rollback"
+            hint = f"put {needed} back into [apps.{app.spec_name}], colonnade apply, then colonnade rollback"
             raise UserError(release, problem, hint)
 
     def _require_reversible(self, app_state: AppState, release: str, across: bool) -> None:

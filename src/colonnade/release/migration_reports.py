@@ -62,7 +62,7 @@ def describe_failure(app: App, reports: Sequence[GuardReport], timed_out: bool, 
     wait, ended = last_report(reports, "waits", "cancelled"), last_report(reports, "ended")
     if timed_out:
         problems = [f"migrate was ended at migrate_limit, {app.migrate_limit} s"]
-        hints.append(f"raise migrate_limit in [apps.{app.name}]")
+        hints.append(f"raise migrate_limit in [apps.{app.spec_name}]")
     elif last_report(reports, "cancelled"):
         problems = ["migrate held visitors up, and was cancelled"]
     if wait and (timed_out or wait["event"] == "cancelled"):
