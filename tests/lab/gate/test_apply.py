@@ -65,5 +65,5 @@ def test_a_wrong_host_key_is_refused(guestbook: LabSite) -> None:
 def test_status_prints_that_the_site_serves(guestbook: LabSite) -> None:
     """All other tests read the status without the command."""
     printed = json.loads(guestbook.run("status", "-e", "lab", "-o", "json").stdout)
-    assert (printed["verdict"], printed["addresses"]) == ("serving", guestbook.addresses)
+    assert (printed["verdict"], printed["addresses"]) == ("serving", guestbook.addresses), printed["reasons"]
     assert printed["primary"] == guestbook.status()["primary"]
