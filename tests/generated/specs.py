@@ -20,12 +20,12 @@ from colonnade.errors import UserError
 from colonnade.spec import Loaded, load
 from colonnade.spec.tables.lookup import bare_schema, find, forms
 from tests.generated.values import WORDS, Chooser, stated_keys
-from tests.sites import FACTS, GOLDEN, VAULT
+from tests.sites import FACTS, VAULT
 
 SERVER_COUNTS = (1, 3, 3, 4, 5, 10, 30)
 STARTS = ("asgi", "wsgi", "command", "dockerfile", "image")
 REFUSED_KEY = re.compile(r"^ *colonnade\.toml:\d+:\d+: ((?:[\w-]+|\"[^\"]*\")(?:\.(?:[\w-]+|\"[^\"]*\"))*): ", re.M)
-PEM = (GOLDEN / "test-only-ca.pem").read_text()
+PEM = VAULT.ca_cert
 FILES = {
     "Dockerfile": 'FROM scratch\nCMD ["serve"]\n',
     "maintenance.html": "<p>Back soon</p>\n",
@@ -34,6 +34,8 @@ FILES = {
     "bin/juicefs": "\x7fELF",
 }
 """The files that the examples in the schema name."""
+SECRETS = {"SLACK_URL": "https://hooks.example.com/secret", "WILDCARD_KEY": VAULT.ca_key}
+"""The secrets in these examples that cannot be any text."""
 
 
 @dataclass(frozen=True)
@@ -53,7 +55,7 @@ class Generated:
 
     def design_for(self, facts):
         secrets = sorted(set(re.findall(r"\b[A-Z][A-Z0-9]*_[A-Z0-9_]+\b", str(self.spec))))
-        vault = replace(VAULT, values=tuple((name, f"value-of-{name}") for name in (*secrets, "BACKUP_PASSPHRASE")))
+        vault = replace(VAULT, values=tuple((name, _secret(name)) for name in (*secrets, "BACKUP_PASSPHRASE")))
         return design(self.loaded.site, vault, facts)
 
     def __str__(self):
@@ -99,6 +101,10 @@ def loaded_from(spec, folder) -> Generated:
         (folder / name).write_text(text)
     (folder / "colonnade.toml").write_text("".join(f"{key} = {_inline(value)}\n" for key, value in spec.items()))
     return Generated(spec, load(folder / "colonnade.toml"))
+
+
+def _secret(name):
+    return SECRETS.get(name, f"value-of-{name}")
 
 
 def _inline(value):

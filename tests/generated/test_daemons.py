@@ -56,7 +56,8 @@ def test_the_daemons_accept_the_files_of_each_spec(root, specs, tmp_path_factory
     for spec in specs:
         # Servers with the same roles differ in names and addresses alone.
         for server in {server.server.roles: server for server in spec.design.servers.values()}.values():
-            assert refusals(root, spec.design, server, tmp_path_factory.mktemp("server")) == [], spec
+            lines = refusals(root, spec.design, server, tmp_path_factory.mktemp("server"))
+            assert not lines, "\n".join([*lines, str(spec)])
 
 
 def refusals(root, design, server, folder):
