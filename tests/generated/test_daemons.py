@@ -60,13 +60,19 @@ def test_the_daemons_accept_the_files_of_each_spec(root, specs, tmp_path_factory
             assert not lines, "\n".join([*lines, str(spec)])
 
 
+def for_container(file):
+    """Leave out what the container cannot do: it has no rsyslog, and no other servers to route through."""
+    if file["path"].startswith("/etc/colonnade/nat/"):
+        return {**file, "prepare": None}
+    return {**file, "check": None} if "rsyslogd" in (file["check"] or "") else file
+
+
 def refusals(root, design, server, folder):
     """Put a server's files in place as `apply` does, checks included. Return what the checks and systemd refuse."""
     changes = make_plan(design, {server.server.name: Machine().actual()}).changes
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
     for step in steps:
-        # The image has no rsyslog.
-        step["files"] = [{**f, "check": None} if "rsyslogd" in (f["check"] or "") else f for f in step.get("files", ())]
+        step["files"] = [for_container(file) for file in step.get("files", ())]
     (folder / "steps").write_bytes(payload("apply", {"steps": steps}))
     units = " ".join(unit.name for _, unit in server.all(Unit) if unit.running)
     services = " ".join(file.path for _, file in server.all(File) if OWN_SERVICE.fullmatch(file.path))
@@ -76,6 +82,6 @@ def refusals(root, design, server, folder):
     done = subprocess.run(container(root, folder, script), capture_output=True, text=True, env=environment())
     assert done.returncode == 0, done.stderr
     # A release, a program or a package that the image lacks brings these.
-    later = ["/srv/colonnade/", "rsyslogd", *(program.path for _, program in server.all(Program))]
+    later = ["/srv/colonnade/", "/.colonnade/", "rsyslogd", *(program.path for _, program in server.all(Program))]
     lines = done.stdout.splitlines()
     return [line for line in lines if not ("is not executable" in line and any(path in line for path in later))]
