@@ -5,6 +5,7 @@ import subprocess
 import pytest
 
 from tests.lua.proxy import write_files
+from tests.sites import ROOT
 
 pytestmark = pytest.mark.lab
 READS = "consistent"
@@ -13,7 +14,7 @@ READS = "consistent"
 def test_luacheck_finds_nothing(design, tmp_path):
     write_files(design, "a", tmp_path)
     files = sorted(tmp_path.rglob("*.lua"))
-    assert "barrier.lua" in [file.name for file in files]
+    assert [file.name for file in files] == sorted(template.stem for template in (ROOT / "src").rglob("*.lua.j2"))
     # The files share the functions that they define at their top level.
     options = [
         "--std",
