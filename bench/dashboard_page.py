@@ -7,8 +7,8 @@ from pathlib import Path
 from time import monotonic
 from typing import TYPE_CHECKING
 
-from tests.dashboard import stories
-from tests.dashboard.pages import ARGUMENTS, CHROMIUM, Served, served
+from tests.observe.dashboard import stories
+from tests.observe.dashboard.pages import ARGUMENTS, CHROMIUM, Served, served
 
 from bench.row import Row, at_most, skipped
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from bench.design_1000 import TIERS, Tiers, site, vault
 from bench.row import Row
-from colonnade.components.endpoints import CONFIG
+from colonnade.components.local_proxy import CONFIG
 from colonnade.design import design
 from colonnade.model.design import Design
 from colonnade.model.resources import File

@@ -13,8 +13,8 @@ from datetime import datetime
 from pathlib import Path
 from time import perf_counter
 
+from tests.operations.restore.server import Server, booted
 from tests.promises.releases import git
-from tests.restore.server import Server, booted
 from tests.sites import VAULT
 
 from bench.row import Row, at_most, skipped
@@ -23,7 +23,7 @@ from colonnade.cli.lab import packages
 from colonnade.components.pgbackrest.api import CONFIG, ROOT
 from colonnade.components.shared.postgres.paths import DATA
 from colonnade.lab import image
-from colonnade.restore.recovery_target import Goal
+from colonnade.operations.backup.recovery_target import Goal
 from colonnade.spec import load
 
 RELEASE = "994b366"

@@ -34,7 +34,8 @@ GATE = Area(_in("lab/gate", "apply http deploy failures rotation restore django"
 # Each takes at most 25 minutes on two cores: split one that grows beyond that.
 AREAS = {
     "alerts": Area(
-        _in("lab/guestbook", "doctor alerts"), "components/*/diagnostics components/exporters components/slo doctor"
+        _in("lab/guestbook", "doctor alerts"),
+        "components/*/diagnostics components/exporters components/slo observe/doctor",
     ),
     "apps": Area(
         _in("lab", "day_to_day open_connections"),
@@ -42,81 +43,83 @@ AREAS = {
     ),
     "backups": Area(
         _in("lab/backups", "beside rehearsal damage restore"),
-        "components/pgbackrest restore backups/listing "
-        "operations/backup operations/restore operations/database_servers",
+        "components/pgbackrest operations/backup operations/restore operations/rehearse operations/database_servers",
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
-        "components/haproxy components/nginx components/endpoints release/ apply/drain "
-        "operations/deploy operations/rollback operations/drain",
+        "components/haproxy components/nginx components/local_proxy apply/drain "
+        "operations/deploy/health_gate operations/deploy/worker_rotation operations/drain",
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
-        "backups/bucket backups/new_bucket operations/readiness operations/try_alerts "
-        "operations/restore_from_bucket operations/recovery_sheet backups/kept_release",
+        "operations/backup/*bucket operations/readiness operations/try_alerts onhost/try_bucket "
+        "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release",
     ),
     "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
     "certificates": Area(_in("lab/certificates", "orders outages"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/deploy_ operations/deploy_key release/key_servers model/deploy_key",
+        "components/deploy_keys onhost/deploy_ operations/deploy/*key model/deploy_key",
     ),
     "damage": Area(
-        _in("backups", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
+        _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
         "components/ballast components/reserved_blocks components/pgbackrest/programs/backup.py "
-        "components/pgbackrest/programs/watch backups/making operations/make_room",
+        "components/pgbackrest/programs/watch operations/backup/making operations/make_room",
     ),
     "copies": Area(
-        _in("restore", "whole_dumps whole_follow vacuum_alerts") + _in("lab/backups", "dumps old_transactions"),
-        "components/databases/programs/read_dump components/databases/alerts restore/dump restore/follow "
-        "restore/ask_database operations/import_export operations/copy_data",
+        _in("operations/dumps", "whole_dumps whole_follow vacuum_alerts")
+        + _in("lab/backups", "dumps old_transactions"),
+        "components/databases/programs/read_dump components/databases/alerts operations/dumps",
     ),
     "corruption": Area(
         _in("daemons", "corruption") + _in("lab/healing", "corruption"),
         "components/patroni/corruption components/patroni/programs/corruption components/patroni/programs/pages "
         "components/patroni/programs/copy_anew components/patroni/programs/rewind",
     ),
-    "dashboard": Area(_in("lab", "dashboard"), "components/dashboard dashboard"),
+    "dashboard": Area(_in("lab", "dashboard"), "components/dashboard observe/dashboard observe/html"),
     "disasters": Area(
-        _in("lab/disasters", "recover"), "recover operations/recover components/etcd/programs/join apply/markers"
+        _in("lab/disasters", "recover"), "operations/recover components/etcd/programs/join apply/markers"
     ),
     "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
     "edge": Area(
         _in("golden", "edge_rules private_apps") + _in("lab", "edge"),
         "spec/edge components/haproxy/edge_rules components/haproxy/files/etc/haproxy/rules components/haproxy/logins "
-        "components/haproxy/own_requests components/endpoints/*private model/private_apps",
+        "components/haproxy/own_requests components/local_proxy/*private model/private_apps",
     ),
     "extensions": Area(
         _in("lab/extensions", "extensions valkey"),
-        "components/databases components/shared/postgres/extensions components/valkey/files patch/extensions",
+        "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions",
     ),
     "failover": Area(
         _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
-    "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/copy_data"),
+    "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/dumps/copy_data"),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
         "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
     ),
-    "images": Area(_in("lab", "images guestbook_image"), "release/build/image release/build/layer onhost/layers"),
+    "images": Area(
+        _in("lab", "images guestbook_image"),
+        "operations/deploy/build/image operations/deploy/build/layer onhost/layers",
+    ),
     "builds": Area(
         _in("lab", "foreign_images container_engines"),
-        "release/build/container release/build/build_ release/build/dockerignore",
+        "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
     ),
-    "lua": Area("lua", "components/endpoints/files/etc/colonnade/endpoints/*.lua"),
+    "lua": Area("lua", "components/local_proxy/files/etc/colonnade/endpoints/*.lua"),
     "machines": Area(
         _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
     ),
     "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members"),
     "migrations": Area(
-        _in("migrations", "guard") + _in("lab/sessions", "migrations"),
-        "release/migration onhost/migrate components/app/*migration",
+        _in("operations/deploy/migrations", "guard") + _in("lab/sessions", "migrations"),
+        "operations/deploy/migration onhost/migrate components/app/*migration",
     ),
     "model": Area(
         _in("failover_model", "every_order reads") + _in("components", "mover"),
@@ -131,13 +134,13 @@ AREAS = {
     "observing": Area(
         _in("lab/observing", "app_metrics slow events forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "
-        "components/shared/postgres/slow_queries */top apply/run_metrics dashboard/sources/prometheus_events",
+        "components/patroni/slow_queries */top operations/opening/run_record observe/*/sources/prometheus_events",
     ),
-    "patch": Area(_in("lab/guestbook", "patch"), "patch operations/patch"),
+    "patch": Area(_in("lab/guestbook", "patch"), "operations/patch"),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
-        "components/patroni/programs/replay apply/unfinished_restore operations/restore.py",
+        "components/patroni/programs/replay operations/opening/unfinished_restore operations/restore/restore.py",
     ),
     "programs": Area("lab/programs", "components/databases"),
     "promotion": Area(
@@ -147,24 +150,24 @@ AREAS = {
     ),
     "reads": Area(
         "lab/reads",
-        "components/positions components/endpoints/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
+        "components/positions components/local_proxy/files/etc/colonnade/endpoints/barrier drill/*/reads.py",
     ),
-    "reboots": Area(_in("lab/guestbook", "patch_interrupted") + _in("lab/trio", "patch"), "patch operations/patch"),
+    "reboots": Area(_in("lab/guestbook", "patch_interrupted") + _in("lab/trio", "patch"), "operations/patch"),
     "recipes": Area(
-        _in("release", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
-        "release/build recognition",
+        _in("operations/deploy", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
+        "operations/deploy/build init",
     ),
-    "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "release/build/static_files onhost/collect"),
+    "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "operations/deploy/build/static_files onhost/collect"),
     "recovery": Area(
-        _in("recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
-        "recover/promot recover/survey recover/wal recover/scripts components/etcd/hashes components/etcd/scripts",
+        _in("operations/recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
+        "operations/recover components/etcd/hashes components/etcd/scripts",
     ),
-    "renaming": Area("lab/renaming", "apply/stored_data */delete_data doctor/unused_data spec/checks/app_names"),
+    "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
     "restores": Area(
-        _in("restore", "programs"),
+        _in("operations/restore", "programs"),
         "components/pgbackrest/programs/choose_ components/pgbackrest/programs/fetch- "
-        "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox restore/server_programs",
+        "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox operations/backup/server_programs",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
@@ -174,7 +177,7 @@ AREAS = {
     "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
     "sessions": Area(
         _in("lab/sessions", "sessions pools top"),
-        "components/endpoints/*login components/shared/postgres/c components/patroni/diagnostics/pooling",
+        "components/local_proxy/*login components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
@@ -189,7 +192,7 @@ AREAS = {
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads uploads/ onhost/uploads operations/uploads",
+        "components/uploads onhost/uploads operations/uploads",
     ),
 }
 

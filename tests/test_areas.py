@@ -36,7 +36,11 @@ def test_the_tests_of_all_areas_have_their_fixtures():
 
 
 def test_the_area_with_most_of_the_changed_files_is_chosen():
-    changed = ["src/colonnade/restore/dumps.py", "tests/lab/backups/test_dumps.py", "src/colonnade/drill/clock.py"]
+    changed = [
+        "src/colonnade/operations/dumps/sources.py",
+        "tests/lab/backups/test_dumps.py",
+        "src/colonnade/drill/clock.py",
+    ]
     assert {choose(changed, turn) for turn in range(len(AREAS))} == {"copies"}
 
 

@@ -19,7 +19,7 @@ from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost import lock, manifest, release_state
 from colonnade.onhost.document_versions import MIGRATIONS
-from colonnade.patch.marks import BEGUN
+from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
 # Why, and the names.

@@ -12,13 +12,13 @@ import pytest
 from colonnade.components.shared.programs import program
 
 SOURCE = Path(__file__).parent.parent / "src/colonnade"
-CHANGE_SITES = ("operations", "apply", "release", "patch", "restore", "recover", "backups", "uploads")
+CHANGE_SITES = ("operations", "apply")
 # How many sleeps a file has that wait for nothing.
 OWN_SLEEPS = {
     "operations/top.py": 2,  # samples at an interval
-    "patch/health.py": 1,  # watches a healthy site for a fixed time
-    "release/health_gate.py": 1,  # watches healthy workers for a fixed time
-    "release/migration.py": 1,  # backs off before the next attempt
+    "operations/patch/health.py": 1,  # watches a healthy site for a fixed time
+    "operations/deploy/health_gate.py": 1,  # watches healthy workers for a fixed time
+    "operations/deploy/migration.py": 1,  # backs off before the next attempt
 }
 SCRIPT = re.compile(r"\b(SELECT|INSERT INTO|CREATE TABLE|DROP [A-Z]+)\b|; (do|then)\b|\$\(|\|\| exit\b")
 OWN_SCRIPTS = {
@@ -26,7 +26,7 @@ OWN_SCRIPTS = {
     "components/deploy_keys/grant.py": "joins two generated scripts",
     "components/exporters/patched.py": "one command, whose text has lines",
     "components/patroni/diagnostics/query.py": "one line before a generated command",
-    "release/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
+    "operations/deploy/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
 }
 
 

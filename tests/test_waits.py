@@ -59,8 +59,8 @@ WITHOUT_DEADLINE = {
     "pgbouncer/reconnect.py:without_new_logins": "the unit has RuntimeMaxSec",
     "recover/new-etcd-cluster.sh": IN_UNIT,
     "recover/replay.sh": (IN_UNIT, IN_UNIT),
-    "release/watch-locks.sql": "ends with the migration, or with the copy",
-    "restore/refresh-views.sql": "each round refreshes a view, or fails",
+    "rehearse/watch-locks.sql": "ends with the migration, or with the copy",
+    "dumps/refresh-views.sql": "each round refreshes a view, or fails",
     "valkey/guard-password.sh": DAEMON,
 }
 
@@ -108,7 +108,7 @@ def test_each_wait_on_a_server_has_a_deadline_or_a_reason() -> None:
     folders = [SOURCE / "onhost", *SOURCE.rglob("programs"), *SOURCE.rglob("scripts")]
     waits = Counter[str]()
     for path in (path for folder in folders for path in folder.glob("*.*") if path.suffix in (".py", ".sh", ".sql")):
-        name = re.sub(r"^components/|(programs|scripts)/", "", str(path.relative_to(SOURCE)))
+        name = re.sub(r"^components/|^operations/|(programs|scripts)/", "", str(path.relative_to(SOURCE)))
         if path.suffix == ".py":
             waits.update(f"{name}:{function}" for function in python_waits(path.read_text()))
         else:

@@ -20,8 +20,8 @@ from colonnade.model.plan import RELEASE, Change
 from colonnade.model.progress import Progress
 from colonnade.model.site import Role, Server
 from tests.apply.fleet import fleet_of
+from tests.operations.deploy.fleet import world
 from tests.own_account import own_account
-from tests.release.fleet import world
 from tests.sites import design_of, example
 
 

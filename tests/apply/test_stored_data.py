@@ -13,12 +13,12 @@ from colonnade.apply.stored_data.lowered_limits import lowered_limits
 from colonnade.apply.stored_data.notes import data_notes
 from colonnade.apply.stored_data.refusals import Intent, refusals
 from colonnade.cli.output.plan import summary
-from colonnade.doctor.unused_data import unused_data_findings
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
 from colonnade.model.resources import File
 from colonnade.model.spec_history import AppliedSpec, values_of
 from colonnade.operations.delete_data import Deletion
+from colonnade.operations.unused_data import unused_data_findings
 from colonnade.remote.connection import Remote, Result
 from colonnade.spec import load
 from tests.apply.fleet import fleet_of

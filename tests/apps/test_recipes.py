@@ -9,8 +9,8 @@ import pytest
 
 from colonnade.components.app.environment import environment
 from colonnade.model.site import Role, Site
-from colonnade.release.build import requirements
-from colonnade.release.build.bundle import build
+from colonnade.operations.deploy.build import requirements
+from colonnade.operations.deploy.build.bundle import build
 from colonnade.spec import load
 from tests.sites import ROOT, VAULT, design_of
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from colonnade.model.site import Role, Site
-from colonnade.release.build import ignore
-from colonnade.release.build import source_tree as tree
+from colonnade.operations.deploy.build import ignore
+from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.spec import load
 from tests.apps.conftest import EXAMPLES
 

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.cli.check import check
 from colonnade.errors import UserError
-from tests.release.source_packages import COMPILES, source_package
+from tests.operations.deploy.source_packages import COMPILES, source_package
 
 SPEC = """name = "shop"
 domain = "shop.example.com"
@@ -85,7 +85,7 @@ def test_a_second_check_asks_no_index(spec: Path, monkeypatch: pytest.MonkeyPatc
     source_package(spec.parent / "shop/index", "plain")
     require(spec, f"{LOCAL}plain==1\n")
     check(spec)
-    monkeypatch.setattr("colonnade.release.build.uv._binary", lambda: "/there/is/no/uv")
+    monkeypatch.setattr("colonnade.operations.deploy.build.uv._binary", lambda: "/there/is/no/uv")
     check(spec)
 
 

@@ -10,7 +10,7 @@ import pytest
 from colonnade.cli import secrets
 from colonnade.cli.init import init
 from colonnade.spec import load, starter
-from tests.recognition.test_django import SET, SQLITE
+from tests.init.test_django import SET, SQLITE
 
 FLASK = "from flask import Flask\napp = Flask(__name__)\n@app.get('/healthz')\ndef healthz(): ...\n"
 

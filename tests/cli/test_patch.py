@@ -6,10 +6,10 @@ from dataclasses import replace
 
 from colonnade.cli.output.patch import as_document, as_text
 from colonnade.errors import UserError
-from colonnade.operations.patch import PatchOutcome, stop_message, summary
-from colonnade.patch.plan import plan_turns
-from colonnade.patch.server_updates import ServerUpdates, Update
-from colonnade.patch.turn import StoppedAt
+from colonnade.operations.patch.patch import PatchOutcome, stop_message, summary
+from colonnade.operations.patch.plan import plan_turns
+from colonnade.operations.patch.server_updates import ServerUpdates, Update
+from colonnade.operations.patch.turn import StoppedAt
 from tests.readings import all_well
 from tests.sites import example, without
 

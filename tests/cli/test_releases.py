@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from colonnade.cli.output.releases import as_document, as_text, listed
-from colonnade.release.fleet_state import AppState
-from tests.release.test_fleet_state import line, standing
+from colonnade.operations.deploy.fleet_state import AppState
+from tests.operations.deploy.test_fleet_state import line, standing
 
 HISTORY = (line("old"), line("new"))
 STATE = AppState((standing("app1", "new", "new", history=HISTORY), standing("app2", "old", "old")))

@@ -13,7 +13,7 @@ from colonnade.model.app import App, Job, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.design import ServerDesign
 from colonnade.model.resources import File, Package
-from colonnade.release.run_command import exec_command, in_release
+from colonnade.operations.deploy.run_command import exec_command, in_release
 from tests.components.test_app_commands import words_of_systemd
 from tests.sites import VAULT, design_of, designed, example
 

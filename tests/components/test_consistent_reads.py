@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.endpoints import BARRIER_LUA, CONFIG
+from colonnade.components.local_proxy import BARRIER_LUA, CONFIG
 from colonnade.components.positions.programs import position
 from colonnade.components.positions.programs.position import PAGE, SEGMENT, UNKNOWN, Database, may_end_inside_record
 from colonnade.components.shared.postgres.options import PatroniOptions

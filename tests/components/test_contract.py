@@ -12,11 +12,11 @@ import pytest
 from colonnade.components import discover
 from colonnade.design import design
 from colonnade.design.start_order import phases
-from colonnade.doctor.diagnose import diagnostics_of
 from colonnade.model.component import Component
 from colonnade.model.design import ServerDesign
 from colonnade.model.resources import Directory, File, Package, Unit
 from colonnade.model.site import Role
+from colonnade.observe.doctor.diagnose import diagnostics_of
 from tests.sites import NAMES, VAULT, designed, example, measured
 
 COMPONENTS = sorted(discover())

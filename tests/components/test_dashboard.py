@@ -22,7 +22,7 @@ from colonnade.model.design import Design
 from colonnade.model.outline import from_json
 from colonnade.model.resources import File, Unit
 from colonnade.spec import load
-from tests.dashboard.stories import shape
+from tests.observe.dashboard.stories import shape
 from tests.sites import VAULT, design_of, example, with_options
 
 HOST = "status.example.com"
@@ -82,7 +82,7 @@ def test_balancers_lead_its_name_to_the_monitors() -> None:
 
 def test_what_logs_in_on_servers_stays_with_the_operator() -> None:
     names = set(sources())
-    assert "colonnade/dashboard/monitor.py" in names
+    assert "colonnade/observe/dashboard/monitor.py" in names
     assert not [
         name for name in names if "ssh" in name or "remote" in name or "onhost" in name or "__pycache__" in name
     ]
@@ -93,13 +93,13 @@ def test_it_runs_from_what_it_brings_along(tmp_path: Path) -> None:
     unpacked(tmp_path)
     program = (
         "import sys; sys.path.insert(0, sys.argv[1])\n"
-        "import colonnade.dashboard.monitor as m\n"
+        "import colonnade.observe.dashboard.monitor as m\n"
         "loaded = {n: f.__file__ for n, f in sys.modules.items() if n.startswith('colonnade') and f.__file__}\n"
         "assert all(f.startswith(sys.argv[1]) for f in loaded.values()), loaded\n"
         "forbidden = {'asyncssh', 'pydantic', 'yaml', 'cryptography', 'typer', 'rich'} & set(sys.modules)\n"
         "assert not forbidden, forbidden\n"
-        "from colonnade.dashboard.live_updates import LiveUpdates\n"
-        "from colonnade.dashboard.build_snapshot import build_snapshot\n"
+        "from colonnade.observe.dashboard.live_updates import LiveUpdates\n"
+        "from colonnade.observe.dashboard.build_snapshot import build_snapshot\n"
         "import json, pathlib\n"
         "settings = m.Settings(json.loads(pathlib.Path(sys.argv[2]).read_text()))\n"
         "snap = build_snapshot(settings.outline, m.observe(settings, m.History(())))\n"

@@ -13,8 +13,8 @@ import pytest
 
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
-from colonnade.components.endpoints import CONFIG, DRAINED, worker_drains
 from colonnade.components.keepalived import CHECK
+from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.components.shared.leases import drain_script, drained_by_operator, lease_unit, undrain_script
 from colonnade.design import design

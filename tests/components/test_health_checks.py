@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from colonnade.components.endpoints import CONFIG
+from colonnade.components.local_proxy import CONFIG
 from tests.sites import design_of, designed, example, file_of
 
 

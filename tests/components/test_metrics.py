@@ -7,7 +7,8 @@ from functools import cache
 
 import pytest
 
-from colonnade.components import endpoints, haproxy
+from colonnade.components import haproxy
+from colonnade.components import local_proxy as endpoints
 from colonnade.components.prometheus.configuration import DROPPED
 from colonnade.components.prometheus.rules import rule_groups
 from colonnade.model.rules import AlertRule, Severity
@@ -15,8 +16,8 @@ from tests.sites import ROOT, design_of, with_every_alert
 
 READERS = (
     "docs/grafana/site.json",
-    "src/colonnade/dashboard/metrics.py",
-    "src/colonnade/dashboard/sources/prometheus.py",
+    "src/colonnade/observe/dashboard/metrics.py",
+    "src/colonnade/observe/dashboard/sources/prometheus.py",
 )
 
 

@@ -8,8 +8,8 @@ import pytest
 import yaml
 
 from colonnade.components.forwarding.options import ForwardOptions
+from colonnade.components.patroni.slow_queries import with_slow_queries
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.slow_queries import with_slow_queries
 from colonnade.errors import UserError
 from colonnade.model.resources import File, Package
 from colonnade.spec import load

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from colonnade.components.endpoints import config
+from colonnade.components.local_proxy import config
 from colonnade.spec import load
 from tests.sites import design_of
 

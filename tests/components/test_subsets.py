@@ -10,8 +10,8 @@ import pytest
 from bench.design_1000 import Tiers, site
 from bench.health_checks import BACKEND, SITES, checks
 
-from colonnade.components.endpoints import CONFIG
-from colonnade.components.endpoints.subsets import subset, subset_count, subset_of
+from colonnade.components.local_proxy import CONFIG
+from colonnade.components.local_proxy.subsets import subset, subset_count, subset_of
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server, Site
 from tests.sites import design_of, designed, file_of

@@ -16,8 +16,8 @@ from colonnade.model.app import Bucket, Executable, Uploads
 from colonnade.model.layout import OutboundPort
 from colonnade.model.probe import Output, Status
 from colonnade.model.resources import File, Program, Unit
-from colonnade.release.build.archive import Member
-from colonnade.release.build.uploads import linked
+from colonnade.operations.deploy.build.archive import Member
+from colonnade.operations.deploy.build.uploads import linked
 from tests.sites import VAULT, design_of, example, file_of, with_options, with_uploads
 
 MOUNT = "/srv/colonnade/web/uploads/files"

@@ -17,7 +17,7 @@ from colonnade.components.alertmanager import CONFIG
 from colonnade.components.alertmanager.options import AlertsOptions, SmtpTable
 from colonnade.components.alertmanager.routing import TEMPLATES
 from colonnade.model.resources import File
-from colonnade.patch.report import as_alert
+from colonnade.operations.patch.report import as_alert
 from tests.golden.test_accepted import root as root  # the image
 from tests.lab.receivers import Received, receiving
 from tests.sites import design_of, example, with_options

@@ -16,10 +16,10 @@ import pytest
 
 from colonnade.cli.drill import drill_target
 from colonnade.cli.lab import spec_of
-from colonnade.doctor.diagnose import diagnose
 from colonnade.drill.capacity.run import measure_capacity
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.lab import quota
+from colonnade.observe.doctor.diagnose import diagnose
 from colonnade.remote.fleet import open_fleet
 from tests.lab.conftest import standing
 from tests.lab.sites import LabSite, renamed

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
+from colonnade.init import compose_file
+from colonnade.init.compose_file import read_compose
+from colonnade.init.interpolation import assignments
 from colonnade.lab import apt_sources, host, image
-from colonnade.recognition import compose_file
-from colonnade.recognition.compose_file import read_compose
-from colonnade.recognition.interpolation import assignments
-from tests.recognition.projects import initialised, write
+from tests.init.projects import initialised, write
 
 pytestmark = pytest.mark.lab
 

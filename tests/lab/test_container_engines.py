@@ -13,8 +13,8 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import ContainerImage
-from colonnade.release.build.bundle import Bundle, build
-from colonnade.release.build.wheels import Target
+from colonnade.operations.deploy.build.bundle import Bundle, build
+from colonnade.operations.deploy.build.wheels import Target
 from tests.lab.docker import docker
 from tests.lab.podman import DEBIAN, import_debian, podman
 

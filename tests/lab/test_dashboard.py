@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.dashboard.pages import ARGUMENTS, CHROMIUM
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.machines import lost
 from tests.lab.sites import COMMAND, LabSite, copied
+from tests.observe.dashboard.pages import ARGUMENTS, CHROMIUM
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from colonnade.apply import secrets_revision
 from colonnade.errors import UserError
 from colonnade.model import document_versions
 from colonnade.model.actual import from_answer
 from colonnade.model.site import Role
 from colonnade.onhost import manifest, revisions
 from colonnade.onhost.document_versions import MIGRATIONS, migrate
+from colonnade.operations.opening import secrets_revision
 from colonnade.version import VERSION
 from tests.apply.fleet import fleet_of
 from tests.onhost.conftest import Agent

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
-from colonnade.operations import opening
+from colonnade.operations.opening import opening
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.spec.conftest import ALL, APP, HEAD

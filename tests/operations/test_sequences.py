@@ -9,15 +9,19 @@ from types import SimpleNamespace
 import pytest
 
 from colonnade.apply.drain.out_of_service import OutOfService
-from colonnade.backups import making
-from colonnade.backups.listing import Backup
 from colonnade.cli import scale as scale_command
 from colonnade.errors import UserError
-from colonnade.operations import apply, backup, drain, import_export, patch, recover, rollback, scale
+from colonnade.operations import apply, drain, scale
+from colonnade.operations.backup import backup, making
+from colonnade.operations.backup.listing import Backup
+from colonnade.operations.deploy import rollback
+from colonnade.operations.dumps import dumps as import_export
+from colonnade.operations.patch import patch
+from colonnade.operations.patch.server_updates import ServerUpdates
+from colonnade.operations.patch.turn import StoppedAt
+from colonnade.operations.recover import recover
 from colonnade.operations.session import load_session
 from colonnade.operations.site_state import SiteState
-from colonnade.patch.server_updates import ServerUpdates
-from colonnade.patch.turn import StoppedAt
 from colonnade.remote.fleet import Fleet
 from tests.apply.fleet import fleet_of
 from tests.apply.world import machines, read

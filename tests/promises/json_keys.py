@@ -17,8 +17,8 @@ import colonnade.cli
 COMMANDS = {"logs_of_request": "logs", "request_logs": "logs"}
 # The source does not say which dataclass is printed whole. By path: a part of its module's name, and its own name.
 DATACLASSES = {
-    "backup": {"backups": ("backups", "Backup"), "corrupt": ("backups", "Backup")},
-    "deploy": {"apps": ("deploy", "Deployed"), "rehearsals": ("rehears", "Rehearsed")},
+    "backup": {"backups": ("backup", "Backup"), "corrupt": ("backup", "Backup")},
+    "deploy": {"apps": ("deploy", "Deployed"), "rehearsals": ("rehearse", "Rehearsed")},
     "drill": {
         "drills.runs.events": ("drill", "Event"),
         "drills.runs.injections": ("drill", "Injection"),
@@ -26,7 +26,7 @@ DATACLASSES = {
     },
     "logs": {"hops": ("trace", "Hop")},
     "plan": {"last_apply": ("plan", "LastApply"), "data": ("stored_data", "DataNote")},
-    "releases": {"releases": ("release", "Listed"), "unfinished": ("release", "Intent")},
+    "releases": {"releases": ("deploy", "Listed"), "unfinished": ("deploy", "Intent")},
     "top": {
         "slowest_paths": ("top", "PathSums"),
         "frequent_paths": ("top", "PathSums"),

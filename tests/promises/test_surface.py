@@ -11,8 +11,8 @@ from functools import cache
 
 import pytest
 
-from colonnade.release.build.check import check
-from colonnade.release.build.wheels import Target
+from colonnade.operations.deploy.build.check import check
+from colonnade.operations.deploy.build.wheels import Target
 from colonnade.spec import load
 from colonnade.spec.renamed_keys import RENAMED
 from tests.promises.releases import RELEASES, record_path

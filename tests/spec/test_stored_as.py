@@ -6,7 +6,7 @@ from colonnade.errors import UserError
 from colonnade.model.deploy_key import terms
 from colonnade.model.resources import File
 from colonnade.operations.selection import selected_app
-from colonnade.operations.uploads import app_with_uploads
+from colonnade.operations.uploads.uploads import app_with_uploads
 from tests.sites import design_of
 from tests.spec.conftest import ALL, APP, HEAD
 

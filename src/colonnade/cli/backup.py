@@ -12,9 +12,9 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
-from colonnade.operations import backup as operation
-from colonnade.operations.recovery_sheet import confirm_sheet, recovery_sheet
-from colonnade.restore.moments import describe_moment
+from colonnade.operations.backup import backup as operation
+from colonnade.operations.backup.recovery_sheet import confirm_sheet, recovery_sheet
+from colonnade.operations.restore.moments import describe_moment
 
 app = typer.Typer(help="List, make and verify backups of the database.", no_args_is_help=True)
 VERSION = 1

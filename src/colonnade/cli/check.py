@@ -15,13 +15,13 @@ from colonnade.cli.output.readiness import readiness_document, readiness_text
 from colonnade.design.plan_notes import connection_notes, plan_notes
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
+from colonnade.init.uploads import sqlite_url_in_uploads, unshared_uploads
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.model.readiness import Item
-from colonnade.operations.build_targets import build_targets
-from colonnade.recognition.uploads import sqlite_url_in_uploads, unshared_uploads
-from colonnade.release.build.check import check as check_app
-from colonnade.release.build.uv import UnreachableError
+from colonnade.operations.deploy.build.check import check as check_app
+from colonnade.operations.deploy.build.uv import UnreachableError
+from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates

@@ -18,12 +18,12 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import one_server_warning
-from colonnade.dashboard.live_updates import LiveUpdates
-from colonnade.dashboard.refresh import keep_refreshing
-from colonnade.dashboard.routes import application
-from colonnade.dashboard.server import open_socket, server
-from colonnade.dashboard.sources.ssh import SshSource, ssh_source
 from colonnade.model.outline import make_outline
+from colonnade.observe.dashboard.live_updates import LiveUpdates
+from colonnade.observe.dashboard.refresh import keep_refreshing
+from colonnade.observe.dashboard.routes import application
+from colonnade.observe.dashboard.server import open_socket, server
+from colonnade.observe.dashboard.sources.ssh import SshSource, ssh_source
 from colonnade.operations.top import follow_top
 from colonnade.spec import atomic_files as files
 

@@ -13,10 +13,10 @@ from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
-from colonnade.operations import copy_data
-from colonnade.operations import import_export as operation
+from colonnade.operations.dumps import copy_data
+from colonnade.operations.dumps import dumps as operation
+from colonnade.operations.dumps.sources import source_of
 from colonnade.operations.make_room import make_room
-from colonnade.restore.dumps import source_of
 from colonnade.spec.environments import PRODUCTION
 
 SourceArgument = Annotated[

@@ -15,11 +15,11 @@ from colonnade.cli.common.session import Session, lower_priority, open_session, 
 from colonnade.cli.output import rehearsal
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.operations import deploy as operation
-from colonnade.operations import rehearse as rehearsing
-from colonnade.operations.deploy import Deployed, bundles
-from colonnade.operations.deploy_key import take_deploy_key
-from colonnade.release.build.bundle import Bundle
+from colonnade.operations.deploy import deploy as operation
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.deploy import Deployed, bundles
+from colonnade.operations.deploy.deploy_key import take_deploy_key
+from colonnade.operations.rehearse import rehearse as rehearsing
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[

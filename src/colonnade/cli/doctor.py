@@ -8,16 +8,16 @@ from time import time
 
 import typer
 
-from colonnade.apply.run_metrics import write_metrics
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.output.doctor import as_document, as_text
 from colonnade.cli.output.findings import exit_code
-from colonnade.doctor.diagnose import diagnose
-from colonnade.doctor.unused_data import find_unused_data
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
+from colonnade.observe.doctor.diagnose import diagnose
+from colonnade.operations.opening.run_record import write_metrics
+from colonnade.operations.unused_data import find_unused_data
 from colonnade.remote.fleet import open_fleet
 
 

@@ -34,9 +34,9 @@ from colonnade.drill.report.html import as_html
 from colonnade.drill.report.text import as_text
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import Exit, UserError
-from colonnade.html.text import clean
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
+from colonnade.observe.html.text import clean
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.environments import LAB
 

@@ -8,7 +8,7 @@ import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.run_in_app import AppOption, ServerOption, run_in_app
-from colonnade.release.run_command import in_release
+from colonnade.operations.deploy.run_command import in_release
 
 CommandArgument = Annotated[list[str], typer.Argument(help="The command, after --", show_default=False)]
 

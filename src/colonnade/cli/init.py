@@ -12,12 +12,12 @@ from colonnade.cli.common.options import OutputOption
 from colonnade.cli.common.session import log, print_json
 from colonnade.cli.output.init import as_document, assumed_lines, left_out_lines, question_lines
 from colonnade.errors import UserError
-from colonnade.recognition.deployment_files import deployment_files
-from colonnade.recognition.found_app import FoundApp
-from colonnade.recognition.recognise import recognise
-from colonnade.recognition.spec_text import spec_text
-from colonnade.recognition.valid_keys import drop_invalid
-from colonnade.release.build.requirements import has_requirements
+from colonnade.init.deployment_files import deployment_files
+from colonnade.init.found_app import FoundApp
+from colonnade.init.recognise import recognise
+from colonnade.init.spec_text import spec_text
+from colonnade.init.valid_keys import drop_invalid
+from colonnade.operations.deploy.build.requirements import has_requirements
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.sqlite_files import local_database_note

@@ -11,9 +11,9 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.cli.output.patch import as_document, as_text
 from colonnade.model.site import Role
-from colonnade.operations import patch as operation
-from colonnade.operations.patch import PatchOutcome, Turns, summary
-from colonnade.patch.order import selected_servers
+from colonnade.operations.patch import patch as operation
+from colonnade.operations.patch.order import selected_servers
+from colonnade.operations.patch.patch import PatchOutcome, Turns, summary
 
 DryRunOption = Annotated[bool, typer.Option("--dry-run", help="only show what would happen")]
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only servers with this role")]

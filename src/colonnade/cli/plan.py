@@ -11,8 +11,6 @@ import typer
 
 from colonnade.apply.file_diffs import with_diffs
 from colonnade.apply.preconditions import require_supported_debian
-from colonnade.apply.secrets_revision import revision_error
-from colonnade.apply.stale_spec import stale_spec_error
 from colonnade.apply.stored_data.refusals import Intent
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
@@ -23,6 +21,8 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
+from colonnade.operations.opening.secrets_revision import revision_error
+from colonnade.operations.opening.stale_spec import stale_spec_error
 from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_room, review_data
 from colonnade.spec.environments import LAB
 

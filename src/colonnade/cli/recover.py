@@ -10,7 +10,7 @@ import typer
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
 from colonnade.cli.common.session import open_session
-from colonnade.operations import recover as operation
+from colonnade.operations.recover import recover as operation
 
 
 def recover(

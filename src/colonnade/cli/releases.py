@@ -10,8 +10,8 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.releases import as_document, as_text
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.release.fleet_state import AppState
-from colonnade.release.server_steps import AppServers
+from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.remote.fleet import open_fleet
 
 

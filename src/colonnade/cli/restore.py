@@ -17,12 +17,12 @@ from colonnade.cli.common.session import log, open_session
 from colonnade.cli.common.typed_time import parse_time
 from colonnade.cli.deploy import show_deployed
 from colonnade.errors import Exit, UserError
-from colonnade.operations import restore_beside
-from colonnade.operations.restore import RestoreRequest, restore_in_place
-from colonnade.operations.restore_from_bucket import restore_from_bucket
+from colonnade.operations.restore import beside as restore_beside
+from colonnade.operations.restore.from_bucket import restore_from_bucket
+from colonnade.operations.restore.moments import describe_moment
+from colonnade.operations.restore.restore import RestoreRequest, restore_in_place
+from colonnade.operations.restore.restore_releases import Choice
 from colonnade.operations.selection import require_lost_servers
-from colonnade.restore.moments import describe_moment
-from colonnade.restore.restore_releases import Choice
 
 ToOption = Annotated[
     str | None, typer.Option("--to", metavar="TIME", help='a moment in your time zone, like "2026-12-17 14:03"')

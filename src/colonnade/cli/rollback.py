@@ -12,8 +12,8 @@ from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import lower_priority, open_session, terminal
 from colonnade.cli.deploy import ReachableOption
-from colonnade.operations import rollback as operation
-from colonnade.operations.deploy_key import take_deploy_key
+from colonnade.operations.deploy import rollback as operation
+from colonnade.operations.deploy.deploy_key import take_deploy_key
 
 
 def rollback(

@@ -42,8 +42,8 @@ def rotate(
     """
     # SSH and the design take most of the time that other verbs of `secrets` would take.
     from colonnade.cli.common.session import open_session
-    from colonnade.operations import rotate as operation
-    from colonnade.operations.rotation_texts import DONE, name
+    from colonnade.operations.rotate import rotate as operation
+    from colonnade.operations.rotate.texts import DONE, name
 
     rotation = asyncio.run(operation.rotate(open_session(file, environment), kind, app, now=now, yes=yes))
     print(DONE.format(name(rotation)))

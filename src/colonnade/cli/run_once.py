@@ -12,7 +12,7 @@ from colonnade.cli.common.run_in_app import AppOption, ServerOption, run_in_app
 from colonnade.components.app.api import claim_properties, run_now
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.release.run_command import Invocation
+from colonnade.operations.deploy.run_command import Invocation
 from colonnade.spec.checks.problems import nearest
 
 JobArgument = Annotated[str, typer.Argument(help="A job's name in [apps.NAME.jobs].", show_default=False)]

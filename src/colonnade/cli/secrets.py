@@ -123,7 +123,7 @@ def accept_older(file: FileOption = SPEC, environment: EnvironmentOption = None,
     """Make this file valid although the servers have seen a newer one: for when the newer one is lost."""
     # SSH takes most of the time that other verbs of `secrets` would take.
     from colonnade.cli.common.session import open_session
-    from colonnade.operations.accept_older import accept_older
+    from colonnade.operations.rotate.accept_older import accept_older
 
     asyncio.run(accept_older(open_session(file, environment), yes=yes))
 

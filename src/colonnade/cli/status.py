@@ -7,7 +7,6 @@ from typing import Annotated, NoReturn
 
 import typer
 
-from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
@@ -16,6 +15,7 @@ from colonnade.errors import Exit
 from colonnade.observe.dns_lookup import dns_problems
 from colonnade.observe.status import DEGRADED, SERVING, SiteStatus
 from colonnade.observe.status_json import as_document
+from colonnade.operations.opening.secrets_revision import revision_error
 from colonnade.operations.status import read_site_status
 from colonnade.remote.fleet import open_fleet
 from colonnade.spec.environments import LAB

@@ -8,12 +8,12 @@ from typing import Annotated
 
 import typer
 
-from colonnade.apply.secrets_revision import revision_error
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.components.haproxy.api import own_headers
 from colonnade.observe.trace import Hop, Trace
 from colonnade.observe.trace import trace as follow
+from colonnade.operations.opening.secrets_revision import revision_error
 from colonnade.remote.fleet import open_fleet
 
 UrlArgument = Annotated[str, typer.Argument(help="A URL of the site, or a path like /entries.json.")]

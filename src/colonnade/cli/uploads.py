@@ -13,7 +13,7 @@ from colonnade.cli.common.app_option import AppOption
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import open_session
 from colonnade.errors import Exit, UserError
-from colonnade.operations.uploads import app_with_uploads, copy_uploads
+from colonnade.operations.uploads.uploads import app_with_uploads, copy_uploads
 
 FolderArgument = Annotated[Path, typer.Argument(metavar="FOLDER", help="folder of this computer", file_okay=False)]
 

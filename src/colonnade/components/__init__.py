@@ -11,11 +11,11 @@ from colonnade.model.component import Component
 
 @cache
 def discover() -> dict[str, Component]:
-    """Every component by name, in the order of their names."""
-    names = sorted(info.name for info in pkgutil.iter_modules(__path__) if info.ispkg and info.name != "shared")
-    return {name: _load(name) for name in names}
+    """Returns every component by the name that servers know it by, in the order of these names."""
+    found = [_load(info.name) for info in pkgutil.iter_modules(__path__) if info.ispkg and info.name != "shared"]
+    return {component.name: component for component in sorted(found, key=lambda component: component.name)}
 
 
-def _load(name: str) -> Component:
-    component: Component = import_module(f"{__name__}.{name}").COMPONENT
+def _load(folder: str) -> Component:
+    component: Component = import_module(f"{__name__}.{folder}").COMPONENT
     return component

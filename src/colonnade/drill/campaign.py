@@ -9,8 +9,6 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
 
-from colonnade.apply.lock import site_lock
-from colonnade.apply.run_metrics import run_samples, write_event, write_metrics
 from colonnade.drill.definition import Drill
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
 from colonnade.drill.fault.inject import Injector
@@ -35,6 +33,8 @@ from colonnade.model.fault import Fault
 from colonnade.model.probe import Readings
 from colonnade.model.site import Role
 from colonnade.observe.status import SiteStatus
+from colonnade.operations.opening.lock import site_lock
+from colonnade.operations.opening.run_record import run_samples, write_event, write_metrics
 from colonnade.remote.fleet import Fleet, open_fleet
 
 # How often a run begins that is not the first, and seconds in between: a balancer that returned takes its address back

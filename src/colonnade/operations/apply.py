@@ -8,7 +8,6 @@ from time import perf_counter
 
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
-from colonnade.apply.last_apply import record_apply
 from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import (
     require_database_known,
@@ -17,19 +16,21 @@ from colonnade.apply.preconditions import (
     require_supported_debian,
     require_voters_stay,
 )
-from colonnade.apply.secrets_revision import require_newest
-from colonnade.apply.stale_spec import stale_spec_error, with_this_apply
 from colonnade.apply.stored_data.refusals import Intent
-from colonnade.apply.unfinished_restore import require_no_restore
-from colonnade.backups.bucket import bucket_error
-from colonnade.backups.new_bucket import require_bucket
-from colonnade.backups.passphrase import require_same_passphrase
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
 from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to
-from colonnade.operations.opening import lock_site
+from colonnade.operations.backup.bucket import bucket_error
+from colonnade.operations.backup.new_bucket import require_bucket
+from colonnade.operations.backup.passphrase import require_same_passphrase
+from colonnade.operations.deploy.fetch_programs import fetch_programs
+from colonnade.operations.opening.last_apply import record_apply
+from colonnade.operations.opening.opening import lock_site
+from colonnade.operations.opening.secrets_revision import require_newest
+from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
+from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.operations.operator import Preview
 from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
@@ -41,7 +42,6 @@ from colonnade.operations.site_state import (
     require_room,
     review_data,
 )
-from colonnade.release.fetch_programs import fetch_programs
 from colonnade.spec.secrets.store import store_vault
 
 

@@ -13,12 +13,12 @@ from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
-from colonnade.restore.replace_database import UNIT
 
 FAILOVER = 30
 """Seconds that a command waits for a primary."""
 
-IS_PRIMARY = shell_script("restore", "is-primary", UNIT=UNIT, DATA=DATA)
+RESTORE_UNIT = "colonnade-restore"
+IS_PRIMARY = shell_script("operations", "is-primary", UNIT=RESTORE_UNIT, DATA=DATA)
 
 
 async def find_primary(session: Session, fleet: Fleet) -> Remote:

@@ -15,7 +15,7 @@ from colonnade.model.app import App
 from colonnade.model.site import Site
 from colonnade.model.stored_data import StoredData
 from colonnade.operations.database_servers import find_primary
-from colonnade.operations.opening import lock_site
+from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet

@@ -14,7 +14,7 @@ from colonnade.model.progress import Progress, server_lines
 from colonnade.model.site import Role, Server
 from colonnade.observe.dns_records import records_of
 from colonnade.observe.run_probes import run_probes
-from colonnade.operations.opening import lock_site
+from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.selection import selected_server
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState, read_site_state

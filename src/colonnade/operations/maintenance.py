@@ -8,7 +8,7 @@ from typing import Literal
 from colonnade.components.haproxy.api import turn_off, turn_on
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.model.site import Role, Site
-from colonnade.operations.opening import open_operation
+from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
 

@@ -6,21 +6,21 @@ import asyncio
 from collections.abc import Awaitable, Iterable
 from datetime import UTC, datetime
 
-from colonnade.backups.bucket import bucket_error
-from colonnade.backups.listing import read_backups
 from colonnade.components import discover
 from colonnade.components.alertmanager.api import AlertsOptions
 from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.components.public_certificates.api import has_public
 from colonnade.design.single_points_of_failure import single_points_of_failure
-from colonnade.doctor.diagnose import diagnose
 from colonnade.errors import UserError
 from colonnade.model.finding import merge_servers
 from colonnade.model.probe import ProbeFacts, Status
 from colonnade.model.readiness import Item
 from colonnade.model.site import Role, Site
+from colonnade.observe.doctor.diagnose import diagnose
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.visitor_checks import certificate_problems, name_problems
+from colonnade.operations.backup.bucket import bucket_error
+from colonnade.operations.backup.listing import read_backups
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState, read_site_state, require_all
 from colonnade.operations.try_alerts import is_tested

@@ -100,7 +100,7 @@ def _drafted(file: Path, environment: str | None, drafts: dict[str, str]) -> Sit
 async def _require_no_restore(site: Site) -> None:
     """Before the spec is edited: the restore needs it as it is."""
     # Here, not above: a refusal needs no SSH.
-    from colonnade.apply.unfinished_restore import require_no_restore
+    from colonnade.operations.opening.unfinished_restore import require_no_restore
     from colonnade.remote.fleet import open_fleet
 
     async with open_fleet(site.with_role(Role.DB), site.access) as fleet:

@@ -17,7 +17,6 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
-from colonnade.apply.last_apply import last_apply, newest_history
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
@@ -32,11 +31,12 @@ from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.plan import Plan
 from colonnade.model.spec_history import History
+from colonnade.operations.opening.last_apply import last_apply, newest_history
 from colonnade.operations.session import Session
+from colonnade.operations.uploads.room import require_room_for_uploads
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.spec.environments import LAB
 from colonnade.spec.secrets.store import doubtful_certificates
-from colonnade.uploads.room import require_room_for_uploads
 
 
 @dataclass(frozen=True)

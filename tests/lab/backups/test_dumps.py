@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.operations import copy_data
+from colonnade.operations.dumps import copy_data
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import load_session
 from tests.lab.backups.queries import COUNT, ask
@@ -35,7 +35,7 @@ CUSTOMERS = "CREATE TABLE customers (id serial PRIMARY KEY, name text); INSERT I
 OF_OTHERS = """
 CREATE ROLE reader; GRANT SELECT ON customers TO reader; CREATE EXTENSION pg_stat_statements; CREATE EXTENSION citext;
 CREATE SCHEMA audit AUTHORIZATION reader; CREATE TABLE audit.log AS SELECT lo_from_bytea(4711, 'picture'), ''::citext"""
-HEROKU = Path(__file__).parents[2] / "restore" / "heroku.sql"
+HEROKU = Path(__file__).parents[2] / "operations/dumps/heroku.sql"
 LATER = "INSERT INTO customers (name) VALUES ('Grace')"
 HIDDEN_USERS = """
 CREATE TABLE people AS SELECT n || '@real.example' AS email FROM generate_series(1, 500) AS n;

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.endpoints import GATE_HEADER, gate_password
-from colonnade.components.endpoints import SOCKET as ENDPOINTS
+from colonnade.components.local_proxy import GATE_HEADER, gate_password
+from colonnade.components.local_proxy import SOCKET as ENDPOINTS
 from colonnade.drill.fault.inject import injected_fault
 from tests.lab.bench import bench, done, in_force
 from tests.lab.browser import Browser

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.dashboard.pages import ARGUMENTS, CHROMIUM
 from tests.lab.receivers import ALERTS, HTTP, SMTP, Received, receiving
 from tests.lab.sites import COMMAND, LabSite
+from tests.observe.dashboard.pages import ARGUMENTS, CHROMIUM
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.components.shared.postgres.paths import DATA
 from colonnade.onhost.manifest import MANIFEST
-from colonnade.patch.health import HEALTHY_SECONDS
+from colonnade.operations.patch.health import HEALTHY_SECONDS
 from tests.lab.database import PROGRESS, journal, roles, slow_copies
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite

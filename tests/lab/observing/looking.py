@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
-from colonnade.dashboard.sources.prometheus_events import EVENTS, events
 from colonnade.observe import prometheus
+from colonnade.observe.dashboard.sources.prometheus_events import EVENTS, events
 from colonnade.observe.prometheus import Sample
-from tests.dashboard.pages import ARGUMENTS, CHROMIUM
 from tests.lab.machines import on
 from tests.lab.observing.conftest import SECRETS
 from tests.lab.sites import LabSite
+from tests.observe.dashboard.pages import ARGUMENTS, CHROMIUM
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

@@ -6,8 +6,8 @@ import time
 
 import pytest
 
-from colonnade.dashboard.sources.prometheus_events import events
 from colonnade.model.events import KEPT
+from colonnade.observe.dashboard.sources.prometheus_events import events
 from tests.lab.machines import on
 from tests.lab.observing.looking import dashboards, query, since
 from tests.lab.sessions.clients import as_worker

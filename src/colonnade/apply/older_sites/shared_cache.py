@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from colonnade.apply.members import known_members
 from colonnade.components.app.api import account
-from colonnade.components.endpoints import api as endpoints
+from colonnade.components.local_proxy import api as endpoints
 from colonnade.components.valkey.api import ASK, DATA, memory
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual

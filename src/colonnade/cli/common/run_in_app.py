@@ -15,7 +15,7 @@ from colonnade.cli.common.session import Session, log, open_session
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.observe.run_probes import run_probes
-from colonnade.release.run_command import Invocation, app_servers, exec_command, healthy_server
+from colonnade.operations.deploy.run_command import Invocation, app_servers, exec_command, healthy_server
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from colonnade.recognition.account import Entry, question_text
-from colonnade.recognition.assumptions import assumed
-from colonnade.recognition.found_app import FoundApp
+from colonnade.init.account import Entry, question_text
+from colonnade.init.assumptions import assumed
+from colonnade.init.found_app import FoundApp
 
 QUIET = ("variable", "setting", "port", "build step", "extension")
 """A project has many of these. Those that are left out are in the JSON alone."""

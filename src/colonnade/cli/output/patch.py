@@ -9,8 +9,8 @@ from typing import Any
 from colonnade.components import discover
 from colonnade.model.site import Site
 from colonnade.observe.dns_records import records_of
-from colonnade.operations.patch import PatchOutcome
-from colonnade.patch.plan import PlannedTurn
+from colonnade.operations.patch.patch import PatchOutcome
+from colonnade.operations.patch.plan import PlannedTurn
 
 VERSION = 1
 SHOWN = 4

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.release.rehearsal import LockedTable, Rehearsed
+from colonnade.operations.rehearse.on_copy import LockedTable, Rehearsed
 
 
 def as_text(result: Rehearsed) -> str:

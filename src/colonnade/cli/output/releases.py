@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from colonnade.release.fleet_state import AppState, last_live
+from colonnade.operations.deploy.fleet_state import AppState, last_live
 
 VERSION = 1
 COLUMNS = "{:<14}{:<22}{:<24}{:<18}{}"

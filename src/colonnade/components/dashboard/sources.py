@@ -9,9 +9,9 @@ from pathlib import Path
 
 import colonnade
 
-PROGRAM = "colonnade.dashboard.monitor"
+PROGRAM = "colonnade.observe.dashboard.monitor"
 # Folders with the page's templates, styles and shapes.
-PAGE = ("dashboard", "html")
+PAGE = ("observe/dashboard", "observe/html")
 IMPORT = re.compile(r"^ *from (colonnade[\w.]*) import (?:\(([^)]*)\)|(.*))$", re.MULTILINE)
 
 

@@ -14,8 +14,8 @@ from colonnade.components.app.api import (
     process_units,
     unit,
 )
-from colonnade.components.endpoints.api import gate_password, worker_drains
 from colonnade.components.haproxy.api import deploy_passes
+from colonnade.components.local_proxy.api import gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT

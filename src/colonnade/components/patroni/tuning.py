@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from colonnade.components.patroni.slow_queries import with_slow_queries
 from colonnade.components.shared.postgres.connections import database_connections
 from colonnade.components.shared.postgres.disk import checkpoint_distance, reserve
 from colonnade.components.shared.postgres.extensions import with_preloading
 from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.slow_queries import with_slow_queries
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
 

@@ -19,8 +19,8 @@ from colonnade.drill.capacity.ramp import Step
 from colonnade.drill.report.axis import Decades, milliseconds, path
 from colonnade.drill.report.document import VERSION
 from colonnade.drill.report.html import page_template
-from colonnade.html.svg import ACROSS, picture, sheet, tag, text
-from colonnade.html.text import clean
+from colonnade.observe.html.svg import ACROSS, picture, sheet, tag, text
+from colonnade.observe.html.text import clean
 
 # Pixels.
 TOP, HEIGHT, FEET = 12.0, 260.0, 44.0

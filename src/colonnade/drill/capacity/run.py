@@ -14,7 +14,6 @@ from colonnade.apply.drain.out_of_service import OutOfService
 from colonnade.apply.drain.plan import drains_of
 from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import read_drained
-from colonnade.apply.run_metrics import write_metrics
 from colonnade.components import discover
 from colonnade.components.slo.api import CAPACITY, CAPACITY_HELP, LOADED_UNTIL, SloOptions
 from colonnade.drill.campaign import open_drill, record_drill
@@ -39,6 +38,7 @@ from colonnade.model.textfile import Sample
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SiteStatus
 from colonnade.operations.database_servers import server_with_role
+from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.top import read_top
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.waiting import Wait

@@ -24,8 +24,8 @@ from colonnade.drill.report.lanes import silent
 from colonnade.drill.report.strip import strip
 from colonnade.drill.report.timeline import timeline
 from colonnade.drill.report.topology import Tier, tiers, topology
-from colonnade.html import FOLDER
-from colonnade.html.text import clean
+from colonnade.observe.html import FOLDER
+from colonnade.observe.html.text import clean
 
 
 @dataclass(frozen=True)

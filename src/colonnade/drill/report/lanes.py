@@ -11,7 +11,7 @@ from colonnade.drill.journal_events import journals
 from colonnade.drill.report.axis import Time
 from colonnade.drill.report.event_labels import LINE, Label, draw, place, rows_used
 from colonnade.drill.report.plots import Panel
-from colonnade.html.svg import tag, text
+from colonnade.observe.html.svg import tag, text
 
 # Servers that see the same thing say so within this time; seconds.
 TOGETHER = 1.0

@@ -12,7 +12,7 @@ from colonnade.drill.judgement.timing import Gap
 from colonnade.drill.report.axis import Decades, Time, milliseconds, path, round_step
 from colonnade.drill.report.bins import CELL, Bin, bins, cells, ends
 from colonnade.drill.report.formatting import quantity
-from colonnade.html.svg import ACROSS, sheet, tag, text
+from colonnade.observe.html.svg import ACROSS, sheet, tag, text
 
 TITLE = 22.0
 # Whole rows of cells.

@@ -11,7 +11,7 @@ from colonnade.drill.report import formatting as words
 from colonnade.drill.report import summary
 from colonnade.drill.report.formatting import SIGNS, WORDS
 from colonnade.drill.report.measure_names import PERCENTILES, WINDOWS, is_latency, name
-from colonnade.html.text import clean
+from colonnade.observe.html.text import clean
 
 # Shown in any case; the others where they are judged or not zero.
 ALWAYS = ("requests", "failed_requests", "longest_gap", "longest_write_gap", "recovered", "redundant", "lost")

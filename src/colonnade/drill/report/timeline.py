@@ -14,7 +14,7 @@ from colonnade.drill.report.event_labels import LINE, Label, draw, place, rows_u
 from colonnade.drill.report.formatting import quantity
 from colonnade.drill.report.lanes import lanes
 from colonnade.drill.report.plots import LATENCY, Panel, answers, latencies
-from colonnade.html.svg import moved, picture, tag, text
+from colonnade.observe.html.svg import moved, picture, tag, text
 
 FOOT = 24.0
 

@@ -10,8 +10,8 @@ from markupsafe import Markup
 
 from colonnade.components import discover
 from colonnade.drill.history import History
-from colonnade.html.svg import moved, picture, tag, text
 from colonnade.model.site import Role, Site
+from colonnade.observe.html.svg import moved, picture, tag, text
 
 WIDTH, HIGH, SPACE = 480.0, 26.0, 6.0
 # The narrowest and the widest box; an address needs the widest.

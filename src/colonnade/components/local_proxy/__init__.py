@@ -1,0 +1,301 @@
+"""Stable local addresses: a HAProxy beside the clients knows who is primary, which replicas are fresh, which app
+workers live. On app servers it proxies the database and the cache, on web servers the applications."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cache, lru_cache
+
+from colonnade.components.local_proxy.alerts import alerts
+from colonnade.components.local_proxy.options import EndpointsOptions
+from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
+from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
+from colonnade.components.local_proxy.subsets import subset, subset_of
+from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
+from colonnade.components.nginx.api import NginxOptions
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.components.shared.cached_resources import cached_resources
+from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
+from colonnade.components.shared.generations import generation
+from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
+from colonnade.components.shared.haproxy_metrics import metrics_path
+from colonnade.components.shared.journals import haproxy_journal
+from colonnade.components.shared.postgres.clients import (
+    GUARD_SOCKET,
+    PORTS,
+    PRIMARY_PORT,
+    REPLICA_PORT,
+    Client,
+    client_certificate,
+)
+from colonnade.components.shared.postgres.options import confirming_servers
+from colonnade.components.shared.rendering import render
+from colonnade.components.shared.sizing import local_proxy_threads, open_files
+from colonnade.components.uploads.api import file_server_name, mount_port
+from colonnade.components.valkey.api import HEALTH, purpose
+from colonnade.model.app import App
+from colonnade.model.authority import Authority, trusted_path
+from colonnade.model.component import Component
+from colonnade.model.drain import Drain
+from colonnade.model.fault import Fault
+from colonnade.model.layout import Certificate, Layout, Listener, Offer
+from colonnade.model.probe import Probe, unit_probe
+from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
+from colonnade.model.site import Role, Server, Site, apps_with_uploads
+
+ROOT = "/etc/colonnade/endpoints"
+CONFIG = f"{ROOT}/haproxy.cfg"
+LUA = f"{ROOT}/wait.lua"
+CHECKS_LUA = f"{ROOT}/checks.lua"
+ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
+REPLICAS_LUA = f"{ROOT}/replicas.lua"
+SESSIONS_LUA = f"{ROOT}/sessions.lua"
+REPLACED_LUA = f"{ROOT}/replaced.lua"
+SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA, REPLACED_LUA)
+LOGIN_LUA = f"{ROOT}/login.lua"
+BARRIER_LUA = f"{ROOT}/barrier.lua"
+# Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
+# below PgBouncer's own limit of 60.
+QUEUE_SECONDS = {"primary": 55, "cache": 15}
+CA = "/etc/colonnade/tls/endpoints/ca.crt"
+UNIT = "/etc/systemd/system/colonnade-endpoints.service"
+NAME = "colonnade-endpoints.service"
+USER = ENDPOINTS_USER
+SOCKET = "/run/colonnade-endpoints/admin.sock"
+DRAINED = f"{FOLDER}/endpoints"
+# `PASSWORD:WORKER` in a request; the worker that answered in its answer.
+GATE_HEADER = "X-Colonnade-Worker"
+NO_WORKER = 424
+"""The status that the health gate gets while no worker accepts connections."""
+CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
+POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
+# PgBouncer has the third.
+CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
+METRICS_PORT = 9102
+READINESS_PORT = 8445
+# App servers that one of them asks whether they reach the primary.
+WITNESSES = 4
+# An app server's probes start four processes a second on a replica. More app servers rely on health checks alone.
+MOST_PROBING_SERVERS = 8
+MONITORS = (Authority.MONITORING,)
+METRICS = metrics_path()
+
+
+def listen(site: Site, server: Server) -> Iterable[Offer]:
+    """These listeners are local to the server; only the metrics are open to others."""
+    yield Listener(
+        "endpoints", "metrics", server.name, METRICS_PORT, allow=(Role.MONITOR,), metrics=METRICS, clients=MONITORS
+    )
+    if server.has(Role.APP) and is_ready_checked(site):
+        # With uploads the primary announces a switchover there.
+        allow = (Role.WEB, Role.APP, *((Role.DB,) if apps_with_uploads(site) else ()))
+        yield Listener("endpoints", "readiness", server.name, READINESS_PORT, allow=allow)
+    yield Certificate(
+        component="endpoints",
+        server=server.name,
+        directory="/etc/colonnade/tls/endpoints",
+        owner="root",
+        group=USER,
+        names=(server.name, f"{server.name}.{site.internal}"),
+        common_name=server.name,
+        bundle=True,
+    )
+    if server.has(Role.APP):
+        yield from (client_certificate(client, site, server, USER) for client in CLIENTS)
+
+
+def is_ready_checked(site: Site) -> bool:
+    """Whether an app server may be unable to serve while its workers are healthy, and another one can."""
+    return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
+
+
+def has_regular_probes(layout: Layout) -> bool:
+    """Whether app servers probe the replicas between health checks. A single replica stays in rotation in any case."""
+    return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
+
+
+def positions(layout: Layout) -> tuple[Listener, ...]:
+    """Where the read barrier asks the database servers; none on a site without it."""
+    return layout.listeners_of("positions", "position")
+
+
+def gate_password(layout: Layout) -> str:
+    """With it a request may choose its worker, also one that gets no others."""
+    return layout.vault.password("gate")
+
+
+@lru_cache(maxsize=64)
+def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0) -> str:
+    """The same on all servers that agree in these two roles, their threads, and the subset of app servers they use."""
+    site = layout.site
+    return render(
+        "local_proxy",
+        CONFIG,
+        site=site,
+        threads=threads,
+        databases=layout.with_role(Role.DB) if app_role else (),
+        caches=layout.with_role(Role.CACHE) if app_role else (),
+        cached=[(app, layout.vault.password(purpose(app, HEALTH))) for app in site.apps],
+        apps=[(app, worker_rows(layout, app)) for app in site.apps] if web_role else (),
+        tls_variants=layout.tls_variants,
+        used=subset(site, number),
+        mounts=apps_with_uploads(site) if app_role else (),
+        mount_port=mount_port,
+        is_ready_checked=is_ready_checked(site),
+        readiness_port=READINESS_PORT,
+        witnesses=layout.with_role(Role.APP)[:WITNESSES],
+        files=layout.listeners_of("uploads", "files") if web_role else (),
+        files_name=file_server_name(site),
+        by_name=site.by_name,
+        db_name=site.role_name(Role.DB),
+        cache_name=site.role_name(Role.CACHE),
+        worker_name=(lambda app: site.role_name(Role.APP)) if layout.vault.shared_ca else site.worker_name,
+        ca=CA,
+        private_sections=private_sections(layout, CA) if app_role else "",
+        tls=layout.certificate("endpoints", (*layout.with_role(Role.APP), *layout.with_role(Role.WEB))[0]),
+        metrics_port=METRICS_PORT,
+        monitors=trusted_path(*MONITORS),
+        patience=QUEUE_SECONDS,
+        ports={"primary": PRIMARY_PORT, "replica": REPLICA_PORT, **PORTS},
+        logins=session_logins(layout),
+        certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
+        cancel_sockets=CANCEL_SOCKETS,
+        guard_socket=GUARD_SOCKET,
+        login_lua=LOGIN_LUA,
+        replaced_lua=REPLACED_LUA,
+        barrier_lua=BARRIER_LUA,
+        positions=positions(layout) if app_role else (),
+        position_sockets=POSITION_SOCKETS,
+        lag=site.option(EndpointsOptions).replica_lag,
+        health_user=HEALTH,
+        lua=LUA,
+        checks_lua=CHECKS_LUA,
+        one_primary_lua=ONE_PRIMARY_LUA,
+        replicas_lua=REPLICAS_LUA,
+        sessions_lua=SESSIONS_LUA,
+        web=site.option(NginxOptions),
+        socket=SOCKET,
+        drained=DRAINED,
+        gate={"header": GATE_HEADER, "password": gate_password(layout), "no_worker": NO_WORKER},
+    )
+
+
+@cache
+def unit(files: int) -> str:
+    return render("local_proxy", UNIT, config=CONFIG, user=USER, files=files)
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    names = ("endpoints", *(CLIENTS if server.has(Role.APP) else ()))
+    certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
+    logins = session_logins(layout) if server.has(Role.APP) else ()
+    number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
+    threads = local_proxy_threads(layout, server).value
+    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number)
+    barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
+    files = open_files(layout, server).value
+    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier, files)
+
+
+@cache
+def barrier_script(databases: int) -> str:
+    return render(
+        "local_proxy",
+        BARRIER_LUA,
+        confirmations=confirming_servers(databases),
+        position_sockets=POSITION_SOCKETS,
+        patience=QUEUE_SECONDS,
+    )
+
+
+@cached_resources
+def common_resources(
+    configuration: str,
+    certificate_paths: tuple[str, ...],
+    has_probes: bool,
+    logins: tuple[SessionLogin, ...],
+    barrier: str,
+    files: int,
+) -> Iterable[Resource]:
+    yield Package("haproxy")
+    yield Package("socat")
+    yield User(USER)
+    yield Directory(ROOT)
+    yield Directory(FOLDER)
+    settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
+    for script in SCRIPTS:
+        yield File(script, render("local_proxy", script, socket=SOCKET, has_barrier=bool(barrier), **settings))
+    if barrier:
+        yield File(BARRIER_LUA, barrier)
+    login_script = render("local_proxy", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
+    yield File(LOGIN_LUA, login_script, group=USER, mode=0o640, secret=True)
+    yield File(
+        CONFIG,
+        configuration,
+        group=USER,
+        mode=0o640,
+        secret=True,
+        check="haproxy -c -f {path}",
+    )
+    yield File(UNIT, unit(files))
+    scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()))
+    yield Unit(
+        NAME,
+        restart_on=(UNIT,),
+        reload_on=(CONFIG, *scripts, trusted_path(*MONITORS), *certificate_paths),
+        effect="connections are interrupted once",
+    )
+    yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    yield unit_probe("endpoints", NAME)
+
+
+def faults(layout: Layout, server: Server) -> Iterable[Fault]:
+    daemon = Daemon("endpoints", NAME, server.name)
+    yield from (workers_killed(daemon), frozen(daemon), stopped(daemon))
+
+
+def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[int, ...] = (0, 1)) -> Iterable[Drain]:
+    """An app's workers on a server, at every web server."""
+    members = tuple(
+        member
+        for member, app_server, _ in worker_members(layout, app)
+        if app_server.name == server.name and generation(member.name) in generations
+    )
+    if members:
+        backend = Backend(f"app-{app.name}", members, SOCKET, DRAINED, CONFIG)
+        for web in layout.with_role(Role.WEB):
+            yield Drain("app", server.name, web.name, *backend.commands, app=app.name)
+
+
+def drains(layout: Layout, server: Server) -> Iterable[Drain]:
+    """The workers of an app server, at every web server; a replica or a web server, at every app server."""
+    yield from web_server_drains(layout, server, SOCKET, DRAINED)
+    for app in layout.site.apps:
+        yield from worker_drains(layout, server, app)
+    if server.has(Role.DB):
+        replica = Backend("replicas", (Member(server.name, 5432, 1, tls=False),), SOCKET, DRAINED)
+        for app_server in layout.with_role(Role.APP):
+            # PgBouncer keeps its connections until replicas.lua makes it reconnect, which can be delayed.
+            yield Drain("patroni", server.name, app_server.name, *replica.commands, keeps_idle_connections=True)
+
+
+COMPONENT = Component(
+    name="endpoints",
+    section="endpoints",
+    options=EndpointsOptions,
+    roles=frozenset({Role.APP, Role.WEB}),
+    after=("nftables",),
+    needed_by=("nginx", "app"),
+    listen=listen,
+    resources=resources,
+    probes=probes,
+    alerts=alerts,
+    faults=faults,
+    journals=(haproxy_journal("colonnade-endpoints.service"),),
+    drains=drains,
+    manual_upgrades=("haproxy",),
+    state_files=(DRAINED,),
+)

@@ -1,0 +1,189 @@
+"""A compose file as compose reads it: by `compose config` where that is installed, else by the specification."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from colonnade.errors import UserError
+from colonnade.init.documents import as_list, as_table, as_text, read_document, read_text
+from colonnade.init.interpolation import Values, assignments, harmless, interpolate
+
+Service = dict[str, Any]
+PROGRAMS = (("docker", "compose"), ("docker-compose",))
+CONFIG = ("--profile=*", "config", "--format=json", "--no-interpolate", "--no-normalize", "--no-consistency")
+"""Variables stay unexpanded, and files of variables unread: compose would print the secrets in them."""
+SECONDS = 30
+MOST_FILES = 200
+"""Steps of `include` and `extends` in one project."""
+
+
+@dataclass(frozen=True, slots=True)
+class ComposeFile:
+    services: dict[str, Service]
+    """`build` and `environment` are tables, `volumes` has `origin:folder:options` by folder, and paths count from the
+    project's folder."""
+    other_keys: list[str]
+    files: list[Path]
+    """All that were read."""
+    is_by_compose: bool
+    refusal: str = ""
+    """What compose has against the file."""
+
+
+def read_compose(root: Path, path: Path) -> ComposeFile:
+    """colonnade reads it first: compose has no limits, and would download an `include` that is no local file."""
+    reader = _Reader(root, harmless(assignments(read_text(path.with_name(".env")))))
+    services, refusal = reader.services(path), ""
+    other_keys = [key for key in reader.document(path) if key not in ("services", "include") and key[:2] != "x-"]
+    for done in _configs(path):
+        if done.returncode == 0:
+            stated = _filled(json.loads(done.stdout, parse_int=str, parse_float=str).get("services"), reader.values)
+            services = {name: reader.normalised(stated[name], path.parent) for name in services if name in stated}
+            return ComposeFile(services, other_keys, list(reader.documents), True)
+        # An older compose lacks an option, and docker may lack compose.
+        if not re.search(r"(?i)unknown (shorthand )?(flag|command)|not a docker command|usage:", done.stderr):
+            refusal = done.stderr.strip().rpartition("\n")[2].replace(f"{root}/", "")
+    return ComposeFile(services, other_keys, list(reader.documents), False, refusal)
+
+
+def _configs(path: Path) -> Iterator[subprocess.CompletedProcess[str]]:
+    """The answer of each compose that is installed. None gets the variables of the shell or of `.env`."""
+    variables = {name: os.environ[name] for name in ("PATH", "HOME", "DOCKER_CONFIG") if name in os.environ}
+    for program in (program for program in PROGRAMS if shutil.which(program[0])):
+        command = (*program, "--project-name=init", f"--env-file={os.devnull}", f"--file={path}", *CONFIG)
+        with suppress(OSError, subprocess.TimeoutExpired):
+            yield subprocess.run(
+                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=variables, timeout=SECONDS
+            )
+
+
+class _Reader:
+    def __init__(self, root: Path, values: Values) -> None:
+        self.root, self.values, self.steps = root, values, 0
+        self.documents = dict[Path, dict[str, Any]]()
+
+    def document(self, path: Path) -> dict[str, Any]:
+        if path not in self.documents:
+            if not path.is_file():
+                raise UserError(str(path), "there is no such file", "correct the include or extends that names it")
+            self.documents[path] = _filled(read_document(path, _unquoted), self.values)
+        return self.documents[path]
+
+    def services(self, path: Path) -> dict[str, Service]:
+        services = dict[str, Service]()
+        for include in as_list(self.document(path).get("include")):
+            for name in as_list(include.get("path") if isinstance(include, dict) else include):
+                services |= self.services(self._follow(path, name))
+        return services | {name: self._service(path, name) for name in as_table(self.document(path).get("services"))}
+
+    def _follow(self, path: Path, name: Any) -> Path:
+        self.steps += 1
+        if self.steps > MOST_FILES:
+            problem = f"more than {MOST_FILES} steps of include and extends"
+            raise UserError(str(path), problem, "look for a file or a service that refers to itself")
+        if re.match(r"\w+://|git@|github\.com/", as_text(name)):
+            raise UserError(str(path), f"{name} is not a local file", "download it, and name the copy")
+        return Path(os.path.normpath(path.parent / as_text(name)))
+
+    def _service(self, path: Path, name: str) -> Service:
+        services = as_table(self.document(path).get("services"))
+        if name not in services:
+            raise UserError(str(path), f"there is no service {name} to extend", "correct extends")
+        service = self.normalised(as_table(services[name]), path.parent)
+        if extends := service.pop("extends", None):
+            base = as_table(extends) or {"service": extends}
+            file = self._follow(path, base.get("file", path.name))
+            return _merged(self._service(file, as_text(base.get("service"))), service)
+        return service
+
+    def normalised(self, stated: Service, folder: Path) -> Service:
+        service = {key: value for key, value in stated.items() if value is not None and not key.startswith("x-")}
+        if "build" in service:
+            build = as_table(service["build"]) or {"context": service["build"] or "."}
+            context = os.path.relpath(folder / as_text(build.get("context", ".")), self.root)
+            service["build"] = {**build, "context": context}
+            if "args" in build:
+                service["build"]["args"] = self._pairs(build["args"])
+        if "environment" in service:
+            service["environment"] = self._pairs(service["environment"])
+        for key in service.keys() & {"ports", "expose"}:
+            service[key] = [_inner_port(port) for port in as_list(service[key])]
+        if "volumes" in service:
+            service["volumes"] = dict(self._mount(volume, folder) for volume in as_list(service["volumes"]))
+        if "depends_on" in service:
+            started = {as_text(name): {"condition": "service_started"} for name in as_list(service["depends_on"])}
+            needed = as_table(service["depends_on"]) or started
+            service["depends_on"] = {name: as_table(needed[name]).get("condition") for name in needed}
+        if "env_file" in service:
+            names = (as_table(file).get("path", file) for file in as_list(service["env_file"]))
+            service["env_file"] = [os.path.relpath(folder / as_text(name), self.root) for name in names]
+        return service
+
+    def _mount(self, volume: Any, folder: Path) -> tuple[str, str]:
+        if table := as_table(volume):
+            origin, target = as_text(table.get("source")), as_text(table.get("target"))
+            is_read_only = as_text(table.get("read_only")) == "true"
+        else:
+            origin, target, *options = as_text(volume).split(":") if ":" in as_text(volume) else ("", as_text(volume))
+            is_read_only = "ro" in ",".join(options).split(",")
+        path = Path(os.path.normpath(folder / origin))
+        if origin.startswith((".", "/")):
+            origin = (
+                f"./{path.relative_to(self.root)}".removesuffix("/.") if path.is_relative_to(self.root) else str(path)
+            )
+        target = target.rstrip("/")
+        return target, f"{origin}:{target}:{'ro' if is_read_only else ''}"
+
+    def _pairs(self, entries: Any) -> dict[str, str]:
+        """From a table, or a list of NAME=VALUE. A name without a value takes that of the environment."""
+        pairs = as_table(entries)
+        for entry in map(as_text, entries if isinstance(entries, list) else ()):
+            name, equals, value = entry.partition("=")
+            pairs[name] = type(entry)(value) if equals else None
+        return {
+            name: interpolate(f"${{{name}}}", self.values) if value is None else as_text(value)
+            for name, value in pairs.items()
+        }
+
+
+def _inner_port(port: Any) -> str:
+    stated = as_text(as_table(port).get("target", port))
+    return stated.rpartition(":")[2].removesuffix("/tcp") if isinstance(port, str) else stated
+
+
+def _unquoted(text: str) -> str:
+    """As compose gives a number or a truth value to a program: 1.10 is 1.1, and 010 is 8."""
+    if re.fullmatch(r"0[0-7]{1,18}|0x[0-9a-fA-F]{1,15}", text):
+        return str(int(text, 16 if "x" in text else 8))
+    if re.fullmatch(r"-?\d{1,6}\.\d{1,9}", text):
+        return text.rstrip("0").rstrip(".")
+    return text.lower() if text in ("True", "TRUE", "False", "FALSE") else text
+
+
+def _merged(base: Service, own: Service) -> Service:
+    merged = dict(base)
+    for key, value in own.items():
+        if isinstance(value, dict) and isinstance(base.get(key), dict):
+            merged[key] = _merged(base[key], value)
+        elif key in ("ports", "expose", "env_file", "profiles"):
+            merged[key] = list(dict.fromkeys(map(as_text, (*as_list(base.get(key)), *as_list(value)))))
+        else:
+            merged[key] = value
+    return merged
+
+
+def _filled(value: Any, values: Values) -> Any:
+    if isinstance(value, dict):
+        return {key: _filled(inner, values) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [_filled(inner, values) for inner in value]
+    return interpolate(value, values) if isinstance(value, str) else value

@@ -1,0 +1,201 @@
+"""Django projects: found by manage.py, and served with settings of their own beside it."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path, PurePosixPath
+
+from colonnade.init import health
+from colonnade.init.account import Risk
+from colonnade.init.django_databases import review_databases
+from colonnade.init.django_files import Settings, add_media, ask_about_subdomains, review_settings
+from colonnade.init.django_paths import review_static_files, review_written_paths
+from colonnade.init.django_settings import DATABASE, site_settings
+from colonnade.init.found_app import FoundApp
+from colonnade.init.services import add_extension
+from colonnade.init.settings_modules import (
+    OF_EVERY_PROJECT,
+    SETTINGS,
+    settings_beside,
+    settings_chain,
+    settings_for_servers,
+    settings_module,
+    source_folder,
+)
+from colonnade.init.sources import Module, argument, name_of, named_from, text_of, texts_in
+from colonnade.init.workers import installed_apps
+from colonnade.operations.deploy.build.app_servers import SITE_SETTINGS
+
+MOST = 1000
+"""Pages."""
+
+
+def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
+    """The project nearest to the root. One that is packaged has no manage.py, and django-admin does the same."""
+    manage = next((module for module in modules if module.path.name == "manage.py"), None)
+    entry = _entry(modules)
+    if manage and manage.path.is_symlink():
+        manage = next((m for m in modules if m is not manage and m.path.resolve() == manage.path.resolve()), manage)
+    folder = manage.path.parent if manage else entry.folder if entry else root
+    # There Python imports from, with or without __init__.py in the packages.
+    project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
+    entry = _entry(project_modules)
+    stated = settings_module(entry) or settings_module(manage)
+    settings = stated or (settings_beside(entry, project_modules) if entry and manage else None)
+    if entry is None or settings is None:
+        return None
+    if (sources := source_folder(folder, settings)) != folder and entry.path.is_relative_to(sources):
+        project_modules = tuple(named_from(sources, m) for m in modules if m.path.is_relative_to(sources))
+        entry = named_from(sources, entry)
+    settings = settings_for_servers(settings, project_modules)
+    app = FoundApp("Django", folder.relative_to(root).as_posix())
+    kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
+    web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
+    app.put(web, kind, f"{entry.name}:application")
+    chain = settings_chain(folder, settings)
+    own = Settings(root, chain)
+    if not stated or not own.values.keys() & OF_EVERY_PROJECT:
+        doubt = (
+            "no file sets it" if not stated else "init did not find its settings" if chain else "its file is missing"
+        )
+        question = f"{doubt}, and {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
+        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
+    code = ast.unparse(entry.tree)
+    if re.search(rf"(?m)^os\.environ\['{SETTINGS}'\] =", code):
+        question = f"it overwrites the variable, so workers ignore {SITE_SETTINGS}. Can it use os.environ.setdefault?"
+        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
+    if re.search(r"(?m)^from configurations\b", code):
+        question = f"its class overwrites what {SITE_SETTINGS} sets, also SECRET_KEY. Can those move into a subclass?"
+        app.account.declare("setting", "django-configurations", web.source).ask(question, Risk.EXPOSURE)
+    _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
+    review_settings(app, own)
+    review_databases(app, own, project_modules)
+    review_static_files(app, own, project_modules)
+    review_written_paths(app, own)
+    ask_about_subdomains(app, own, project_modules)
+    pages, admin = _routes(project_modules, chain)
+    health.choose(app, pages, login=admin)
+    return app
+
+
+def installed(root: Path, app: FoundApp) -> tuple[str, ...]:
+    """INSTALLED_APPS, as far as they are texts."""
+    folder = root / app.path
+    names = [m.values for m in settings_chain(folder, project_settings(app))]
+    lists = ("INSTALLED_APPS", "DJANGO_APPS", "THIRD_PARTY_APPS", "LOCAL_APPS")
+    return installed_apps(values[name] for values in names for name in lists if name in values)
+
+
+def project_settings(app: FoundApp) -> str:
+    text = app.files[PurePosixPath(app.path) / SITE_SETTINGS]
+    named = re.search(r"^from (\S+) import \*", text, re.MULTILINE)
+    return named[1] if named else ""
+
+
+def _entry(modules: Iterable[Module]) -> Module | None:
+    """wsgi.py; asgi.py where it does what WSGI cannot."""
+    by_name = dict[str, Module]()
+    for module in modules:
+        if module.path.name in ("wsgi.py", "asgi.py") and "application" in module.values:
+            by_name.setdefault(module.path.stem, module)
+    asgi = by_name.get("asgi")
+    if asgi and any(name_of(call.func).endswith("ProtocolTypeRouter") for call in asgi.calls):
+        return asgi
+    return by_name.get("wsgi") or asgi
+
+
+def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, ...], manage: str) -> None:
+    """The project's own settings are written for a developer's computer: the site's are in a file beside manage.py."""
+    values = own.values
+    texts = {text for module in own.chain for text in module.texts}
+    spatial = any("postgis" in text or "spatialite" in text for text in texts)
+    if spatial:
+        add_extension(app, "postgis", app.framework)
+    url = None if _stores_elsewhere(values) else add_media(app, own, modules)
+    # Wagtail's own view checks who may have a document, unless the settings send visitors to the file.
+    sends_to_file = own.default("WAGTAILDOCS_SERVE_METHOD") in ("direct", "redirect")
+    if app.uploads_url and "wagtail.documents" in texts and not sends_to_file:
+        app.closed_paths["documents"] = f"{app.uploads_url.rstrip('/')}/documents"
+        app.account.declare("setting", "documents", settings).use("access.documents")
+    text = site_settings(settings, spatial, "wagtail" in texts, app.uploads, url, _has_static_elsewhere(values))
+    if "django.contrib.sites" in texts:
+        app.remarks.append("django.contrib.sites begins with example.com in its links: set the domain in the admin")
+    if "node_modules" in texts:
+        app.remarks.append(
+            "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"
+        )
+    app.files[PurePosixPath(app.path) / SITE_SETTINGS] = text
+    names = ("DOMAIN", *DATABASE)
+    app.env |= {SETTINGS: SITE_SETTINGS.removesuffix(".py"), **{name: f"${{{name}}}" for name in names}}
+    app.keys |= {
+        "static": "staticfiles",
+        "collect": f"{manage} collectstatic --noinput",
+        "migrate": f"{manage} migrate --noinput",
+    }
+    if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
+        app.keys["collect"] += f" && {manage} compress --force"
+        app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
+    elif "compressor" in texts and own.default("COMPRESS_ENABLED") != "False":
+        question = (
+            "it writes to the static folder for each page, and that is read-only. "
+            "Can colonnade_settings.py set COMPRESS_OFFLINE, with `compress` in collect?"
+        )
+        app.account.declare("setting", "django-compressor", settings).ask(question, Risk.FAILURE)
+
+
+def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:
+    """In an object store, by django-storages."""
+    settings = (values[name] for name in ("STORAGES", "DEFAULT_FILE_STORAGE") if name in values)
+    return any(text.startswith("storages.") for value in settings for text in texts_in(value))
+
+
+def _has_static_elsewhere(values: dict[str, ast.expr]) -> bool:
+    storages = values.get("STORAGES")
+    entries = zip(storages.keys, storages.values, strict=True) if isinstance(storages, ast.Dict) else ()
+    return any(
+        text_of(key) == "staticfiles" and any(text.startswith("storages.") for text in texts_in(value))
+        for key, value in entries
+    )
+
+
+def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[list[str], str | None]:
+    """Pages of the URL configuration, and the admin's login, which needs no database."""
+    root = next((text_of(m.values["ROOT_URLCONF"]) for m in reversed(chain) if "ROOT_URLCONF" in m.values), None)
+    by_name = {module.name: module for module in modules}
+    with_parameters = {name for module in modules for name in _views_with_parameters(module)}
+    pages, admin, left = list[str](), list[str](), [(root, "/")]
+    while left and len(pages) < MOST:
+        name, prefix = left.pop()
+        for call in by_name[name].calls if name in by_name else ():
+            path = _literal(argument(call, 0, "route"))
+            if name_of(call.func) not in ("path", "re_path", "url") or path is None or re.search(r"[<(\[\\]", path):
+                continue
+            page, view = f"{prefix}{path.strip('^$')}", argument(call, 1, "view")
+            if isinstance(view, ast.Call) and name_of(view.func) == "include":
+                left.append((text_of(argument(view, 0, "arg")), page))
+            elif name_of(view).endswith("site.urls"):
+                admin.append(f"{page}login/")
+            elif not (view and _mentioned(view) & with_parameters):
+                pages.append(page)
+    return pages, next(iter(admin), None)
+
+
+def _views_with_parameters(module: Module) -> Iterator[str]:
+    """Those that read the query string and can refuse a request."""
+    for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef)):
+        if "GET" in _mentioned(function) and re.search(r"status=4\d\d|BadRequest", ast.unparse(function)):
+            yield function.name
+
+
+def _mentioned(node: ast.AST) -> set[str]:
+    names = (name_of(inner) for inner in ast.walk(node) if isinstance(inner, ast.Name | ast.Attribute))
+    return {name.rpartition(".")[2] for name in names}
+
+
+def _literal(node: ast.expr | None) -> str | None:
+    """A path; what is computed in front of it is empty in most installations."""
+    if isinstance(node, ast.JoinedStr):
+        return "".join(text_of(part) or "" for part in node.values)
+    return "" if isinstance(node, ast.Name) else text_of(node)

@@ -1,0 +1,264 @@
+"""What becomes of each variable: a value of the site, a secret, a copy, or a question."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+
+from colonnade.components.app.api import REFERENCES, SET
+from colonnade.init import shared_questions
+from colonnade.init.account import Entry, Risk
+from colonnade.init.found_app import FoundApp
+from colonnade.init.interpolation import Unresolved
+from colonnade.init.site_values import (
+    DEBUG,
+    LOCAL,
+    OFF,
+    SECOND_DATABASE,
+    by_name,
+    by_url,
+    is_external,
+    other_databases,
+    own_prefixes,
+    part_of,
+)
+from colonnade.init.variables import Variable, is_secret
+from colonnade.init.volumes import ask_about_sqlite
+from colonnade.spec.user_text import CURLY_QUOTES, lookalike
+
+SITE_SERVICES = {"postgres": "DATABASE", "cache": "VALKEY"}
+EXTERNAL = "external"
+HOST = re.compile(r"(?:[\w+:]+://(?:[^/]*@)?)?([\w.-]+)(:\d+)?(?:[/?].*)?")
+ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]|_IP$")
+OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
+WITHOUT_TLS = re.compile(
+    r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
+    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS(_ENABLED)?)=(false|0)"
+    r"|(COOKIES?_SECURE|SECURE_COOKIES?)=(false|0)|(PROTOCOL|SCHEME)=http|\w*PROXY\w*=(false|0))"
+)
+PLACEHOLDER = re.compile(
+    r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me|^<[\w -]+>$"
+)
+UNGUARDED = re.compile(
+    r"(?i)(?!\w*(DISABLE|NO)_(DUMMY|FAKE|MOCK|DEV|DEMO))(\w+_)?"
+    r"((DUMMY|FAKE|MOCK|DEV|DEMO|AUTO)_(LOGIN|AUTH)|(DISABLE|SKIP|NO|BYPASS)_(AUTH|AUTHENTICATION|CSRF)"
+    r"|AUTH_(DISABLED|BYPASS))(_ENABLED)?=(true|1|yes|on)"
+)
+"""Switches for a trial, which let everybody in."""
+NAMES_ADMIN = re.compile(r"(ADMIN(S|_USER\w*|_EMAILS?|_NAMES?)|SUPERUSER\w*)$")
+PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
+NOT_SET = "the spec does not set it"
+"""Until all files are read. What no other file sets by then is asked."""
+MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
+
+
+def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> None:
+    """Those of one file, or of the app's source. A variable that the spec has already keeps its value."""
+    variables = [_without_file(app, variable) for variable in variables]
+    entry_point = app.keys.get("wsgi") or app.keys.get("asgi") or ""
+    project_names = (root.name, re.split(r"[.:]", entry_point)[0])
+    prefixes = own_prefixes(project_names, (variable.name for variable in variables))
+    connections = _connections(app, variables, prefixes)
+    doubtful = other_databases([variable.name for variable in variables], prefixes)
+    asked, secrets = {entry.name for entry in app.account.questions}, set(app.secrets)
+    for variable in variables:
+        entry = app.account.declare("variable", variable.name, variable.source)
+        if variable.name in secrets:
+            entry.use("secrets")
+        elif variable.name in asked:
+            entry.leave_out("another file declares it too, and that entry is open")
+        elif app.env.get(variable.name):
+            _keep_value(app, entry, variable)
+        elif variable.name in doubtful and not variable.required:
+            question = "it may name a second database, so it is not set. Does the app need it? Which database is it?"
+            entry.ask(question, Risk.FAILURE)
+        else:
+            _decide(app, entry, variable, prefixes, connections)
+        secrets.update(app.secrets[-1:])
+        if not variable.is_example:
+            open_mail_port(app, variable.name, variable.value or "", variable.source)
+
+
+def _without_file(app: FoundApp, variable: Variable) -> Variable:
+    """By convention, NAME_FILE names the file of a secret that NAME can hold as well."""
+    if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
+        return variable
+    name = variable.name.removesuffix("_FILE")
+    question = "secrets are variables on the site, so the spec has the name without _FILE. Does the app read that?"
+    app.account.declare("variable", variable.name, variable.source).ask(question, Risk.FAILURE)
+    return Variable(name, variable.source, is_confidential=True)
+
+
+def open_mail_port(app: FoundApp, name: str, value: str, source: str) -> None:
+    if match := MAIL_PORT.search(f"{name.upper()}={value}"):
+        port = f"{match[1] or match[2]}/tcp"
+        app.egress = list(dict.fromkeys((*app.egress, port)))
+        app.account.declare("port", f"{port} for mail", source).use("firewall.egress")
+
+
+def _keep_value(app: FoundApp, entry: Entry, variable: Variable) -> None:
+    present = app.env[variable.name]
+    if variable.required and variable.value and "${" not in present and not DEBUG.fullmatch(variable.name):
+        app.put(entry, f"env.{variable.name}", variable.value)
+    else:
+        entry.use(f"env.{variable.name}")
+
+
+def _role(app: FoundApp, variable: Variable, prefixes: Collection[str]) -> str | None:
+    """Of the service that a variable points to."""
+    value = variable.value or ""
+    match = HOST.fullmatch(value)
+    if not match or not (match[2] or "://" in value or ADDRESS_NAME.search(variable.name.upper())):
+        return None
+    is_of_service = by_url(value) or re.search("DATABASE|REDIS|VALKEY", by_name(variable.name, None, prefixes) or "")
+    if match[1] not in app.hosts and is_of_service and is_external(variable.name, match[1], prefixes):
+        return EXTERNAL
+    return app.hosts.get(match[1])
+
+
+def _connections(app: FoundApp, variables: Sequence[Variable], prefixes: Collection[str]) -> dict[str, str]:
+    """The role of the service that each group of variables, such as `DB_*`, connects to."""
+    roles = ((part_of(variable.name), _role(app, variable, prefixes)) for variable in variables)
+    return {
+        prefix.removesuffix("URL"): role
+        for (prefix, part), role in roles
+        if role and (part == "HOST" or (role == EXTERNAL and prefix.endswith("URL")))
+    }
+
+
+def _decide(
+    app: FoundApp, entry: Entry, variable: Variable, prefixes: Collection[str], connections: Mapping[str, str]
+) -> None:
+    name, value = variable.name, variable.value or ""
+    prefix, part = part_of(name)
+    role = _role(app, variable, prefixes) or (connections.get(prefix) if part else None)
+    site_value = by_url(value) or _connection_part(role, part, value)
+    if role == EXTERNAL:
+        _copy(app, entry, variable)
+        if part in ("HOST", "") and variable.required:
+            question = "it names a service outside of the site. Is its port in [firewall] egress?"
+            app.account.declare("port", f"of {name}", variable.source).ask(question, Risk.FAILURE)
+    elif SECOND_DATABASE.match(name.upper()):
+        _ask_about_second(app, entry, variable)
+    elif DEBUG.fullmatch(name) and not variable.required and value not in OFF:
+        entry.leave_out("it is off by default")
+    elif site_value is None and variable.required and _is_left_out(app, variable, role, prefixes):
+        _leave_open(app, entry, variable, "it belongs to a service that the site does not have. What is its value?")
+    elif site_value := site_value or by_name(name, variable.value, prefixes):
+        _use_site_value(app, entry, variable, site_value)
+    else:
+        _copy(app, entry, variable)
+
+
+def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
+    """With the site's values, tests or an import would write to the production database."""
+    if variable.required:
+        _leave_open(app, entry, variable, "it names another database than the app's own. What is its value?")
+    else:
+        entry.leave_out("it names another database than the app's own")
+
+
+def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
+    """The site has no value for it."""
+    name, value = variable.name, variable.value or ""
+    if name in SET or name in ("PORT", "HOME", "PATH"):
+        entry.leave_out("the site sets it")
+    elif variable.switch == name:
+        entry.leave_out(NOT_SET)
+    elif variable.switch and variable.required:
+        entry.ask(f"it is read only if {variable.switch} is on. If you turn that on, add it to env or secrets")
+    elif not variable.required and not (variable.is_example and value == app.uploads):
+        _keep_default(entry, variable)
+    elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
+        app.env.pop(name, None)
+        app.secrets.append(name)
+        entry.use("secrets")
+    elif variable.value is None or isinstance(value, Unresolved):
+        _leave_open(app, entry, variable, "the project has no value for it. What is its value?")
+    elif re.search(r"^sqlite|\.(sqlite3?|db)$", value):
+        ask_about_sqlite(entry)
+    elif LOCAL.search(value):
+        _leave_open(app, entry, variable, "the project's value names localhost. What is its value on the site?")
+    elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value.lower() in ("development", "dev", "local", "test"):
+        entry.ask(f'"{value}" is left out. Does the app need another value, such as "production"?', Risk.FAILURE)
+    elif UNGUARDED.fullmatch(f"{name}={value}"):
+        question = f'"{value}" may let everybody in, so it is left out. Should the site have it?'
+        entry.ask(question, Risk.EXPOSURE, lambda: app.put(entry, f"env.{name}", value))
+    else:
+        app.env[name] = value.replace("${", "$${")
+        app.copied.add(name)
+        entry.use(f"env.{name}")
+        if WITHOUT_TLS.fullmatch(f"{name}={value}"):
+            entry.ask(
+                f'"{value}" is in env, and the site has only HTTPS, behind a proxy. Should it change?', Risk.FAILURE
+            )
+        elif character := next(filter(None, map(lookalike, PASTED.findall(value))), None):
+            entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
+        elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
+            entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
+        elif value and NAMES_ADMIN.search(name):
+            entry.ask("its value is copied, and may make somebody the admin. Is that you?", Risk.FAILURE)
+        elif PLACEHOLDER.search(value):
+            entry.ask(shared_questions.COPIED)
+
+
+def _connection_part(role: str | None, part: str, value: str) -> str | None:
+    service = SITE_SERVICES.get(role or "")
+    if service and re.fullmatch(r"[\w.-]+:\d+", value) and part != "PASSWORD":
+        return f"${{{service}_HOST}}:${{{service}_PORT}}"
+    return f"${{{service}_{part}}}" if f"{service}_{part}" in REFERENCES else None
+
+
+def _is_left_out(app: FoundApp, variable: Variable, role: str | None, prefixes: Collection[str]) -> bool:
+    """Whether it points to a service that the site does not replace."""
+    is_of_database = "DATABASE" in (by_name(variable.name, None, prefixes) or "")
+    if is_of_database and app.framework == "Django":
+        return False  # Its settings for the site replace DATABASES.
+    if role:
+        return role not in SITE_SERVICES or part_of(variable.name)[1] != "NAME"
+    roles = set(app.hosts.values())
+    has_other_database = "database" in roles and "postgres" not in roles
+    return bool(OTHER_DATABASE.match(variable.value or "")) or (is_of_database and has_other_database)
+
+
+def _use_site_value(app: FoundApp, entry: Entry, variable: Variable, site_value: str) -> None:
+    if site_value == f"${{{variable.name}}}" and variable.name in SET:
+        entry.leave_out("the site sets it")
+    elif isinstance(site_value, Unresolved):
+        _leave_open(app, entry, variable, "the project has no value for it. What is its value?")
+    else:
+        app.env[variable.name] = f'["{site_value}"]' if variable.is_json else site_value
+        entry.use(f"env.{variable.name}")
+
+
+def _keep_default(entry: Entry, variable: Variable) -> None:
+    if variable.is_example:
+        entry.leave_out(NOT_SET)
+    elif re.fullmatch(r"/(etc|opt|srv|var|data)/.+", variable.value or ""):
+        entry.ask(f"its default is {variable.value}, which the servers do not have. Does the app need it?")
+    elif LOCAL.search(variable.value or ""):
+        entry.ask("its default names localhost. What is its value on the site? Add it to env", Risk.FAILURE)
+    else:
+        entry.leave_out(NOT_SET)
+
+
+def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) -> None:
+    """An empty value shows where the answer goes."""
+    if is_secret(variable.name, variable.value) and variable.name not in SET:
+        entry.ask(f"{question} Add it to secrets", Risk.FAILURE)
+    else:
+        app.env[variable.name] = ""
+        entry.ask(f"{question} It is empty in env", Risk.FAILURE)
+
+
+def ask_for_missing_parts(app: FoundApp) -> None:
+    """A host alone reaches neither service: their ports are not the usual ones, and Valkey has no default user."""
+    values, names = " ".join(app.env.values()), {entry.name for entry in app.account.entries}
+    for service, parts in (("DATABASE", ("PORT",)), ("VALKEY", ("PORT", "USER", "PASSWORD"))):
+        keys = (f"env.{name}" for name, value in app.env.items() if f"${{{service}_HOST}}" in value)
+        host = next((entry for key in keys for entry in app.account.used_for(key)), None)
+        missing = [f"${{{service}_{part}}}" for part in parts if f"${{{service}_{part}}}" not in values]
+        if host and missing and not (service == "VALKEY" and "REDIS_URL" in names):
+            question = f"the app also needs {' and '.join(missing)}. Which variables does it read them from?"
+            app.account.declare("setting", f"connection to {host.name}", host.source).ask(question, Risk.FAILURE)

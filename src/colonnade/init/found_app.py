@@ -1,0 +1,74 @@
+"""What was recognised of an app, as keys of `[apps.NAME]`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from pathlib import PurePosixPath
+from typing import Any
+
+from colonnade.init.account import Account, Entry
+
+COMMAND_KEYS: tuple[str, ...] = ("command", "build", "collect", "migrate")
+IMAGE_KEYS = ("dockerfile", "image", "target", "entrypoint", "port", "writable")
+
+
+@dataclass(slots=True)
+class FoundApp:
+    """Filled step by step, by what each part of the project tells."""
+
+    framework: str
+    path: str
+    """Folder of the app, from the spec's."""
+    keys: dict[str, str] = field(default_factory=dict)
+    """wsgi, asgi or command, static, build, collect, health, migrate."""
+    image: dict[str, str | int | list[str]] = field(default_factory=dict)
+    """Keys of an app that runs in an image; empty for a Python app."""
+    build_args: dict[str, str] = field(default_factory=dict)
+    uploads: str | None = None
+    """Folder for files of visitors."""
+    uploads_url: str | None = None
+    """Where everybody gets them; None: the app decides."""
+    closed_paths: dict[str, str] = field(default_factory=dict)
+    """Paths below that URL which no visitor gets, by the name of their rule in `[access]`."""
+    env: dict[str, str] = field(default_factory=dict)
+    secrets: list[str] = field(default_factory=list)
+    processes: dict[str, str] = field(default_factory=dict)
+    jobs: dict[str, str] = field(default_factory=dict)
+    """Commands that run as one process for the site."""
+    database: dict[str, Any] = field(default_factory=lambda: {"pool": "session", "locale": "en-US"})
+    cache: dict[str, bool] = field(default_factory=dict)
+    egress: list[str] = field(default_factory=list)
+    """Of `[firewall]`."""
+    hosts: dict[str, str] = field(default_factory=dict)
+    """The project's services: the role of each, by its host name."""
+    conventions: set[str] = field(default_factory=set)
+    """Keys whose command is the framework's usual one."""
+    copied: set[str] = field(default_factory=set)
+    """Variables that have the project's own value."""
+    account: Account = field(default_factory=Account)
+    remarks: list[str] = field(default_factory=list)
+    """Advice that belongs to no entry of the account."""
+    files: dict[PurePosixPath, str] = field(default_factory=dict)
+    """New files that the app needs on the site, from the spec's folder."""
+
+    @property
+    def commands(self) -> dict[str, str]:
+        """By their keys."""
+        commands = {key: self.keys[key] for key in COMMAND_KEYS if key in self.keys}
+        commands |= {f"processes.{name}": command for name, command in self.processes.items()}
+        return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
+
+    def table_of(self, key: str) -> tuple[dict[str, Any], str]:
+        """Where a key such as `port` or `env.DEBUG` is kept, and its name there."""
+        table, dot, name = key.partition(".")
+        if dot:
+            return getattr(self, table), name
+        return (self.image if key in IMAGE_KEYS else self.keys), key
+
+    def put(self, entry: Entry, key: str, value: str | int | list[str]) -> None:
+        """The first value of a key counts. An entry that contradicts it is open."""
+        table, name = self.table_of(key)
+        if table.setdefault(name, value) == value:
+            entry.use(key)
+        else:
+            entry.ask(f'it gives {key} = "{value}", and the spec has "{table[name]}". Which is right?')

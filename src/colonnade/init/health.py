@@ -1,0 +1,88 @@
+"""Pages that a project answers, read off its routes, and the one that tells whether it is healthy."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterable, Iterator
+
+from colonnade.init.account import Risk
+from colonnade.init.found_app import FoundApp
+from colonnade.init.mounts import Mounts
+from colonnade.init.sources import Module, argument, assigned_values, name_of, text_of
+
+HEALTH = re.compile(
+    r"^/(?:-/|_|(?:_/)+|api/(?:v1/)?)?(?:healthz?|health[_-]?checks?|livez|liveness|alive|ping|readyz?|up|heartbeat)"
+    r"(?:\.json|/)?$"
+)
+METHODS = ("get", "route", "api_route")
+ADDING = ("Route", "add_url_rule", "add_route", "add_get")
+GUARD = re.compile(r"require[sd]")
+"""Of a decorator that asks for a login."""
+GUESS = "health page"
+NO_PAGE = (
+    "no health page: {page} is asked instead. If it uses the database, all workers count as unhealthy during a "
+    "failover. Add a page that answers 200 by itself, and name it in health"
+)
+
+
+def routes(modules: tuple[Module, ...]) -> Iterator[str]:
+    """Paths without parameters that answer GET: decorators of Flask, FastAPI and others, and calls that add routes."""
+    mounts = Mounts(modules)
+    for module in modules:
+        controllers = _controllers(module)
+        for node in module.nodes:
+            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+                owner, prefix = controllers.get(node) or (node.name, "")
+                is_guarded = any(GUARD.search(ast.unparse(d).partition("(")[0]) for d in node.decorator_list)
+                for call in (call for call in node.decorator_list if isinstance(call, ast.Call) and not is_guarded):
+                    router, _, method = name_of(call.func).rpartition(".")
+                    yield from _path(call, method in METHODS and not mounts.has_prefix(module, router or owner), prefix)
+            elif isinstance(node, ast.Call):
+                name = name_of(node.func)
+                yield from _path(node, name.rpartition(".")[2] in ADDING or name == "web.get")
+
+
+def _controllers(module: Module) -> dict[ast.AST, tuple[str, str]]:
+    """Methods, with their class and the path that one of Litestar's controllers puts before their own."""
+    methods = dict[ast.AST, tuple[str, str]]()
+    for node in (node for node in module.nodes if isinstance(node, ast.ClassDef)):
+        path = assigned_values(node.body).get("path")
+        prefix = (text_of(path) or "{unknown}").strip("/") if path else ""
+        methods |= dict.fromkeys(node.body, (node.name, f"/{prefix}" if prefix else ""))
+    return methods
+
+
+def _path(call: ast.Call, answers: bool, prefix: str = "") -> Iterator[str]:
+    path = text_of(argument(call, 0, "path"))
+    methods = argument(call, 9, "methods")
+    takes_get = methods is None or "GET" in ast.unparse(methods).upper()
+    if answers and takes_get and path and path.startswith("/") and not re.search(r"[<{]", f"{prefix}{path}"):
+        yield f"{prefix}{path}"
+
+
+def forget_fallback(app: FoundApp) -> None:
+    """For a project that names its health page."""
+    if remarks := [remark for remark in app.remarks if remark.startswith(("no health page", "no page"))]:
+        app.remarks.remove(remarks[0])
+        app.keys.pop("health", None)
+        app.keys.pop("warm", None)
+        app.account.entries[:] = (entry for entry in app.account.entries if entry.name != GUESS)
+
+
+def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, login: str | None = None) -> None:
+    """The health page; else the front page, an admin's `login`, another page or `fallback`; with what that costs."""
+    paths = sorted(set(pages), key=lambda path: (len(path), path))
+    if healthy := next((path for path in paths if HEALTH.match(path)), None):
+        app.keys["health"] = healthy
+        return
+    page = "/" if "/" in paths else login or next(iter(paths), fallback)
+    if page is None:
+        app.remarks.append("no page that answers without parameters: set health to one that answers 200")
+        return
+    if page != "/":
+        app.keys |= {"health": page, "warm": page}
+    if page not in ("/", login, fallback):
+        question = f"{page} is a guess, and the site is down while it fails. Does it always answer, without a login?"
+        app.account.declare("setting", GUESS, "the source").ask(question, Risk.FAILURE)
+    app.remarks.append(NO_PAGE.format(page=page))

@@ -1,0 +1,98 @@
+"""Services beside the app, by the name of their image: the site replaces some, and has no place for others."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path, PurePosixPath
+
+from colonnade.components.shared.postgres.extensions import OTHER_NAMES, STATISTICS, extensions
+from colonnade.init.account import Risk
+from colonnade.init.documents import read_text
+from colonnade.init.found_app import FoundApp
+
+ROLES = {
+    "tool": r"mailhog|mailpit|maildev|mailcatcher|smtp4dev|adminer|pgadmin|pgweb|phpmyadmin|redisinsight|-commander"
+    r"|mongo-express|localstack|selenium|watchtower|exporter|backup",
+    "postgres": r"postgres(?!t)|postgis|timescale|pgbouncer|pgvector|pgautoupgrade",
+    "cache": r"redis|valkey|keydb|dragonfly",
+    "proxy": r"(?:^|[/_])(?:nginx|traefik|caddy|haproxy|certbot|letsencrypt)[^/]*$",
+    "database": r"mysql|mariadb|percona|mongo|mssql|oracle|cockroach|jawsdb|cleardb",
+    "store": r"clickhouse|elasticsearch|opensearch|meilisearch|typesense|solr|rabbitmq|kafka|zookeeper|nats|minio"
+    r"|memcache|cassandra|scylla|couchdb|neo4j|influxdb|qdrant|keycloak|grafana/|prom/|mosquitto|ollama",
+}
+REPLACED = {
+    "postgres": "the site's PostgreSQL",
+    "cache": "the site's Valkey",
+    "proxy": "the site's load balancers and web servers",
+}
+QUEUE_WORKER = re.compile(
+    r"\b(celery|rq|rqworker|(run)?dramatiq|(run_)?huey(_consumer)?|qcluster|arq|sidekiq|resque|horizon|queue:work)\b"
+)
+QUEUE_PACKAGE = re.compile(r'"(bull|bullmq|bee-queue)"\s*:')
+ELSEWHERE = "run it elsewhere, name its address in env, and open its port in [firewall] egress"
+
+
+def role_of(image: str) -> str | None:
+    """None for an image that can be an app. The tag does not count: `shop:postgres` is no database."""
+    name = re.sub(r"(:[^/]*)?(@.*)?$", "", image.lower(), count=1)
+    return next((role for role, pattern in ROLES.items() if re.search(pattern, name)), None)
+
+
+def add_service(app: FoundApp, name: str, image: str, source: str) -> None:
+    role = app.hosts[name] = role_of(image) or "app"
+    entry = app.account.declare("database" if role in ("postgres", "database") else "service", name, source)
+    if role in REPLACED:
+        entry.leave_out(f"replaced by {REPLACED[role]}")
+    elif role == "tool":
+        entry.leave_out(f"{image} is a tool beside the app")
+    elif role == "database":
+        entry.ask(f"it runs {image}, and the site has PostgreSQL. Can the data move there? If not, {ELSEWHERE}")
+    elif role == "store":
+        entry.ask(f"it runs {image}, which the site does not have. Does the app need it? Then {ELSEWHERE}")
+    else:
+        entry.ask(f"it runs {image}. Is it needed? An app of yours gets its own table in [apps]. Otherwise {ELSEWHERE}")
+    entry.risk = Risk.FAILURE
+    if extension := re.search("postgis|timescale|pgvector", image):
+        add_extension(app, extension[0], source)
+
+
+def add_extension(app: FoundApp, name: str, source: str, is_created: bool = True) -> None:
+    """`is_created`: by the app itself."""
+    name = OTHER_NAMES.get(name, name)
+    entry = app.account.declare("extension", name, source)
+    if name not in extensions():
+        entry.ask("Debian has no package of it for this PostgreSQL. Can the app run without it?", Risk.FAILURE)
+    elif is_created and extensions()[name].needs_no_key:
+        entry.leave_out("PostgreSQL trusts it, so the app's migration can create it")
+    elif name == STATISTICS:
+        entry.leave_out("every site has it")
+    else:
+        app.database["extensions"] = sorted({*app.database.get("extensions", ()), name})
+        entry.use("database.extensions")
+    if name == "timescaledb":
+        question = "Debian's build lacks compression, jobs and continuous aggregates. Does the app work without them?"
+        app.account.declare("extension", "edition of timescaledb", source).ask(question, Risk.FAILURE)
+
+
+def add_session_feature(app: FoundApp, name: str, source: str) -> None:
+    """It needs a database session of its own, for locks or LISTEN."""
+    app.account.declare("database", name, source).use("database.pool")
+
+
+def add_pooler_setting(app: FoundApp, name: str, source: str) -> None:
+    """A setting that only a project behind a transaction pool has. Call it after all session features."""
+    if not app.account.used_for("database.pool"):
+        app.database["pool"] = "transaction"
+        app.account.declare("setting", name, source).use("database.pool")
+
+
+def add_queue(app: FoundApp, root: Path) -> None:
+    """By the commands of its workers. Those of Node.js are the app's own scripts."""
+    for name, command in app.processes.items():
+        if QUEUE_WORKER.search(command):
+            app.cache["queue"] = True
+            app.account.declare("setting", f"queue of {name}", "its processes").use("cache.queue")
+    file = PurePosixPath(app.path, "package.json")
+    if package := QUEUE_PACKAGE.search(read_text(root / file)):
+        app.cache["queue"] = True
+        app.account.declare("setting", package[1], str(file)).use("cache.queue")

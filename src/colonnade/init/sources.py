@@ -1,0 +1,187 @@
+"""The modules of a project as syntax trees, and what their expressions say."""
+
+from __future__ import annotations
+
+import ast
+import os
+import warnings
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import islice
+from pathlib import Path
+
+from colonnade.operations.deploy.build.ignore import is_environment
+
+SKIPPED = frozenset(
+    {"node_modules", "site-packages", "tests", "test", "e2e", "docs", "examples", "migrations", "__pycache__"}
+)
+DEVELOPERS = frozenset({"local", "dev", "develop", "development", "test", "testing", "ci", "fabfile", "tasks_local"})
+"""Modules that no server loads."""
+MOST = 3000
+"""Modules; a project with more is a folder of projects."""
+MOST_FOLDERS = 20_000
+
+
+@dataclass(frozen=True)
+class Module:
+    """One file of Python."""
+
+    name: str
+    """As Python imports it from `folder`."""
+    folder: Path
+    path: Path
+    tree: ast.Module
+
+    @cached_property
+    def nodes(self) -> tuple[ast.AST, ...]:
+        return tuple(ast.walk(self.tree))
+
+    @cached_property
+    def texts(self) -> tuple[str, ...]:
+        return tuple(n.value for n in self.nodes if isinstance(n, ast.Constant) and isinstance(n.value, str))
+
+    @cached_property
+    def calls(self) -> tuple[ast.Call, ...]:
+        return tuple(node for node in self.nodes if isinstance(node, ast.Call))
+
+    @property
+    def imports_own_folder(self) -> bool:
+        """Then `folder` is a package without `__init__.py`, and Python imports this module from the folder above."""
+        for node in self.tree.body:
+            if isinstance(node, ast.ImportFrom) and not node.level:
+                first, _, rest = (node.module or "").partition(".")
+                parts = [rest.partition(".")[0]] if rest else [alias.name for alias in node.names]
+                # A folder called flask is no reason to take `from flask import Flask` for an import from it.
+                if first == self.folder.name and any(map(self._is_beside, parts)):
+                    return True
+        return False
+
+    @property
+    def imported_neighbour(self) -> str | None:
+        """A module of its package that it imports as if Python ran in that package's folder."""
+        plain = (alias.name for node in self.tree.body if isinstance(node, ast.Import) for alias in node.names)
+        named = (node.module or "" for node in self.tree.body if isinstance(node, ast.ImportFrom) and not node.level)
+        for name in (*plain, *named):
+            # With the whole name, a folder called redis is no match for `from redis.asyncio import …`.
+            path = name.replace(".", "/")
+            if "." in name and (self.path.parent / f"{path}.py").is_file() and not self._is_beside(name.split(".")[0]):
+                return name
+        return None
+
+    @property
+    def configures_alembic(self) -> bool:
+        """Its env.py, which runs migrations and may make the application for that."""
+        imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")
+        return any(alias.name == "context" for node in imports for alias in node.names)
+
+    @property
+    def is_command(self) -> bool:
+        """One of Django's manage.py, which no worker imports."""
+        return self.path.parts[-3:-1] == ("management", "commands") and not self.path.name.startswith("_")
+
+    def _is_beside(self, name: str) -> bool:
+        return (self.folder / f"{name}.py").is_file() or (self.folder / name).is_dir()
+
+    @cached_property
+    def values(self) -> dict[str, ast.expr]:
+        return assigned_values(self.tree.body)
+
+
+def read_modules(root: Path) -> tuple[Module, ...]:
+    """Those of a project, without tests, virtual environments and packages of others; nearest to the root first."""
+    modules = tuple(module for path in nearest_files(root) if (module := read_module(root, path)))
+    packages = {module.folder for module in modules if module.folder != root and module.imports_own_folder}
+    return tuple(named_from(m.folder.parent, m) if m.folder in packages else m for m in modules)
+
+
+def nearest_files(root: Path) -> list[Path]:
+    return sorted(python_files(root), key=lambda path: (len(path.parts), path))[:MOST]
+
+
+def read_module(root: Path, path: Path) -> Module | None:
+    """None for a file that is no Python of today, or nested too deeply for Python's parser."""
+    folder = import_root(root, path)
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return Module(_name(folder, path), folder, path, ast.parse(path.read_bytes()))
+    except (SyntaxError, ValueError, OSError, RecursionError, MemoryError):
+        return None
+
+
+def named_from(folder: Path, module: Module) -> Module:
+    """The module as Python imports it from this folder."""
+    return replace(module, name=_name(folder, module.path), folder=folder)
+
+
+def _name(folder: Path, path: Path) -> str:
+    parts = path.relative_to(folder).with_suffix("").parts
+    return ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
+
+
+def import_root(root: Path, path: Path) -> Path:
+    """The folder from which Python imports the file: above the topmost package, as far as the project goes."""
+    folder = path.parent
+    while folder != root and (folder / "__init__.py").is_file():
+        folder = folder.parent
+    return folder
+
+
+def python_files(root: Path, skipped: frozenset[str] = SKIPPED) -> Iterator[Path]:
+    for folder, folders, files in islice(os.walk(root), MOST_FOLDERS):
+        directory = Path(folder)
+        folders[:] = [n for n in folders if n not in skipped and n[0] != "." and not is_environment(directory / n)]
+        yield from (
+            directory / name for name in files if name.endswith(".py") and not name.startswith(("test_", "conftest"))
+        )
+
+
+def read_file(path: Path) -> bytes:
+    """Empty for what cannot be read: an editor's lock, another user's file."""
+    try:
+        return path.read_bytes()
+    except OSError:
+        return b""
+
+
+def assigned_values(body: list[ast.stmt]) -> dict[str, ast.expr]:
+    """What the names of a module or a class are given last, also inside `if` and `try`."""
+    values = dict[str, ast.expr]()
+    for statement in _outer(body):
+        if isinstance(statement, ast.Assign):
+            values |= {target.id: statement.value for target in statement.targets if isinstance(target, ast.Name)}
+        elif isinstance(statement, ast.AnnAssign) and isinstance(statement.target, ast.Name) and statement.value:
+            values[statement.target.id] = statement.value
+    return values
+
+
+def _outer(body: list[ast.stmt]) -> Iterator[ast.stmt]:
+    for statement in body:
+        yield statement
+        for inner in ("body", "orelse", "finalbody"):
+            if not isinstance(statement, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
+                yield from _outer(getattr(statement, inner, []))
+
+
+def name_of(node: ast.expr | None) -> str:
+    """`os.environ.get` of such an expression; empty for what has no name."""
+    if isinstance(node, ast.Name):
+        return node.id
+    if isinstance(node, ast.Attribute):
+        return f"{name_of(node.value)}.{node.attr}"
+    return ""
+
+
+def text_of(node: ast.expr | None) -> str | None:
+    return node.value if isinstance(node, ast.Constant) and isinstance(node.value, str) else None
+
+
+def texts_in(node: ast.AST) -> tuple[str, ...]:
+    """Every text in an expression."""
+    return tuple(n.value for n in ast.walk(node) if isinstance(n, ast.Constant) and isinstance(n.value, str))
+
+
+def argument(call: ast.Call, position: int, name: str) -> ast.expr | None:
+    """One that is given by its position or its name."""
+    named = next((keyword.value for keyword in call.keywords if keyword.arg == name), None)
+    return named or (call.args[position] if len(call.args) > position else None)

@@ -1,0 +1,122 @@
+"""The spec for a recognised app: the starter, with what was found in place of its example."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any
+
+from colonnade.init.account import question_text
+from colonnade.init.assumptions import assumed
+from colonnade.init.found_app import FoundApp
+from colonnade.spec.checks.unanswered import MARK
+from colonnade.spec.template import with_servers
+
+TABLE = "[apps.web]"
+SERVERS = """[servers]                             # every role on each; a larger site has servers for each role
+all = { a = "203.0.113.2", b = "203.0.113.3", c = "203.0.113.4" }
+"""
+ORDER = ("wsgi", "asgi", "command", "health", "warm", "static", "build", "collect", "migrate")
+TABLES = {
+    "build_args": "",
+    "env": "",
+    "processes": "",
+    "jobs": "  # one process for the site: started each minute unless it runs, ended after an hour",
+    "database": "",
+    "cache": "",
+}
+"""With their comments."""
+DEFAULTS = {
+    "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
+    "database.locale": "# sorts text as hosted databases do; only a new database gets it",
+}
+"""Comments of keys that every app gets."""
+
+
+def spec_text(starter: str, folder: str, app: FoundApp) -> str:
+    """`folder` is the project's, after which the site is named."""
+    head, _, rest = starter.partition(f"{TABLE}\n")
+    name = re.sub(r"[^a-z0-9]+", "-", folder.lower()).strip("-") or "shop"
+    name = (name if name[0].isalpha() else f"site-{name}")[:32].strip("-")
+    head = head.replace('name = "shop" ', f'name = "{name}" ').replace('"shop.example.com" ', f'"{name}.example.com" ')
+    head = with_servers(head, SERVERS)
+    _, _, after = rest.partition("\n# [balance]")
+    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), *_assumptions(app), "", f"# [balance]{after}"))
+
+
+def app_table(app: FoundApp) -> dict[str, Any]:
+    """`[apps.web]` as plain data."""
+    url = {"url": app.uploads_url} if app.uploads_url else {}
+    optional = {
+        "uploads": app.uploads and {"path": app.uploads, **url},
+        "secrets": list(app.secrets),
+        "build_args": dict(app.build_args),
+        "env": dict(app.env),
+        "processes": dict(app.processes),
+        "jobs": {name: {"command": command, "at": "minutely", "limit": 3600} for name, command in app.jobs.items()},
+        "database": dict(app.database),
+        "cache": dict(app.cache),
+    }
+    return {
+        "path": app.path,
+        **{key: list(value) if isinstance(value, list) else value for key, value in app.image.items()},
+        **{key: app.keys[key] for key in ORDER if key in app.keys},
+        **{key: value for key, value in optional.items() if value},
+    }
+
+
+def _lines(app: FoundApp) -> Iterator[str]:
+    origin = partial(_origin, app, app.account.sources, {entry.name for entry in app.account.questions})
+    for key, value in app_table(app).items():
+        if key in TABLES:
+            yield from ("", f"[apps.web.{key}]{TABLES[key]}")
+            yield from (f"{name} = {_toml(item)}  {origin(f'{key}.{name}')}" for name, item in value.items())
+        elif key == "path":
+            yield f"path = {_toml(value)}"
+        else:
+            size = "; the same on all app servers, up to 10 GB" if key == "uploads" else ""
+            yield f"{key} = {_toml(value)}  {origin(key)}{size}"
+    for name, path in app.closed_paths.items():
+        yield from ("", f"[access.{name}]  {origin(f'access.{name}')}", f"path = {_toml(path)}")
+        yield 'allow = ["127.0.0.1"]  # no visitor: the app decides who gets these files'
+    if app.egress:
+        yield from ("", "[firewall]", f"egress = {_toml(app.egress)}  {origin('firewall.egress')}")
+
+
+def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
+    if key in app.conventions:
+        return "# the framework's usual command; no file states it"
+    if key in sources:
+        doubt = "; see the open questions" if key in open_names else ""
+        return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}{doubt}")
+    if key in DEFAULTS:
+        return DEFAULTS[key]
+    return (
+        "# see the open questions" if app.image or {key, key.removeprefix("env.")} & open_names else "# from the source"
+    )
+
+
+def _questions(app: FoundApp) -> Iterator[str]:
+    if groups := app.account.grouped_questions:
+        yield from ("", "# Open questions, the worst first. Change the spec as each needs, then delete its line.")
+        yield from (
+            _comment(f"{MARK if group[0].is_dangerous else 'open:'} {question_text(group)}") for group in groups
+        )
+
+
+def _assumptions(app: FoundApp) -> Iterator[str]:
+    if assumptions := assumed(app):
+        yield from ("", "# What init cannot know from reading.")
+        yield from (f"# assumed: {assumption.claim}. Otherwise {assumption.otherwise}" for assumption in assumptions)
+
+
+def _comment(text: str) -> str:
+    return f"# {''.join(character if character.isprintable() else '?' for character in text)}"
+
+
+def _toml(value: Any) -> str:
+    if isinstance(value, dict):
+        return f"{{ {', '.join(f'{key} = {_toml(item)}' for key, item in value.items())} }}"
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")

@@ -1,0 +1,190 @@
+"""The key, the migration and the worker of Rails, Laravel, Phoenix and Prisma, for an app that runs in an image."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path, PurePosixPath
+
+from colonnade.init.account import Entry, Kind, Risk
+from colonnade.init.dockerfile import (
+    ask_about_unused_start,
+    image_values,
+    manifest_folder,
+    starts_elsewhere,
+    working_folder,
+)
+from colonnade.init.documents import read_text
+from colonnade.init.found_app import FoundApp
+from colonnade.init.processes import add_process
+from colonnade.init.services import add_extension, add_pooler_setting, add_session_feature
+from colonnade.init.volumes import add_writable, ask_about_sqlite, keep_folder
+
+RAILS_WORKERS = {
+    "sidekiq": "bundle exec sidekiq",
+    "solid_queue": "./bin/jobs",
+    "good_job": "bundle exec good_job start",
+    "delayed_job_active_record": "./bin/rails jobs:work",
+}
+OWN_HOST = re.compile(r"""(?:default_url_options|asset_host|config\.hosts)(?!.*ENV).*["'/][\w.-]+\.[a-z]{2,}["']""")
+LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
+
+
+class _Project:
+    """An app with the files of its folder. What a deployment file has declared counts before a convention."""
+
+    def __init__(self, app: FoundApp, root: Path) -> None:
+        folder = PurePosixPath(manifest_folder(app, root))
+        # A workspace has its server beside the front end.
+        folders = (folder / name for name in (".", "backend", "server", "api"))
+        own = (
+            f for f in folders if any((root / f / name).is_file() for name in ("Gemfile", "composer.json", "mix.exs"))
+        )
+        self.app, self.root, self.path = app, root, str(next(own, folder))
+        self.folder = root / self.path
+
+    def text(self, file: str) -> str:
+        """Without lines of comments."""
+        return re.sub(r"(?m)^[ \t]*(#|//).*", "", read_text(self.folder / file))
+
+    def source(self, file: str) -> str:
+        return str(PurePosixPath(self.path, file))
+
+    def declare(self, kind: Kind, name: str, file: str) -> Entry:
+        return self.app.account.declare(kind, name, self.source(file))
+
+    def suggest(self, kind: Kind, key: str, value: str, file: str) -> None:
+        table, name = self.app.table_of(key)
+        if name not in table and name not in self.app.secrets:
+            self.app.put(self.declare(kind, name, file), key, value)
+
+    def require_secret(self, name: str, file: str) -> None:
+        if name not in self.app.secrets and name not in self.app.env:
+            self.app.secrets.append(name)
+            self.declare("variable", name, file).use("secrets")
+
+    def add_database(self, adapters: list[str], file: str) -> None:
+        if not adapters:
+            return
+        postgres = next((adapter for adapter in adapters if adapter.startswith("post")), None)
+        entry = self.declare("database", postgres or adapters[-1], file)
+        if postgres:
+            entry.leave_out("replaced by the site's PostgreSQL")
+        elif "sqlite" in adapters[-1]:
+            ask_about_sqlite(entry)
+        else:
+            entry.ask("the site has PostgreSQL. Can the app use it, or does this database run elsewhere?", Risk.FAILURE)
+
+
+def add_conventions(app: FoundApp, root: Path) -> None:
+    project = _Project(app, root)
+    gems = re.findall(r"""(?m)^\s*gem\s+["']([\w-]+)""", project.text("Gemfile"))
+    if {"rails", "railties"} & set(gems) or project.text("config/database.yml"):
+        _add_rails(project, gems)
+    if "laravel/framework" in project.text("composer.json"):
+        _add_laravel(project)
+    if "symfony/framework-bundle" in project.text("composer.json"):
+        add_writable(app, project.declare("volume", "caches and logs", "composer.json"), ("var/cache", "var/log"))
+    if "{:phoenix," in project.text("mix.exs"):
+        _add_phoenix(project)
+    if schema := project.text("prisma/schema.prisma"):
+        _add_prisma(project, schema)
+    if re.search(r'"next"\s*:', project.text("package.json")):
+        add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
+    if app.commands and (project.path != manifest_folder(app, root) or starts_elsewhere(app, root)):
+        question = "commands and folders count from the image's last WORKDIR. Is the app there?"
+        project.declare("setting", "WORKDIR", ".").ask(question, Risk.FAILURE)
+
+
+def _add_rails(project: _Project, gems: list[str]) -> None:
+    app, file = project.app, "Gemfile" if gems else "config/database.yml"
+    if "command" not in app.keys:
+        # The entry point of `rails new` migrates at each start.
+        project.suggest("setting", "entrypoint", "", file)
+        project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
+        if "dockerfile" in app.image:
+            ask_about_unused_start(app, project.root, str(PurePosixPath(app.path, str(app.image["dockerfile"]))))
+        elif (project.root / "Dockerfile").is_file():
+            ask_about_unused_start(app, project.root, "Dockerfile")
+    if "dockerfile" in app.image and image_values(app, project.root).get("RAILS_ENV") != "production":
+        project.suggest("variable", "env.RAILS_ENV", "production", file)
+    if "RAILS_SERVE_STATIC_FILES" in project.text(production := "config/environments/production.rb"):
+        project.suggest("variable", "env.RAILS_SERVE_STATIC_FILES", "true", production)
+    if OWN_HOST.search(project.text(production)):
+        question = "it is fixed, and may be the authors' own. Is it the site's domain? If not, links lead elsewhere"
+        project.declare("setting", "host", production).ask(question, Risk.FAILURE)
+    if service := re.search(r"active_storage\.service = :(?!local\b)(\w+)", project.text(production)):
+        question = "files go there, and not to uploads. Does the site have its keys? If not, choose a service Disk"
+        project.declare("setting", f"storage {service[1]}", production).ask(question, Risk.FAILURE)
+    project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
+    has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
+    if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
+        question = "the project deploys without it. Does the app read its credentials? Then add it to secrets"
+        project.declare("variable", "RAILS_MASTER_KEY", "config/credentials.yml.enc").ask(question)
+    elif has_credentials:
+        project.require_secret("RAILS_MASTER_KEY", "config/credentials.yml.enc")
+    project.suggest("variable", "env.SECRET_KEY_BASE", "${SECRET_KEY}", file)
+    add_writable(app, project.declare("volume", "log and tmp", file), ("log", "tmp"))
+    if route := re.search(r"""get\s+["']/?([\w/-]+)["'].*rails/health#show""", project.text("config/routes.rb")):
+        project.suggest("setting", "health", f"/{route[1]}", "config/routes.rb")
+    parts = project.text("config/application.rb")
+    has_storage = "action_controller/railtie" not in parts or "active_storage" in parts
+    if has_storage and re.search(r"service:\s*Disk", project.text("config/storage.yml")):
+        keep_folder(app, project.declare("volume", "storage", "config/storage.yml"))
+    for gem in (gem for gem in gems if gem in RAILS_WORKERS):
+        if not any(re.search(f"{gem}|jobs", command) for command in app.processes.values()):
+            add_process(app, gem, RAILS_WORKERS[gem], project.source(file))
+    databases = "".join(project.text(f"config/database.yml{suffix}") for suffix in ("", ".sample", ".example"))
+    # Also the default of a variable, as in `<%= ENV.fetch("ADAPTER", "postgresql") %>`.
+    pattern = r"""adapter:\s*(?:<%.*?(?:,|\|\|)\s*["'])?(\w+)"""
+    adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
+    project.add_database(adapters, "config/database.yml")
+    for gem in (gem for gem in gems if gem in ("good_job", "que", "with_advisory_lock")):
+        add_session_feature(app, gem, project.source(file))
+    if all(re.search(rf"{name}:\s*false", databases) for name in ("advisory_locks", "prepared_statements")):
+        add_pooler_setting(app, "advisory_locks", project.source("config/database.yml"))
+    for name in re.findall(r"""enable_extension\s+["'](?:\w+\.)?([\w-]+)""", project.text("db/schema.rb")):
+        add_extension(app, name, project.source("db/schema.rb"))
+
+
+def _add_laravel(project: _Project) -> None:
+    app, file = project.app, "composer.json"
+    project.suggest("build step", "migrate", "php artisan migrate --force", file)
+    # Laravel takes a key of exactly 32 bytes, as `php artisan key:generate --show` prints it.
+    project.require_secret("APP_KEY", file)
+    for name, value in (("DB_CONNECTION", "pgsql"), ("DB_URL", "${DATABASE_URL}"), ("APP_URL", "https://${DOMAIN}")):
+        project.suggest("variable", f"env.{name}", value, file)
+    if re.search(r"SESSION_DRIVER', *'file'", project.text("config/session.php")) and "SESSION_DRIVER" not in app.env:
+        question = "sessions in files are lost from one worker to the next. Can env set it to redis or database?"
+        project.declare("variable", "SESSION_DRIVER", "config/session.php").ask(question, Risk.FAILURE)
+    add_writable(app, project.declare("volume", "caches and logs", file), LARAVEL_FOLDERS)
+    keep_folder(app, project.declare("volume", "storage/app", file))
+    if (project.folder / "app/Jobs").is_dir() and not re.search("queue:|horizon", " ".join(app.processes.values())):
+        add_process(app, "queue", "php artisan queue:work", project.source("app/Jobs"))
+    for name in ("routes/console.php", "app/Console/Kernel.php"):
+        if re.search(r"Schedule::|\$schedule->", project.text(name)) and not app.jobs:
+            add_process(app, "schedule", "php artisan schedule:run", project.source(name))
+    if route := re.search(r"health:\s*'(/[\w/-]*)'", project.text("bootstrap/app.php")):
+        project.suggest("setting", "health", route[1], "bootstrap/app.php")
+
+
+def _add_phoenix(project: _Project) -> None:
+    file = "mix.exs"
+    # Phoenix refuses a key of fewer than 64 bytes, as `mix phx.gen.secret` prints it.
+    if project.app.env.get("SECRET_KEY_BASE") == "${SECRET_KEY}":
+        del project.app.env["SECRET_KEY_BASE"]
+        for entry in project.app.account.used_for("env.SECRET_KEY_BASE"):
+            entry.use("secrets")
+    project.require_secret("SECRET_KEY_BASE", file)
+    project.suggest("variable", "env.PHX_HOST", "${DOMAIN}", file)
+    # Releases of one name cannot run beside each other on a server.
+    project.suggest("variable", "env.RELEASE_DISTRIBUTION", "none", file)
+    if project.text("rel/overlays/bin/migrate"):
+        folder = working_folder(project.app, project.root) or "/app"
+        project.suggest("build step", "migrate", f"{folder}/bin/migrate", "rel/overlays/bin/migrate")
+
+
+def _add_prisma(project: _Project, schema: str) -> None:
+    file = "prisma/schema.prisma"
+    project.add_database(re.findall(r'datasource[^}]*?provider\s*=\s*"(\w+)"', schema), file)
+    if (project.folder / "prisma/migrations").is_dir():
+        project.suggest("build step", "migrate", "npx prisma migrate deploy", file)

@@ -1,0 +1,87 @@
+"""What a command runs: the shell scripts and the scripts of package.json that it leads to."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from glob import escape
+from itertools import takewhile
+from pathlib import Path, PurePosixPath
+
+from colonnade.errors import UserError
+from colonnade.init.documents import as_table, as_text, read_document, read_text
+
+MOST_SCRIPTS = 20
+PACKAGE_SCRIPT = re.compile(r"\b(?:npm|pnpm|yarn|bun)(?: run)? ([\w:-]+)")
+START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
+SHELL = re.compile(
+    r"(echo|printf|set|unset|export|local|cd|exit|return|sleep|shift|trap|test|true|false|wait|read|break|continue"
+    r"|eval|head|fi|done|esac|case|for|function|source|cat|grep|pg_isready|nc|EOF|\w+\(\))(\s|$)|[^a-z./]|\w+\+?=|\S+\)|\S*$(?<!\w)"
+)
+"""Lines that change nothing."""
+
+
+def script_of(command: str, folders: Sequence[Path]) -> str:
+    """The text of all that the command starts, without comments and messages."""
+    texts, seen = [command], set[str]()
+    for text in texts:
+        for name, script in _scripts(text, folders, seen):
+            if len(texts) <= MOST_SCRIPTS:
+                texts.append(re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;>\n]*$)", "", script))
+            seen.add(name)
+    return "\n".join(texts[1:])
+
+
+def start_script(root: Path, source: str, text: str) -> str:
+    """What the Dockerfile or Procfile with this text runs to start the app."""
+    return script_of(" ".join(START.findall(text)), [(root / source).parent, root])
+
+
+def steps_in(script: str) -> list[str]:
+    """The first words of each command."""
+    functions = set(re.findall(r"(?m)^[ \t]*(?:function )?([\w-]+) *\(\)", script))
+    parts = re.split(r"&&|\|\||[;\n]", re.sub(r"\\\n", " ", script))
+    commands = (
+        re.sub(r"""^((if|elif|then|else|do|until|while|exec|!|\w+=[^\s"'(]*)(\s+|$))+""", "", p.strip()) for p in parts
+    )
+    return list(
+        dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c) and c.split()[0] not in functions)
+    )
+
+
+def first_words(command: str) -> str:
+    """Enough to find it again, and none that may hold a password."""
+    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-p.|^--pass|^[|&>]", word), command.split()[:5]))
+
+
+def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tuple[str, str]]:
+    words = (word for word in re.findall(r"[\w./-]+", text) if re.search(r"\.sh$|entrypoint|/", word))
+    names = {PurePosixPath(word).name: word for word in words}
+    # Within a script, other paths are programs of the system.
+    wanted = [name for name in names if name.strip(".") and name not in seen and (not seen or name.endswith(".sh"))]
+    for name in wanted[:MOST_SCRIPTS]:
+        patterns = ["*/" * depth + escape(name) for depth in range(4)]
+        if names[name].startswith("/"):
+            # A folder that is copied to the image's root.
+            patterns += [f"{above}{escape(names[name])}" for above in ("*", "*/*")]
+        paths = (path for folder in folders for pattern in patterns for path in folder.glob(pattern))
+        if path := next(filter(_is_script, paths), None):
+            yield name, read_text(path)
+    for name in (name for name in dict.fromkeys(PACKAGE_SCRIPT.findall(text)) if name not in seen):
+        with suppress(UserError):
+            scripts = as_table(read_document(folders[0] / "package.json").get("scripts"))
+            yield name, "\n".join(as_text(scripts.get(key)) for key in (f"pre{name}", name))
+
+
+def _is_script(path: Path) -> bool:
+    """A command may also name a program that was built in the project's folder."""
+    if "node_modules" in path.parts or not path.is_file():
+        return False
+    if re.search(r"\.sh$|entrypoint", path.name):
+        return True
+    try:
+        with path.open("rb") as file:
+            return bool(re.match(rb"#!.*sh\b", file.read(80)))
+    except OSError:
+        return False

@@ -1,0 +1,129 @@
+"""Background processes: Celery, RQ, Dramatiq and django-q."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable
+
+from colonnade.init import shared_questions
+from colonnade.init.account import Risk
+from colonnade.init.found_app import FoundApp
+from colonnade.init.sources import Module, name_of, text_of, texts_in
+
+SCHEDULES = ("beat_schedule", "CELERY_BEAT_SCHEDULE", "CELERYBEAT_SCHEDULE")
+BY_MANAGE = {
+    "django_rq": "rqworker {queues}",
+    "django_dramatiq": "rundramatiq",
+    "django_q": "qcluster",
+    "huey": "run_huey",
+    "background_task": "process_tasks",
+}
+"""Django's apps that bring a command for their worker."""
+
+
+def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[str] = ()) -> None:
+    """`installed` are Django's INSTALLED_APPS."""
+    names = {name.partition(".")[0] for name in installed}
+    if app.framework == "Django":
+        names |= _imports(modules) & {"django_rq"}
+    _celery(app, modules, "django_celery_beat" in names)
+    for name, command in BY_MANAGE.items():
+        if name in names:
+            key = "queue" if "queue" not in app.processes else name
+            app.processes[key] = f"python manage.py {command.format(queues=_queues(modules))}"
+    if not names & set(BY_MANAGE):
+        _without_django(app, modules)
+
+
+def _queues(modules: Iterable[Module]) -> str:
+    """Those of django-rq. Its worker takes only the ones that are named."""
+    tables = (module.values.get("RQ_QUEUES") for module in modules)
+    names = (text_of(key) for table in tables if isinstance(table, ast.Dict) for key in table.keys)
+    return " ".join(dict.fromkeys(filter(None, names))) or "default"
+
+
+def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
+    """A provider's scheduler or a crontab runs them, and neither is among the project's files."""
+    words = " ".join(app.commands.values()).split()
+    for name in sorted({module.path.stem for module in modules if module.is_command} - set(words)):
+        app.account.declare("process", name, "commands of manage.py").ask(shared_questions.TASK)
+
+
+def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None:
+    apps = [
+        (module, name)
+        for module in modules
+        for name, value in module.values.items()
+        if isinstance(value, ast.Call) and _is_celery(value.func)
+    ]
+    if not apps:
+        if any("celery" in imported for imported in _imports(modules)):
+            question = "its application was not found. What starts its worker? Add that to processes"
+            app.account.declare("process", "Celery", app.framework).ask(question, Risk.FAILURE)
+            app.cache["queue"] = True
+            app.account.declare("setting", "queue of Celery", "the source").use("cache.queue")
+        return
+    module, name = apps[0]
+    place = module.name if name in ("app", "celery") else f"{module.name}:{name}"
+    app.processes["queue"] = f"celery -A {place} worker --loglevel info"
+    if not _configures_celery(module) and (other := next(filter(_configures_celery, modules), None)):
+        question = f"{other.name} sets Celery up, and the worker loads {module.name}. Which module belongs after -A?"
+        app.account.declare("setting", "broker of Celery", app.framework).ask(question, Risk.FAILURE)
+    if scheduled or any(_has_schedule(module) for module in modules):
+        # It exits cleanly each hour, and the next minute starts it with the release that is live by then.
+        app.jobs["beat"] = (
+            f"timeout --preserve-status 3600 celery -A {place} beat --loglevel info --schedule /tmp/celerybeat"
+        )
+
+
+def _is_celery(function: ast.expr) -> bool:
+    """`Celery(…)`, also with a type: `Celery[Task](…)`."""
+    named = function.value if isinstance(function, ast.Subscript) else function
+    return name_of(named).rpartition(".")[2] == "Celery"
+
+
+def _configures_celery(module: Module) -> bool:
+    names = (name_of(call.func) for call in module.calls)
+    has_broker = any(keyword.arg == "broker" for call in module.calls for keyword in call.keywords)
+    return has_broker or any(name.endswith((".config_from_object", ".conf.update")) for name in names)
+
+
+def _has_schedule(module: Module) -> bool:
+    if any(name_of(call.func).endswith(".add_periodic_task") for call in module.calls):
+        return True
+    assigned = (node for node in module.nodes if isinstance(node, ast.Name | ast.Attribute))
+    return any(name_of(node).rpartition(".")[2] in SCHEDULES for node in assigned if isinstance(node.ctx, ast.Store))
+
+
+def _without_django(app: FoundApp, modules: tuple[Module, ...]) -> None:
+    actors = [m.name for m in modules if any(_decorated(node, "actor") for node in m.nodes)]
+    if actors:
+        app.processes["queue"] = f"dramatiq {' '.join(actors)}"
+    elif "rq" in _imports(modules):
+        queue_calls = (
+            call for m in modules for call in m.calls if name_of(call.func) in ("Queue", "rq.Queue") and call.args
+        )
+        queues = (text_of(call.args[0]) for call in queue_calls)
+        app.processes["queue"] = " ".join(("rq worker", *dict.fromkeys(name for name in queues if name)))
+        app.env["RQ_REDIS_URL"] = "${REDIS_URL}"
+
+
+def _decorated(node: ast.AST, name: str) -> bool:
+    decorators = node.decorator_list if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) else []
+    functions = (decorator.func if isinstance(decorator, ast.Call) else decorator for decorator in decorators)
+    return any(name_of(function) in (name, f"dramatiq.{name}") for function in functions)
+
+
+def _imports(modules: Iterable[Module]) -> frozenset[str]:
+    """Top packages that the project imports."""
+    nodes = [node for module in modules for node in module.nodes]
+    plain = {alias.name.partition(".")[0] for node in nodes if isinstance(node, ast.Import) for alias in node.names}
+    named = {
+        str(node.module).partition(".")[0] for node in nodes if isinstance(node, ast.ImportFrom) and not node.level
+    }
+    return frozenset(plain | named)
+
+
+def installed_apps(values: Iterable[ast.expr]) -> tuple[str, ...]:
+    """Texts of the lists that make up INSTALLED_APPS."""
+    return tuple(text for value in values for text in texts_in(value))

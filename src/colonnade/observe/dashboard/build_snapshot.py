@@ -1,0 +1,134 @@
+"""From the answers of the sources to what the page shows. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from colonnade.model.outline import Outline, OutlineServer
+from colonnade.model.probe import Reading, Status
+from colonnade.model.site import Role
+from colonnade.observe.dashboard.formatting import volume
+from colonnade.observe.dashboard.snapshot import Link, Load, Observation, Row, Snapshot
+from colonnade.observe.status import (
+    ClusterPrimaries,
+    address_holders,
+    cluster_primaries,
+    is_healthy,
+    replication_lag,
+    summary,
+    verdict,
+    worst_status,
+)
+
+Holders = Mapping[str, Sequence[str]]
+"""Names of the load balancers that hold each virtual address."""
+SEVERITIES = ("critical", "warning", "info")
+
+
+def build_snapshot(outline: Outline, observation: Observation) -> Snapshot:
+    well_by = {
+        size.component: [
+            name for name, readings in observation.readings.items() if is_healthy(readings, size.component)
+        ]
+        for size in outline.tiers
+    }
+    status = verdict(outline, outline.tiers_alive(well_by), observation.readings, observation.outside)
+    clusters = cluster_primaries(outline, observation.readings)
+    holders = {address: address_holders(observation.readings, address) for address in outline.addresses}
+    return Snapshot(
+        outline,
+        observation.at,
+        status,
+        tuple(_rows(outline, observation, clusters, holders)),
+        (*_address_holders(observation, holders), *observation.links, *_replication(outline, observation, clusters)),
+        observation.flow,
+        None
+        if observation.alerts is None
+        else tuple(sorted(observation.alerts, key=lambda a: (_rank(a.severity), a.since))),
+        tuple(sorted(observation.events, key=lambda event: -event.at)),
+        observation.sources,
+        observation.diagnosis,
+        observation.top,
+    )
+
+
+def _rank(severity: str) -> int:
+    return SEVERITIES.index(severity) if severity in SEVERITIES else len(SEVERITIES)
+
+
+def _rows(
+    outline: Outline, observation: Observation, clusters: Sequence[ClusterPrimaries], holders: Holders
+) -> Iterable[Row]:
+    behind = replication_lag(observation.readings)
+    for server in outline.servers:
+        readings = observation.readings.get(server.name, ())
+        state = worst_status(readings)
+        yield Row(
+            server.name,
+            server.address,
+            server.roles,
+            state,
+            # Of a lost server every probe says the same.
+            (readings[0].text if readings else "not seen") if state is Status.UNKNOWN else summary(readings),
+            tuple(_marks(outline, clusters, holders, server)),
+            next((r.facts.release for r in readings if r.facts.release), ""),
+            _load(observation, server.name, readings),
+            behind.get(server.name),
+        )
+
+
+def _load(observation: Observation, name: str, readings: Iterable[Reading]) -> Load:
+    """The disk as its probe read it, where no other source knows."""
+    load = observation.loads.get(name, Load())
+    disk = next((float(r.facts.disk) for r in readings if r.facts.disk is not None), None)
+    return Load(load.cpu, disk if load.disk is None else load.disk)
+
+
+def _marks(
+    outline: Outline, clusters: Sequence[ClusterPrimaries], holders: Holders, server: OutlineServer
+) -> Iterable[str]:
+    for cluster in outline.clusters:
+        parts = [part for part in clusters if part.cluster == cluster]
+        if led := [part.app for part in parts if server.name in part.servers]:
+            # Usually the primaries of all apps are on one server.
+            yield f"{cluster.title} primary" + ("" if len(led) == len(parts) else f" of {' and '.join(led)}")
+    yield from (f"holds {address}" for address, names in holders.items() if server.name in names)
+    if server.backup:
+        yield "in reserve"
+
+
+def _address_holders(observation: Observation, holders: Holders) -> Iterable[Link]:
+    """From each virtual address to its holder."""
+    outside = {answer.name: answer for answer in observation.outside}
+    for address, names in holders.items():
+        reading = outside.get(address)
+        for name in names:
+            state = Status.UNKNOWN if reading is None else reading.status
+            yield Link(
+                f"vip:{address}", f"lb:{name}", state, text=reading.text if reading else "not checked from outside"
+            )
+
+
+def _replication(outline: Outline, observation: Observation, clusters: Iterable[ClusterPrimaries]) -> Iterable[Link]:
+    lag = replication_lag(observation.readings)
+    links = (link for part in clusters for link in _from_primary(outline, observation, part, lag))
+    # Caches of several apps may be replicated the same way.
+    yield from dict.fromkeys(links)
+
+
+def _from_primary(
+    outline: Outline, observation: Observation, part: ClusterPrimaries, lag: Mapping[str, int]
+) -> Iterable[Link]:
+    role = part.cluster.role
+    for server in outline.with_role(Role(role)) if len(part.servers) == 1 else ():
+        replicas = [
+            reading
+            for reading in observation.readings.get(server.name, ())
+            if reading.component == part.cluster.component
+            and reading.facts.role
+            and reading.facts.app in (None, part.app)
+        ]
+        if server.name not in part.servers and replicas:
+            has_lag = replicas[0].facts.wal is not None and server.name in lag
+            text = f"{volume(lag[server.name])} behind" if has_lag else ""
+            yield Link(f"{role}:{part.servers[0]}", f"{role}:{server.name}", replicas[0].status, None, text, True)

@@ -1,0 +1,59 @@
+"""Keeps the latest snapshot and sends every open page what has changed since the last one."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from time import monotonic
+
+from colonnade.observe.dashboard.page import Parts, parts, title
+from colonnade.observe.dashboard.snapshot import Snapshot
+
+# Also when nothing changed: a page without an event for three seconds says that it is disconnected.
+HEARTBEAT = 1.0
+
+
+class LiveUpdates:
+    """One for all pages: a snapshot is rendered once, however many look. A slow page skips what it missed."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.latest: Snapshot | None = None
+        self._parts: Parts = {}
+        self._shown = 0.0
+        self._number = 0
+        self._news = asyncio.Event()
+        self._ended = False
+
+    def end(self) -> None:
+        """Ends the streams of open pages, so that their connections can end."""
+        self._ended = True
+        self._news.set()
+
+    def publish(self, snapshot: Snapshot) -> None:
+        self._parts, self.latest, self._shown = parts(snapshot), snapshot, monotonic()
+        self._number += 1
+        self._news.set()
+        self._news = asyncio.Event()
+
+    async def events(self) -> AsyncIterator[bytes]:
+        """Everything at first, then what changed; never more than a heartbeat apart."""
+        changed: Parts = {}
+        while not self._ended:
+            now, news = self._parts, self._news
+            yield self._event({name: html for name, html in now.items() if changed.get(name) != html})
+            changed = now
+            try:
+                await asyncio.wait_for(news.wait(), HEARTBEAT)
+            except TimeoutError:
+                continue
+
+    def _event(self, changed: Parts) -> bytes:
+        message = {
+            "parts": changed,
+            "title": title(self.latest) if self.latest else "",
+            "age": round(monotonic() - self._shown, 2) if self.latest else 0,
+            "waiting": self.latest is None,
+        }
+        return f"id: {self._number}\ndata: {json.dumps(message, separators=(',', ':'))}\n\n".encode()

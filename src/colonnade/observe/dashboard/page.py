@@ -1,0 +1,93 @@
+"""The page in parts. Each is sent again when it changed, and only then."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import cache
+from itertools import groupby
+from pathlib import Path
+from typing import Any
+
+from jinja2 import Environment, FileSystemLoader, StrictUndefined
+
+from colonnade.model.finding import merge_servers
+from colonnade.observe.dashboard import formatting as words
+from colonnade.observe.dashboard.charts import charts
+from colonnade.observe.dashboard.diagram import link_title, narrow, wide
+from colonnade.observe.dashboard.snapshot import Snapshot
+from colonnade.observe.html import FOLDER
+from colonnade.observe.html.text import clean
+from colonnade.observe.prometheus import Alert
+from colonnade.observe.releases import releases_by_app
+from colonnade.observe.status import certificate_days, public_certificates, uploaded_files
+
+PAGE = Path(__file__).parent / "page"
+# In the order in which an incident is worked.
+PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "slow", "findings", "servers", "sources")
+# More are counted and folded away: a page with 500 alerts is unreadable.
+MOST_ALERTS = 20
+MOST_IN_GROUP = 30
+MOST_EVENTS = 12
+MOST_REASONS = 4
+MOST_FINDINGS = 20
+
+Parts = Mapping[str, str]
+
+
+@cache
+def environment() -> Environment:
+    environment = Environment(
+        loader=FileSystemLoader((PAGE, FOLDER)),
+        undefined=StrictUndefined,
+        autoescape=True,
+        trim_blocks=True,
+        lstrip_blocks=True,
+    )
+    environment.globals.update(words=words, link_title=link_title)
+    return environment
+
+
+def parts(snapshot: Snapshot) -> Parts:
+    """HTML by the id of the element that it fills."""
+    template = environment().get_template("panels.html.j2")
+    module: Any = template.make_module({"snap": snapshot, "view": _view(snapshot)})
+    return {name: clean(str(getattr(module, name)())) for name in PARTS}
+
+
+def render_page(snapshot: Snapshot | None, name: str, user: str = "") -> str:
+    """The document, filled already: it can be read before the first event, and without any script."""
+    filled = parts(snapshot) if snapshot else {}
+    return clean(environment().get_template("frame.html.j2").render(name=name, parts=filled, ids=PARTS, user=user))
+
+
+def title(snapshot: Snapshot) -> str:
+    return f"{snapshot.outline.name}: {snapshot.status.verdict}"
+
+
+def _view(snapshot: Snapshot) -> dict[str, Any]:
+    return {
+        "wide": wide(snapshot),
+        "narrow": narrow(snapshot),
+        "charts": charts(snapshot),
+        "alerts": None if snapshot.alerts is None else grouped(snapshot.alerts),
+        "events": snapshot.events[:MOST_EVENTS],
+        "older_events": snapshot.events[MOST_EVENTS:],
+        "reasons": snapshot.status.reasons[:MOST_REASONS],
+        "more_reasons": snapshot.status.reasons[MOST_REASONS:],
+        "releases": releases_by_app(snapshot.status.servers),
+        "public_certificates": public_certificates(snapshot.status.servers),
+        "uploaded_files": uploaded_files(snapshot.status.servers),
+        "certificate_days": certificate_days(snapshot.status.servers),
+        "findings": merge_servers(snapshot.diagnosis.findings) if snapshot.diagnosis else [],
+        "most_findings": MOST_FINDINGS,
+        "most_alerts": MOST_ALERTS,
+        "most_in_group": MOST_IN_GROUP,
+    }
+
+
+def grouped(alerts: tuple[Alert, ...]) -> list[tuple[Alert, tuple[Alert, ...]]]:
+    """Alerts of one name together, the worst and oldest name first: (the first of them, all of them)."""
+    order = list(dict.fromkeys(alert.name for alert in alerts))
+    by_name = sorted(alerts, key=lambda alert: order.index(alert.name))
+    groups = [tuple(same) for _, same in groupby(by_name, key=lambda alert: alert.name)]
+    return [(same[0], same) for same in groups]

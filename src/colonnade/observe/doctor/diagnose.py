@@ -1,0 +1,68 @@
+"""Asks servers and monitors the questions of all diagnostics. Changes nothing."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from time import time
+
+from colonnade.components import discover
+from colonnade.errors import UserError
+from colonnade.model.diagnostic import Diagnostic, Histories
+from colonnade.model.finding import Finding, soonest_first
+from colonnade.model.layout import Layout
+from colonnade.model.probe import Output
+from colonnade.model.site import Server
+from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
+from colonnade.observe.doctor.history import read_histories
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+# The server's own work comes first: few questions at a time, and so few connections to the database.
+AT_ONCE = 3
+COMMAND_SECONDS = 15.0
+ANSWER_SECONDS = 60.0
+
+
+def diagnostics_of(layout: Layout, server: Server) -> tuple[Diagnostic, ...]:
+    return tuple(d for c in discover().values() if c.on(server) for d in c.diagnostics(layout, server))
+
+
+async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
+    """The soonest first. One round trip to each server, and one to a monitor."""
+    diagnostics = {server.name: diagnostics_of(layout, server) for server in layout.site.servers}
+    queries = sorted({d.promql for server_diagnostics in diagnostics.values() for d in server_diagnostics if d.promql})
+
+    async def run(remote: Remote) -> dict[str, Output]:
+        return await run_commands(remote, [d.command for d in diagnostics[remote.server.name] if d.command])
+
+    (outputs, errors), histories = await asyncio.gather(fleet.run_on(run), read_histories(layout, fleet, queries))
+    findings = _findings(diagnostics, outputs, histories, {**fleet.failures, **errors})
+    return soonest_first([*findings, without_histories(layout.site)] if histories is None else findings)
+
+
+async def run_commands(remote: Remote, commands: Sequence[str]) -> dict[str, Output]:
+    """By command. UserError if the server takes too long."""
+    question = ask(remote, "probe", commands=commands, timeout=COMMAND_SECONDS, at_once=AT_ONCE)
+    try:
+        outputs = await asyncio.wait_for(question, ANSWER_SECONDS)
+    except TimeoutError:
+        raise UserError(remote.server.name, "no answer in time", "colonnade status") from None
+    return {command: Output(*output) for command, output in zip(commands, outputs, strict=True)}
+
+
+def _findings(
+    diagnostics: Mapping[str, Sequence[Diagnostic]],
+    outputs: Mapping[str, Mapping[str, Output]],
+    histories: Histories | None,
+    failures: Mapping[str, UserError],
+) -> list[Finding]:
+    now = time()
+    findings = [unreachable(server, error) for server, error in failures.items()]
+    for server, server_diagnostics in diagnostics.items():
+        for diagnostic in server_diagnostics:
+            if server in outputs or not diagnostic.command:
+                output = outputs.get(server, {}).get(diagnostic.command, Output(0, ""))
+                findings += findings_of(server, diagnostic, output, histories, now)
+    return findings

@@ -1,0 +1,1 @@
+"""Lists, makes and verifies backups; backup.py lists the steps. What servers run is in components/pgbackrest/."""

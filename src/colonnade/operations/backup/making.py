@@ -1,0 +1,79 @@
+"""Makes a backup on the servers that keep backups, and looks at what has come of it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from colonnade.components.pgbackrest.api import FULL_DUE, BackupOptions
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.errors import UserError
+from colonnade.model.site import Site
+from colonnade.operations.backup.listing import Backup, read_all_backups
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+START = "systemctl start colonnade-backup.service"
+JOURNAL = "journalctl -u colonnade-backup -o cat -n 10 --no-pager"
+REPAIR = "repair that server as the runbook DatabaseCorrupt says, then colonnade backup now"
+
+
+async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, full: bool) -> None:
+    """Lets each server of the fleet have its turn. Then it raises the first error, after it has logged the others."""
+    bucket = site.option(BackupOptions).bucket
+    made: list[Backup] = []
+
+    async def back_up(remote: Remote) -> None:
+        name, alone = remote.server.name, Fleet({remote.server.name: remote})
+        before = {backup.label for backup in await read_all_backups(site, alone)}
+        journal = await _run_unit(remote, full=full)
+        new = [backup for backup in await read_all_backups(site, alone) if backup.label not in before]
+        made.extend(new)
+        # With a bucket, the replicas leave the backup to the primary's server.
+        if bucket and not new and journal is None:
+            return
+        check_result(name, new, journal, full=full)
+        log(f"{name}: done, a {new[-1].type} backup of {new[-1].size / 1e6:,.1f} MB")
+
+    # One after the other: each locks the server that it reads from.
+    errors: list[UserError] = []
+    for name in fleet.remotes:
+        errors += (await fleet.run_on(back_up, [name]))[1].values()
+    errors += fleet.failures.values()
+    for error in errors[1:]:
+        log(f"error: {error}")
+    if errors:
+        raise errors[0]
+    if not made:
+        raise UserError(site.name, "no backup was made: no database server is the primary", "colonnade status")
+
+
+async def _run_unit(remote: Remote, *, full: bool) -> str | None:
+    """Returns the end of the unit's journal if the unit has failed."""
+    if full:
+        await remote.require(f"{AS_POSTGRES} touch {FULL_DUE}", "a full backup cannot be requested")
+    status = (await remote.run(START)).status
+    if full:
+        await remote.run(f"rm -f {FULL_DUE}")
+    return (await remote.run(JOURNAL)).text if status else None
+
+
+def check_result(server: str, new: Sequence[Backup], journal: str | None, *, full: bool) -> None:
+    """Raises UserError unless the unit has succeeded and its new backups are what was asked for.
+
+    On a server of an older release the unit also succeeds after a corrupt page.
+    """
+    if damage := "; ".join(backup.damage for backup in new if backup.corrupt):
+        if not new[-1].corrupt:
+            raise UserError(server, f"the backup failed: {damage}. Its repetition from another member is good", REPAIR)
+        raise UserError(
+            server, f"the backup failed: {damage}. There is no new good backup", REPAIR, detail=journal or ""
+        )
+    if journal is not None:
+        raise UserError(server, "the backup failed", detail=journal)
+    if not new:
+        raise UserError(server, "the repository has no new backup", "colonnade logs -u colonnade-backup")
+    if full and all(backup.type != "full" for backup in new):
+        hint = (
+            "another backup was running, or the server has older programs: colonnade apply, then run the command again"
+        )
+        raise UserError(server, "the new backup is not a full one", hint)

@@ -1,0 +1,51 @@
+"""Runs the database servers' programs for restores: the choice of a backup, and long work with its progress."""
+
+from __future__ import annotations
+
+import shlex
+
+from colonnade.components.pgbackrest.api import STANZA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.components.shared.programs import program
+from colonnade.errors import UserError
+from colonnade.model.progress import Log
+from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
+from colonnade.remote.connection import Remote
+
+PROGRESS, WARNING = "progress: ", "warning: "
+
+
+async def find_target(remote: Remote, goal: Goal | None) -> RecoveryTarget:
+    """Chooses the backup for a goal, or for the end of the archive. Raises UserError if no backup leads there."""
+    # The program is sent, because a site has no copy of it until this version's first apply.
+    command = f"{AS_POSTGRES} python3 -IS - {shlex.join((STANZA, *(goal.request if goal else ())))}"
+    result = await remote.run(command, program("pgbackrest", "choose_backup.py").encode())
+    if result.status:
+        problem = result.errors.decode(errors="replace").strip() or "the connection was lost"
+        hint = "colonnade backup list; for a moment from now on: colonnade backup now"
+        raise UserError(remote.server.name, problem, hint if goal else "colonnade backup list")
+    return parse_target(result.text, goal)
+
+
+async def run_with_progress(remote: Remote, command: str, log: Log, problem: str, hint: str = "") -> str:
+    """Logs the command's progress and warnings as they come, and returns its last other line. Raises UserError."""
+    lines = list[str]()
+
+    def receive(line: bytes) -> None:
+        text = line.decode(errors="replace").rstrip()
+        if not log_report(remote, text, log):
+            lines.append(text)
+
+    status, errors = await remote.stream(f"{command} 2>&1", b"", receive)
+    if status:
+        raise UserError(remote.server.name, problem, hint, detail="\n".join([*lines, errors.decode(errors="replace")]))
+    return lines[-1] if lines else ""
+
+
+def log_report(remote: Remote, line: str, log: Log) -> bool:
+    """Logs a program's line if it is progress or a warning, and returns whether it was."""
+    if line.startswith(PROGRESS):
+        log(f"{remote.server.name}: {line.removeprefix(PROGRESS)}")
+    elif line.startswith(WARNING):
+        log(line)
+    return line.startswith((PROGRESS, WARNING))

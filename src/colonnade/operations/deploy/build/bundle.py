@@ -1,0 +1,160 @@
+"""An app's release: its files and everything they import, in layers whose names follow from their content."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from colonnade.components.app.api import ROOT
+from colonnade.model.app import App
+from colonnade.operations.deploy.build import front_end, ignore, own_package, requirements, uploads
+from colonnade.operations.deploy.build import packages as dependencies
+from colonnade.operations.deploy.build import source_tree as tree
+from colonnade.operations.deploy.build import static_files as static
+from colonnade.operations.deploy.build.archive import Member
+from colonnade.operations.deploy.build.cache import default_cache, digests
+from colonnade.operations.deploy.build.image import build_image
+from colonnade.operations.deploy.build.layer import Layer, layer
+from colonnade.operations.deploy.build.pth_files import site_directory
+from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
+
+KEPT = 30 * 86400
+"""Seconds that an unused site (20 to 200 MB) stays in the cache."""
+SHOWN = 5
+"""Private files that the build names; `colonnade deploy -o json` names all."""
+
+
+@dataclass(frozen=True, slots=True)
+class Bundle:
+    """What is sent to the servers: `app`, the source tree; `site`, the packages; `static`, what nginx serves.
+
+    In place of the first two an app with an image has `root`, all files of the image. There is a `site` for each
+    Python, and a `root` for each processor, that the app servers have.
+    """
+
+    release: str
+    layers: tuple[Layer, ...]
+    revision: str | None
+    """The commit that was built, when the app's folder belongs to a git checkout."""
+    requirements: tuple[str, ...]
+    private: tuple[str, ...] = ()
+    """Files of the app's folder that were left out because they look private."""
+
+    def of(self, *kinds: str) -> tuple[Layer, ...]:
+        return tuple(layer for layer in self.layers if layer.kind in kinds)
+
+
+def build(
+    app: App,
+    log: Callable[[str], None],
+    targets: tuple[Target, ...] = (DEBIAN_13,),
+    *,
+    cache: Path | None = None,
+    secret: Callable[[str], str | None] = lambda name: None,
+) -> Bundle:
+    """Build the app for each kind of app server, or find it built: one release, whichever server it runs on.
+
+    `secret` has values for the build of an image.
+    """
+    cache = cache or default_cache()
+    if app.image:
+        secrets = {name: secret(name) or "" for name in app.image.build_secrets}
+        machines = dict.fromkeys(target.machine for target in targets)
+        images = {machine: build_image(app, app.image, machine, cache, secrets, log) for machine in machines}
+        return _in_image(app, images, cache)
+    app_source = tree.read_source(app.path, app.uploads_path)
+    folder, source = front_end.built(app, app_source, cache, log)
+    if app_source.private:
+        log(f"{app.name}: {private_files_note(app_source.private)}")
+    uploads.report_local_files(app, cache, log)
+    assets = static.collect(app, folder, source) if app.collect is None else ()
+    required = requirements.find(app.path, cache, targets[0].python)
+    if required.file is None:
+        tree.check_entry(app, source, None)
+    packages = [_packages(app, target, source, cache, log) for target in targets]
+    if required.loose:
+        log(f"{required.origin} leaves versions open ({', '.join(required.loose[:5])}): a later build may differ")
+    shipped = uploads.linked(app, source)
+    versions = tuple(version for built in packages for version in built.versions)
+    release = identity(app, shipped, versions, " ".join(target.python for target in targets))
+    _prune(cache)
+    layers = (layer("app", shipped), *(built.layer for built in packages), layer("static", static.served(assets)))
+    installed = tuple(dict.fromkeys(version for built in packages for version in built.installed))
+    filled = tuple(layer for layer in layers if layer.parts)
+    return Bundle(release, filled, _revision(app.path), installed, app_source.private)
+
+
+@dataclass(frozen=True, slots=True)
+class _Packages:
+    """What the app imports, for one kind of app server."""
+
+    layer: Layer
+    installed: tuple[str, ...]
+    versions: tuple[str, ...]
+    """With the app's own, where it is a package."""
+
+
+def _packages(
+    app: App, target: Target, source: tuple[Member, ...], cache: Path, log: Callable[[str], None]
+) -> _Packages:
+    required = requirements.find(app.path, cache, target.python)
+    path, installed = dependencies.Site(app, required, target, cache).install(log)
+    project_package = own_package.install(app, required, target.python, source, cache, log)
+    tree.check_entry(app, (*source, *project_package.members), path)
+    members = own_package.with_packages(dependencies.members(path), project_package)
+    members += site_directory(members, target.python)
+    return _Packages(
+        layer("site", members, target.python, target.machine), installed, (*installed, *project_package.versions)
+    )
+
+
+def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bundle:
+    """Web servers get the static files of the first image, whatever their processor."""
+    _prune(cache)
+    static = (layer for layer in next(iter(images.values())) if layer.kind != ROOT)
+    roots = (replace(layer, machine=machine) for machine in images for layer in images[machine] if layer.kind == ROOT)
+    layers = (*static, *roots)
+    release = hashlib.sha256(" ".join(layer.name for layer in layers).encode()).hexdigest()[:12]
+    return Bundle(release, layers, _revision(app.path), ())
+
+
+def private_files_note(private: tuple[str, ...]) -> str:
+    """One line, however many files there are."""
+    named = ", ".join(private[:SHOWN])
+    more = f" and {len(private) - SHOWN} more" if len(private) > SHOWN else ""
+    return f"not shipped, since they look private: {named}{more} (to ship one, add !NAME to {ignore.FILE})"
+
+
+def identity(app: App, source: tuple[Member, ...], installed: tuple[str, ...], python: str) -> str:
+    """12 hexadecimal digits that change with any file of the app, any version it runs with, Python, or the runtime."""
+    # What `collect` makes follows from these and, on the servers, from the same Python and packages.
+    collects = (app.collect, app.env) if app.collect else ()
+    parts = (digests(source), app.static, installed, python, collects, app.runtime)
+    return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:12]
+
+
+def _prune(cache: Path) -> None:
+    if not cache.is_dir():
+        return
+    for old in (path for path in cache.iterdir() if time.time() - path.stat().st_mtime > KEPT):
+        shutil.rmtree(old) if old.is_dir() else old.unlink()
+
+
+def _revision(folder: Path) -> str | None:
+    try:
+        done = subprocess.run(
+            ("git", "-C", str(folder), "describe", "--always", "--dirty", "--tags"),
+            capture_output=True,
+            text=True,
+            check=True,
+            timeout=20,
+        )
+    except (OSError, subprocess.SubprocessError):
+        return None
+    return done.stdout.strip() or None

@@ -1,0 +1,192 @@
+"""What requirements come to on the servers: wheels, source packages that are built here, what is left out.
+
+Nothing is compiled, here or on the servers: what a compiler makes on one computer may not run on another.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from colonnade.errors import UserError
+from colonnade.model.progress import Log
+from colonnade.operations.deploy.build import uv
+from colonnade.operations.deploy.build.app_servers import REPLACED, normalised
+from colonnade.operations.deploy.build.locks import RENEWED_BY
+from colonnade.operations.deploy.build.requirements import Requirements
+
+GLIBC = "manylinux_2_40"
+"""Debian 13 has glibc 2.41; wheels for any older one are taken too."""
+SAME_AS_WHEEL = {"psycopg2": "psycopg2-binary", "psycopg-c": "psycopg[binary]"}
+"""The same modules, published a second time as wheels."""
+PIN = re.compile(r"^([A-Za-z0-9._-]+)==([^\s;]+)")
+INDEX = re.compile(r"(--(?:extra-)?index-url|--find-links|--no-index|-[if])\b[ =]*(\S*)")
+NEVER = "python_version < '0'"
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """What the servers run."""
+
+    python: str
+    machine: str
+
+    @property
+    def options(self) -> tuple[str, ...]:
+        platform = f"{self.machine}-{GLIBC}"
+        return ("--python-version", self.python, "--python-platform", platform, "--only-binary", ":all:")
+
+
+DEBIAN_13 = Target("3.13", "x86_64")
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """How the requirements are installed."""
+
+    added: tuple[str, ...] = ()
+    """The app server, and wheels in place of source packages."""
+    built: tuple[str, ...] = ()
+    """Published as source only."""
+    left_out: tuple[str, ...] = ()
+    remarks: tuple[str, ...] = ()
+
+    def without(self, name: str, remark: str, *added: str) -> Choice:
+        return replace(
+            self,
+            added=(*self.added, *added),
+            left_out=(*self.left_out, name),
+            remarks=(*self.remarks, *([remark] if remark else [])),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Resolver:
+    """Asks uv, which keeps what it has learned about packages in its own cache."""
+
+    requirements: Requirements
+    target: Target
+    options: tuple[str, ...]
+    """For packages by path."""
+    scratch: Path
+
+    def choose(self, choice: Choice, log: Log) -> Choice:
+        """UserError with every package that needs a compiler, and what there is in its place."""
+        refused = dict[str, uv.BuildError]()
+        for name in sorted(self.requirements.names & {*REPLACED, *SAME_AS_WHEEL}):
+            choice = self._take(choice, name)
+        while True:
+            try:
+                versions = self._versions(choice)
+                break
+            except uv.NoWheelError as error:
+                if error.package in choice.built:
+                    raise
+                choice = self._take(choice, error.name)
+                if error.name in choice.built:
+                    log(f"trying to build {error.name} from source")
+            except uv.BuildError as error:
+                # Some compile before they say what they require. The others are looked at too: one error names all.
+                if error.name not in choice.built:
+                    raise
+                refused[error.name] = error
+                choice = choice.without(error.name, "")
+        built = (self._build_error(name, versions[name]) for name in choice.built if name in versions)
+        refused |= {error.name: error for error in built if error}
+        if refused:
+            raise self._needs_compiler(tuple(refused.values()))
+        return choice
+
+    def install(self, choice: Choice, folder: Path) -> None:
+        files = [word for file in self._files(choice) for word in ("-r", str(file))]
+        self._run("install", "--target", str(folder), *self._options(choice), *files)
+
+    def _take(self, choice: Choice, name: str) -> Choice:
+        """A package that has no wheel."""
+        if name in REPLACED:
+            return choice.without(name, f"{name} is left out: colonnade runs the app with its own server")
+        if other := SAME_AS_WHEEL.get(name):
+            pinned = next((line for line in self.requirements.lines if normalised(line) == name), "")
+            version = re.search(r"==([0-9.]+)", pinned)
+            wheel = f"{other}>={version[1]}" if version else other
+            return choice.without(name, f"{name} needs a compiler: {other} is installed in its place", wheel)
+        return replace(choice, built=(*choice.built, name))
+
+    def _versions(self, choice: Choice) -> dict[str, str]:
+        words = ("--quiet", "--no-header", "--no-annotate", *self._options(choice))
+        printed = self._run("compile", *words, *map(str, self._files(choice)))
+        return {normalised(match[1]): match[2] for match in map(PIN.match, printed.splitlines()) if match}
+
+    def _run(self, verb: str, *words: str) -> str:
+        origin = self.requirements.origin if self.requirements.file else ""
+        # uv would take the first index that has a package at all. A lock has the hash of what is meant.
+        strategy = {"UV_INDEX_STRATEGY": "unsafe-best-match"} if origin in RENEWED_BY else {}
+        words = (*self.target.options, *self.options, *words)
+        return uv.run(self.requirements.folder, "pip", verb, *words, origin=origin, **strategy)
+
+    def _files(self, choice: Choice) -> list[Path]:
+        added = self.scratch / "added.txt"
+        added.write_text("".join(f"{line}\n" for line in choice.added))
+        return [*([self.requirements.file.resolve()] if self.requirements.file else []), added]
+
+    def _options(self, choice: Choice) -> list[str]:
+        overrides = self.scratch / "left-out.txt"
+        overrides.write_text("".join(f"{name} ; {NEVER}\n" for name in choice.left_out))
+        words = [word for name in choice.built for word in ("--no-binary", name)]
+        return [*words, "--override", str(overrides)]
+
+    def _needs_compiler(self, refused: tuple[uv.BuildError, ...]) -> UserError:
+        named = _listed([error.package for error in refused])
+        several = len(refused) > 1
+        why = ("need" if several else "needs") + " a compiler"
+        why = why if all(error.compiles for error in refused) else "cannot be built"
+        return UserError(
+            f"{self.requirements.folder}/{self.requirements.origin}",
+            f"{named} {why}, and {'have' if several else 'has'} no wheel for Python {self.target.python} on "
+            f"{self.target.machine}",
+            _ways_out({error.package: self._next_with_wheel(error) for error in refused}),
+            detail="\n".join(error.detail for error in refused if not error.compiles),
+        )
+
+    def _build_error(self, name: str, version: str) -> uv.BuildError | None:
+        """Why the package cannot be built; None when it is pure Python. uv keeps the wheel."""
+        file, folder = self._ask(f"{name}=={version}"), str(self.scratch / name)
+        try:
+            self._run("install", "--no-deps", "--no-binary", name, "--target", folder, "-r", str(file))
+        except uv.BuildError as error:
+            return error
+        return None
+
+    def _next_with_wheel(self, error: uv.BuildError) -> str | None:
+        """The nearest later version with a wheel."""
+        later = self._ask(error.package.replace("==", ">="))
+        try:
+            printed = self._run("compile", "--quiet", "--no-header", "--no-deps", "--resolution", "lowest", str(later))
+        except UserError:
+            return None
+        return next((line for line in printed.splitlines() if PIN.match(line)), None)
+
+    def _ask(self, requirement: str) -> Path:
+        """A file with this requirement alone, from the indexes that the app's own file names."""
+        file = self.scratch / "asked.txt"
+        indexes = (INDEX.match(line) for line in self.requirements.lines)
+        options = [f"{match[1]} {self._place(match[2])}" for match in indexes if match]
+        file.write_text("\n".join((*options, requirement)))
+        return file
+
+    def _place(self, index: str) -> str:
+        """A folder of wheels counts from the project's."""
+        return index if "://" in index or not index else str(self.requirements.folder / index)
+
+
+def _ways_out(wheels: dict[str, str | None]) -> str:
+    later = [pin for pin in wheels.values() if pin]
+    others = [package for package, pin in wheels.items() if not pin]
+    upgrade = f"{_listed(later)}, which {'have wheels' if len(later) > 1 else 'has a wheel'}"
+    by_hand = f"build a wheel of {_listed(others)} on a Debian 13 machine and require the file: ./wheels/….whl"
+    return "; ".join([*([upgrade] if later else []), *([by_hand] if others else [])])
+
+
+def _listed(names: list[str]) -> str:
+    return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)

@@ -1,0 +1,20 @@
+"""What releases are built for: each Python and processor that app servers have, as they were measured."""
+
+from __future__ import annotations
+
+import platform
+
+from colonnade.apply.facts import known_facts
+from colonnade.model.site import Role
+from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
+from colonnade.operations.session import Session
+from colonnade.spec.environments import LAB
+
+
+def build_targets(session: Session) -> tuple[Target, ...]:
+    """Servers that were never measured count as Debian 13 on x86_64; a lab has this computer's processor."""
+    measured = known_facts(session.loaded.state, {})
+    facts = [measured[server.name] for server in session.site.with_role(Role.APP) if server.name in measured]
+    machine = platform.machine() if session.loaded.environment == LAB else DEBIAN_13.machine
+    targets = {Target(server.python, server.machine) for server in facts} or {Target(DEBIAN_13.python, machine)}
+    return tuple(sorted(targets, key=lambda target: (target.python, target.machine)))

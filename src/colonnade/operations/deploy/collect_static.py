@@ -1,0 +1,118 @@
+"""Static files that the app's own command makes, where the release will run: on one app server, before it serves.
+
+The command has no database, no cache and no secret. What it made is kept on this computer and goes to the web servers
+and to every app server, where the app finds it in its folder.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+from pathlib import Path, PurePosixPath
+from typing import Any
+
+from colonnade.components.app.api import collect_unit
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.progress import Log
+from colonnade.model.site import Server
+from colonnade.operations.deploy.build import source_tree as tree
+from colonnade.operations.deploy.build import static_files as static
+from colonnade.operations.deploy.build.archive import Member
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.build.failed_output import shown
+from colonnade.operations.deploy.build.layer import layer
+from colonnade.operations.deploy.kept_output import KeptOutput
+from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time, only_answer
+from colonnade.remote.agent import ask
+
+LIMIT = 600
+"""Seconds; a large site's stylesheets take minutes."""
+MOST = 500 << 20
+"""Bytes. Every release that servers keep may have as many."""
+HINT = "it runs on an app server as the app's user, without secrets, database, cache or network"
+HINTS = (
+    (
+        ("Read-only file system", "Permission denied"),
+        "it may write to {static} and /tmp alone: set static to the folder that it writes to, and other paths to /tmp",
+    ),
+    (
+        ("Connection refused",),
+        "it has no database, cache or queue. If it is Django's checks that ask for one, add --skip-checks",
+    ),
+)
+"""What to try, by what the command printed."""
+
+Ship = Callable[[Bundle, Server], Awaitable[None]]
+
+
+@dataclass(frozen=True)
+class Collection:
+    servers: AppServers
+    log: Log
+    cache: Path
+    ship: Ship
+    """Brings what is built so far to one server."""
+    again: bool = False
+    """Runs it whatever is kept."""
+
+    async def run(self, bundle: Bundle) -> Bundle:
+        """The bundle with what `collect` made: an earlier output where nothing has changed that the command reads."""
+        app = self.servers.app
+        if app.collect is None:
+            return bundle
+        kept = KeptOutput(app, bundle, self.cache)
+        path = None if self.again else kept.find()
+        if path is None:
+            server = self.servers.apps[0]
+            await self.ship(bundle, server)
+            self.log(f"{server.name} collects static files: {app.collect}")
+            path = await self._collect(server, bundle.release, kept)
+        return completed(app, bundle, static.files(app, path, tree.read(path, ())))
+
+    async def _collect(self, server: Server, release: str, kept: KeptOutput) -> Path:
+        app = self.servers.app
+        answer = await self._ask(
+            server, "collect", release=release, limit=LIMIT, most=MOST, **collect_unit(app, release)
+        )
+        try:
+            require_success(app, server, answer)
+            return await asyncio.to_thread(kept.add, await self._fetch(server), answer["opened"])
+        finally:
+            await self._ask(server, "clear")
+
+    async def _fetch(self, server: Server) -> bytes:
+        status, archive, error = await self.servers.read_collected(server)
+        if status:
+            raise UserError(server.name, "the collected files could not be read", detail=error.decode(errors="replace"))
+        return archive
+
+    async def _ask(self, server: Server, op: str, **request: Any) -> Any:
+        answer = ask(self.servers.fleet.remotes[server.name], "collect", op=op, app=self.servers.app.name, **request)
+        return only_answer(server, await in_time(server, "collect", LIMIT + QUICK, answer))
+
+
+def require_success(app: App, server: Server, answer: dict[str, Any]) -> None:
+    """UserError that says what to try. No server has lost its release by then."""
+    where, printed = f"apps.{app.spec_name}.collect", answer["printed"]
+    if answer["bytes"] > MOST:
+        problem = f"it made more than {MOST >> 20} MB in {app.static} on {server.name}, and was ended"
+        raise UserError(where, problem, "check that it copies no uploads, sources or packages there", detail=printed)
+    if answer["done"]:
+        return
+    hint = next((hint for words, hint in HINTS if any(word in printed for word in words)), HINT)
+    problem, detail = f"failed on {server.name}: {app.collect}", shown(printed.splitlines())
+    raise UserError(where, problem, hint.format(static=app.static), detail=detail)
+
+
+def completed(app: App, bundle: Bundle, collected: tuple[Member, ...]) -> Bundle:
+    """On app servers the static folder is a link to the layer that web servers have, too."""
+    assets = layer("static", static.served(collected))
+    folder = PurePosixPath(str(app.static))
+    up = "../" * len(folder.parts)
+    link = Member(folder.as_posix(), b"", target=f"{up}{assets.name}")
+    (source,) = bundle.of("app")
+    rest = (member for member in source.members if not member.name.startswith(f"{folder.as_posix()}/"))
+    layers = (layer("app", (*rest, link)), *bundle.of("site"), assets)
+    return replace(bundle, layers=layers)

@@ -1,0 +1,109 @@
+"""The live release of each app beside the backups: after the loss of all servers the site serves it again."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from colonnade.components.pgbackrest.api import ROOT
+from colonnade.errors import UserError
+from colonnade.onhost.layers import FOLDER, KEY
+from colonnade.operations.deploy.build.archive import Member, extract
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.build.layer import Layer, Part
+from colonnade.remote.connection import KeyRemote, Remote
+
+KEEP = f"{ROOT}/keep"
+LAYER = ("kind", "name", "entries", "python", "machine")
+"""What the index says of each layer."""
+
+
+@dataclass(frozen=True)
+class ReleaseStore:
+    """What a database server writes to the bucket and reads from it."""
+
+    remote: Remote
+    scratch: Path
+
+    async def save(self, app: str, bundle: Bundle) -> None:
+        """Layers that are there already are not sent again; those that no release needs any more are deleted.
+
+        Raises UserError when the bucket has backups of another database: that one's release may still be needed.
+        """
+        status, output, errors = await self._keep("ls")
+        if status:
+            hint = "after the loss of all servers: colonnade restore --from-nothing"
+            raise UserError(self.remote.server.name, errors.decode(errors="replace").strip(), hint)
+        there = set(output.decode().split())
+        needed = {f"{app}-{layer.name}": layer for layer in bundle.layers}
+        for name, layer in needed.items():
+            if name not in there:
+                path = await asyncio.to_thread(layer.pack, self.scratch / name, [*layer.sizes])
+                await self._put(name, path)
+        index = self.scratch / f"{app}.json"
+        index.write_text(json.dumps(_index(bundle)))
+        await self._put(index.name, index)
+        for name in there - needed.keys():
+            if name.rpartition("-")[0] == app:
+                await self._keep("rm", name)
+
+    async def load(self, app: str) -> Bundle | None:
+        """None where the app was never deployed."""
+        problem, hint = "the saved releases cannot be read", f"colonnade deploy --app {app}"
+        if f"{app}.json" not in (await self.remote.require(f"{KEEP} ls", problem, hint=hint)).decode().split():
+            return None
+        index = json.loads(await self.remote.require(f"{KEEP} get {app}.json", problem, hint=hint))
+        _require_plain_names(app, index)
+        layers = [await self._layer(app, layer) for layer in index["layers"]]
+        return Bundle(index["release"], tuple(layers), index["revision"], tuple(index["requirements"]))
+
+    async def _layer(self, app: str, layer: dict[str, Any]) -> Layer:
+        name = f"{app}-{layer['name']}"
+        archive, folder = self.scratch / name, self.scratch / f"{name}.files"
+        status, errors = await self.remote.save(f"{KEEP} get {name}", archive, lambda size: None)
+        if status:
+            detail = errors.decode(errors="replace")
+            raise UserError(self.remote.server.name, f"{name} cannot be read from the backups", detail=detail)
+        await asyncio.to_thread(extract, archive, folder)
+        parts = tuple(_part(folder, *entry) for entry in layer["entries"])
+        return Layer(layer["kind"], layer["name"], parts, layer.get("python", ""), layer.get("machine", ""))
+
+    async def _put(self, name: str, path: Path) -> None:
+        status, _, errors = await self._keep("put", name, path)
+        if status:
+            detail = errors.decode(errors="replace")
+            raise UserError(self.remote.server.name, "the release could not be saved with the backups", detail=detail)
+
+    async def _keep(self, verb: str, name: str = "", source: Path | None = None) -> tuple[int, bytes, bytes]:
+        if isinstance(self.remote, KeyRemote):
+            return await self.remote.run_step(f"keep {verb}", name, source)
+        words = f"{KEEP} {verb} {name}".rstrip()
+        return await (self.remote.feed(words, b"", source, lambda size: None) if source else self.remote.run(words))
+
+
+def _require_plain_names(app: str, index: dict[str, Any]) -> None:
+    """They become paths and commands of root, and a deploy key may have written them."""
+    names = (index["release"], *(layer[field] for layer in index["layers"] for field in ("name", "kind")))
+    keys = (entry[1] for layer in index["layers"] for entry in layer["entries"] if entry[1] != FOLDER)
+    if not (all(re.fullmatch(r"\w+", name) for name in names) and all(re.fullmatch(KEY, key) for key in keys)):
+        raise UserError(app, "the saved release has names that no build gives", f"colonnade deploy --app {app}")
+
+
+def _index(bundle: Bundle) -> dict[str, Any]:
+    layers = [{name: getattr(layer, name) for name in LAYER} for layer in bundle.layers]
+    fields = {"release": bundle.release, "revision": bundle.revision, "requirements": bundle.requirements}
+    return {**fields, "layers": layers}
+
+
+def _part(folder: Path, name: str, key: str, executable: bool, time: int, target: str | None) -> Part:
+    """From an entry of `Layer.entries`."""
+    if target is not None:
+        return Part(Member(name, b"", executable, target), key, 0, time)
+    if key == FOLDER:
+        return Part(Member(name, b"", folder=True), key, 0, time)
+    path = folder / key
+    return Part(Member(name, path, executable, mtime=time), key, path.stat().st_size, time)

@@ -1,0 +1,70 @@
+"""An app's servers as a deploy key reaches them: where an operator sends a script, it names one that they have."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import cast
+
+from colonnade.apply.drain.plan import by_run_on
+from colonnade.errors import UserError
+from colonnade.model.deploy_key import drain_step
+from colonnade.model.drain import Drain
+from colonnade.model.site import Role, Server
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.remote.connection import KeyRemote, Remote, Result
+from colonnade.remote.fleet import Fleet
+
+
+async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: str) -> dict[str, bytes]:
+    """What it printed on each of these servers."""
+    return await fleet.run_or_raise(lambda remote: cast(KeyRemote, remote).require_step(step, problem), names)
+
+
+@dataclass(frozen=True)
+class KeyServers(AppServers):
+    def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
+        """Names of steps are in the place of its commands."""
+        drain, undrain, drained = (
+            drain_step(verb, server.name, generation) for verb in ("drain", "undrain", "drained")
+        )
+        webs = self.layout.with_role(Role.WEB)
+        return tuple(Drain("app", server.name, web.name, drain, undrain, "", drained) for web in webs)
+
+    async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
+        await self._require(drains, "drain", "" if lease is None else f"{lease:.0f}")
+
+    async def undrain(self, drains: Iterable[Drain]) -> None:
+        await self._require(drains, "undrain")
+
+    async def without_operator_drains(self, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
+        drain_on = {drain.run_on: drain for drain in drains}
+
+        async def is_drained(remote: Remote) -> bytes:
+            return await cast(KeyRemote, remote).require_step(drain_on[remote.server.name].is_drained, "no answer")
+
+        # A server that is down by now sends no traffic.
+        answers, failures = await self.fleet.run_on(
+            is_drained, [name for name in drain_on if name in self.fleet.remotes]
+        )
+        return tuple(drain for drain in drains if not answers.get(drain.run_on) and drain.run_on not in failures)
+
+    async def reconnect_pools(self) -> None:
+        await require_step(self.fleet, self.fleet.reached(self.apps), "reconnect", "PgBouncer could not reconnect")
+
+    async def read_collected(self, server: Server) -> Result:
+        return await cast(KeyRemote, self.fleet.remotes[server.name]).run_step("collected")
+
+    async def copy_static(self, release: str, source: Server, target: Server) -> None:
+        problem = f"lacks the static files of {release}, and a deploy key cannot copy them; nothing was changed"
+        raise UserError(target.name, problem, "deploy that commit again, or roll back as an operator")
+
+    async def _require(self, drains: Iterable[Drain], action: str, lease: str = "") -> None:
+        drains_on = by_run_on(drains)
+
+        async def run_steps(remote: Remote) -> None:
+            for drain in drains_on[remote.server.name]:
+                step, problem = getattr(drain, action), f"{drain.server} could not be {action}ed"
+                await cast(KeyRemote, remote).require_step(step, problem, lease)
+
+        await self.fleet.run_or_raise(run_steps, [name for name in drains_on if name in self.fleet.remotes])

@@ -1,0 +1,167 @@
+"""The migration of a release: once for the site. When its runner is gone, the next command waits for it."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from typing import Any
+
+from colonnade.components.app.api import migrate_unit
+from colonnade.errors import Exit, UserError
+from colonnade.model.site import Server
+from colonnade.operations.deploy.fleet_state import AppState, Intent
+from colonnade.operations.deploy.migration_reports import (
+    blocked_by,
+    describe_failure,
+    describe_wait,
+    how_to_unblock,
+    last_report,
+    may_repeat,
+    pause_after,
+)
+from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time, only_answer
+from colonnade.remote.agent import ask
+
+# systemd ends it at the limit; then come the stops of the migration and of its guard, and the answer.
+AFTER_LIMIT = 30.0
+
+
+class MigrationUnseen(UserError):
+    """The migration may still run. Its deploy stays unfinished, so that the next deploy starts no second one."""
+
+
+@dataclass(frozen=True)
+class Migration:
+    servers: AppServers
+    log: Callable[[str], None]
+
+    async def settle(self, app_state: AppState, intent: Intent) -> UserError | None:
+        """Waits for the migration of an interrupted deploy. UserError if it may still run on a server that is away.
+
+        Returns its failure if it may be half done. Nobody has seen that failure yet, and only one command gets it.
+        """
+        failure = None
+        if intent.migrating_on and intent.migrating_on not in {state.server.name for state in app_state.all}:
+            failure = self._judge_unreachable(app_state, intent)
+        for state in app_state.all:
+            if state.migrating or (self.servers.app.migrate and state.server.name == intent.migrating_on):
+                if state.migrating:
+                    self.log(f"{state.server.name} is still migrating to {intent.target}: waiting for it")
+                failure = await self._await_earlier(state.server, intent.target) or failure
+        if failure:
+            seen = replace(intent, migrating_on="", migrating_until=0)
+            await self.servers.run_on(self.servers.all, "intend", intent=seen.document())
+        return failure
+
+    def _judge_unreachable(self, app_state: AppState, intent: Intent) -> UserError | None:
+        if app_state.migrated_by_unfinished(intent.target):
+            return None
+        if (left := intent.migrating_until - time.time()) > 0:
+            raise UserError(
+                intent.migrating_on,
+                "it was migrating when the last deploy ended, and cannot be asked whether it still is",
+                f"bring it back, or wait until the migration's limit is over: {left:.0f} s",
+                exit_code=Exit.UNREACHABLE,
+            )
+        return self._failure(intent.migrating_on, {"reports": [], "printed": ""}, is_earlier=True)
+
+    async def _await_earlier(self, server: Server, release: str) -> UserError | None:
+        answer = await self._follow(server, release, self.servers.app.migrate_limit, start=False)
+        await self._forget_plans()
+        # A deploy key's server does not say "started" before its next apply.
+        if answer["done"] or not answer.get("started", answer["printed"]) or may_repeat(answer["reports"]):
+            return None
+        return self._failure(server.name, answer, is_earlier=True)
+
+    async def run(self, app_state: AppState, intent: Intent) -> bool:
+        """Whether there is no way back from it. UserError with what it printed when it fails."""
+        app, release = self.servers.app, intent.target
+        if not app.migrate:
+            return False
+        if not app_state.needs_migration(release):
+            self.log(f"migrate has already run for {release}")
+            return app_state.unfinished(release) and app_state.irreversible(release)
+        if app_state.migrated(release):
+            await self._forget_earlier_run(release)
+        server = self.servers.apps[0]
+        until = time.time() + app.migrate_limit + AFTER_LIMIT
+        updated = replace(intent, migrating_on=server.name, migrating_until=until)
+        await self.servers.run_on(self.servers.all, "intend", intent=updated.document())
+        answer = await self._migrate(server, release)
+        irreversible = bool(answer["irreversible"])
+        await self.servers.run_on(self.servers.apps, "migrated", release=release, irreversible=irreversible)
+        self.log(f"migrated on {server.name}{', with no way back' if irreversible else ''}")
+        return irreversible
+
+    async def _forget_earlier_run(self, release: str) -> None:
+        try:
+            await self.servers.run_on(self.servers.apps, "forget_migration", release=release)
+        except UserError as error:
+            if "this key cannot ask for" not in error.problem + error.detail:
+                raise
+            problem = f"migrate must run again for {release}, and this server cannot do that for a deploy key yet"
+            raise UserError(error.where, problem, "colonnade apply, then deploy again") from error
+
+    async def _migrate(self, server: Server, release: str) -> Any:
+        """Tries again only after the guard has cancelled a run, and has reported that nothing can be repeated."""
+        app, attempt = self.servers.app, 0
+        deadline = time.monotonic() + app.migrate_limit
+        while True:
+            attempt += 1
+            answer = await self._follow(server, release, max(1, math.ceil(deadline - time.monotonic())), start=True)
+            await self._forget_plans()
+            if answer["done"]:
+                return answer
+            cancel = last_report(answer["reports"], "cancelled")
+            if not (cancel and may_repeat(answer["reports"])):
+                raise self._failure(server.name, answer)
+            blocked, pause = blocked_by(cancel, time.time()), pause_after(attempt)
+            if time.monotonic() + pause >= deadline:
+                problem = f"migrate got no lock within migrate_limit, {app.migrate_limit} s: {blocked}"
+                raise UserError(server.name, problem, how_to_unblock(cancel))
+            self.log(f"migrate held visitors up, and is tried again in {pause:.0f} s: {blocked}")
+            await asyncio.sleep(pause)
+
+    def _failure(self, server: str, answer: Any, *, is_earlier: bool = False) -> UserError:
+        problem, hint = describe_failure(self.servers.app, answer["reports"], answer.get("timed_out"), time.time())
+        if is_earlier:
+            problem = f"in the interrupted deploy, {problem}"
+        return UserError(server, problem, hint, detail=answer["printed"])
+
+    async def _forget_plans(self) -> None:
+        """The pools' connections have statements that were prepared for the tables as they were."""
+        await self.servers.reconnect_pools()
+
+    async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> Any:
+        """Until it has ended."""
+        seen = 0
+        while (answer := await self._ask(server, release, limit, start=start and not seen, seen=seen))["running"]:
+            for report in answer["reports"][seen:]:
+                if report["event"] == "waits":
+                    for line in describe_wait(report, time.time()):
+                        self.log(line)
+            seen = len(answer["reports"])
+        return answer
+
+    async def _ask(self, server: Server, release: str, limit: int, *, start: bool, seen: int) -> Any:
+        app = self.servers.app
+        within = limit + AFTER_LIMIT + QUICK
+        answer = ask(
+            self.servers.fleet.remotes[server.name],
+            "migrate",
+            app=app.name,
+            release=release,
+            start=start,
+            limit=limit,
+            seen=seen,
+            **migrate_unit(app, release),
+        )
+        try:
+            answered = await in_time(server, "the migration", within, answer)
+        except UserError as error:
+            problem, hint = f"{error.problem}; migrate may still run there", "deploy again: that waits for it"
+            raise MigrationUnseen(error.where, problem, hint, detail=error.detail, exit_code=error.exit_code) from error
+        return only_answer(server, answered)

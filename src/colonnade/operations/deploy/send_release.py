@@ -1,0 +1,119 @@
+"""Brings a bundle to the servers, all at once: each gets the layers of its roles, and of them what it lacks."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from colonnade.components.app.api import account
+from colonnade.errors import UserError
+from colonnade.model.progress import UploadProgress
+from colonnade.model.site import Role, Server
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.build.layer import Layer
+from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.server_steps import AppServers, only_answer
+from colonnade.remote.agent import send
+
+# Seconds in which nothing more arrives: a server unpacks while it receives, and flushes its disk at the end.
+STALLED = 300.0
+
+
+@dataclass(frozen=True)
+class Upload:
+    servers: AppServers
+    bundle: Bundle
+    record: dict[str, Any]
+    """Who, when and what, kept with the release."""
+    scratch: Path
+    on_progress: UploadProgress
+    state: AppState
+    _packed: dict[str, asyncio.Task[Path]] = field(default_factory=dict)
+    """Servers that lack the same get the same archive."""
+
+    async def run(self, only: tuple[Server, ...] = ()) -> None:
+        servers = only or self.servers.all
+        done = await asyncio.gather(*(self._upload_to(server) for server in servers), return_exceptions=True)
+        for failure in done:
+            if isinstance(failure, BaseException):
+                raise failure
+
+    async def _upload_to(self, server: Server) -> None:
+        layers = self._layers(server)
+        lacking = await self._lacking(server, layers)
+        needed = [layer for layer in layers if layer.name in lacking]
+        archives = [await self._pack(layer, lacking[layer.name]) for layer in needed]
+        on_sent = self._counting(server, archives)
+        for layer, archive in zip(needed, archives, strict=True):
+            await self._fill(server, layer, archive, on_sent)
+        parts = {layer.kind: layer.name for layer in layers}
+        await self.servers.on(server, "place", release=self.bundle.release, layers=parts, record=self.record)
+
+    async def _lacking(self, server: Server, layers: Iterable[Layer]) -> dict[str, list[str]]:
+        """Keys of files by layer. Of the list of files, which may have megabytes, only what is new is sent."""
+        groups = {layer.name: layer.groups for layer in layers}
+        group_names = {name: [*groups[name]] for name in groups}
+        unknown = await self.servers.on(server, "unknown", STALLED, layers=group_names)
+        if not unknown:
+            return {}
+        new = {group: groups[name][group] for name in unknown for group in unknown[name]}
+        names = {name: [*groups[name]] for name in unknown}
+        lacking: dict[str, list[str]] = await self.servers.on(server, "lacking", STALLED, layers=names, groups=new)
+        return lacking
+
+    def _layers(self, server: Server) -> list[Layer]:
+        """UserError where the release was built for app servers of another kind."""
+        state = next(state for state in self.state.all if state.server == server)
+        layers = self.bundle.of(*kinds(server, collects=self.servers.app.collect is not None))
+        fitting = [layer for layer in layers if layer.fits(state.python, state.machine)]
+        if {layer.kind for layer in layers} - {layer.kind for layer in fitting}:
+            problem = f"has Python {state.python} on {state.machine}, and the release was built for others"
+            hint = "colonnade plan, which tells this computer what servers have; then colonnade deploy"
+            raise UserError(server.name, f"{problem}; nothing was changed", hint)
+        return fitting
+
+    def _counting(self, server: Server, archives: Iterable[Path]) -> Callable[[int], None]:
+        has, total = 0, sum(archive.stat().st_size for archive in archives)
+
+        def piece(size: int) -> None:
+            nonlocal has
+            has += size
+            self.on_progress(server.name, has, total)
+
+        return piece
+
+    async def _fill(self, server: Server, layer: Layer, archive: Path, on_sent: Callable[[int], None]) -> None:
+        remote, app = self.servers.fleet.remotes[server.name], self.servers.app.name
+        # Static files are for every visitor, and nginx has to read them.
+        group = None if layer.kind == "static" else account(app)
+        request = {"op": "fill", "app": app, "name": layer.name, "group": group, "kind": layer.kind}
+        loop = asyncio.get_running_loop()
+
+        def on_piece(size: int) -> None:
+            deadline.reschedule(loop.time() + STALLED)
+            on_sent(size)
+
+        try:
+            async with asyncio.timeout(STALLED) as deadline:
+                answer = await send(remote, "release", archive, on_piece, **request)
+        except TimeoutError as error:
+            text = f"the upload has made no progress for {STALLED:.0f} s"
+            raise UserError(server.name, text, "deploy again when its network and disk are healthy") from error
+        only_answer(server, answer)
+
+    async def _pack(self, layer: Layer, keys: list[str]) -> Path:
+        name = f"{layer.name}-{hashlib.sha256(' '.join(keys).encode()).hexdigest()[:16]}.tar.gz"
+        if name not in self._packed:
+            work = asyncio.to_thread(layer.pack, self.scratch / name, keys)
+            self._packed[name] = asyncio.create_task(work)
+        return await self._packed[name]
+
+
+def kinds(server: Server, *, collects: bool) -> tuple[str, ...]:
+    """Layers for a server. The app's folder has a link to files that were collected."""
+    apps = ("app", "site", "root") if server.has(Role.APP) else ()
+    return (*apps, *(("static",) if server.has(Role.WEB) or collects else ()))

@@ -1,0 +1,73 @@
+"""Copies an app's database and uploaded files from one site to another, through this computer."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from colonnade.components.app.api import RUN_JOB
+from colonnade.components.shared.postgres.psql import psql
+from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
+from colonnade.model.site import Role, Site
+from colonnade.operations.database_servers import find_primary
+from colonnade.operations.dumps.dump_mask import Mask
+from colonnade.operations.dumps.dumps import export_database, plan_database_import, run_import
+from colonnade.operations.dumps.sources import Source
+from colonnade.operations.session import Session
+from colonnade.operations.uploads.uploads import copy_uploads
+from colonnade.remote.fleet import open_fleet
+from colonnade.spec.user_text import read_text
+
+# See run_job.py. In the database, so that it arrives together with the data, and holds on servers that join later.
+JOBS_OFF = "colonnade.jobs_off"
+STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS {JOBS_OFF} ()"
+
+
+async def copy_data(source: Session, target: Session, app: App, mask: Path | None, *, yes: bool = False) -> None:
+    """`app` is the target's. Its database is replaced all at once, and its jobs stay off."""
+    original = _original(source.site, target.site, app)
+    masking = Mask(str(mask), read_text(mask)) if mask else None
+    await _require_stoppable_jobs(target, app)
+    if not yes:
+        servers = ", ".join(f"{server.name} ({server.address})" for server in target.site.with_role(Role.DB))
+        data = f"the data of {source.site.name}, {f'masked by {mask}' if mask else 'not masked'}"
+        target.log(f"The database of {app.name} on {servers} is replaced by {data}.")
+        target.operator.confirm(f"Overwrite {target.site.name} ({target.site.domain})?")
+    with TemporaryDirectory(prefix="colonnade-") as folder:
+        dump = Path(folder, "dump")
+        target.log(f"reads the database of {source.site.name}")
+        await export_database(source, original, dump)
+        planned = await plan_database_import(target, app, Source(source.site.name, dump))
+        await run_import(target, replace(planned, mask=masking, finishing={"jobs": STOP_JOBS}))
+    if original.uploads and app.uploads:
+        with TemporaryDirectory(prefix="colonnade-") as folder:
+            await copy_uploads(source, original, Path(folder), to_site=False)
+            target.log(f"{await copy_uploads(target, app, Path(folder), to_site=True)} uploaded files are copied")
+
+
+async def start_jobs(session: Session, app: App) -> None:
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        primary = await find_primary(session, fleet)
+        await primary.require(psql(app.name), "does not answer", f"DROP TABLE IF EXISTS {JOBS_OFF}".encode())
+
+
+def _original(source: Site, target: Site, app: App) -> App:
+    """UserError unless there are two sites, which both have the app."""
+    if shared := {server.address for server in source.servers} & {server.address for server in target.servers}:
+        problem = f"{min(shared)} is a server of both sites; nothing was changed"
+        raise UserError("--to", problem, "give that environment servers of its own", exit_code=Exit.USAGE)
+    if original := next((other for other in source.apps if other.spec_name == app.spec_name), None):
+        return original
+    problem = f"{source.name} has no app {app.spec_name}"
+    raise UserError("--from", problem, "name another with --app", exit_code=Exit.USAGE)
+
+
+async def _require_stoppable_jobs(target: Session, app: App) -> None:
+    async with open_fleet(target.site.with_role(Role.APP) if app.jobs else (), target.site.access) as fleet:
+        for error in fleet.failures.values():
+            raise error
+        for remote in fleet.remotes.values():
+            problem = "would run jobs on the copy: it was set up by an older colonnade"
+            await remote.require(f"grep -qF {JOBS_OFF} {RUN_JOB}", problem, hint="colonnade apply")

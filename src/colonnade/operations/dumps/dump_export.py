@@ -1,0 +1,57 @@
+"""Saves an app's database to a file: from a replica if that has all rows, and otherwise from the primary."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from colonnade.errors import UserError
+from colonnade.model.progress import Log, silent
+from colonnade.operations.dumps.ask_database import site_database
+from colonnade.operations.dumps.sources import export_command
+from colonnade.remote.connection import Remote
+from colonnade.remote.waiting import Wait
+
+CATCH_UP = 10.0
+"""Seconds in which the replica must replay what the primary had written when the export began."""
+HAS_REPLAYED = "SELECT pg_last_wal_replay_lsn() >= :'position'"
+
+
+async def export(primary: Remote, replica: Remote, app: str, target: Path, log: Log) -> None:
+    """Writes the target only once the dump is complete. On a site of one server, `replica` is the primary."""
+    part = target.with_name(f".{target.name}.part")
+    try:
+        part.touch(mode=0o600)
+        if replica.server == primary.server:
+            await _dump(primary, app, part)
+        elif reason := await _try_replica(primary, replica, app, part):
+            log(f"reads from the primary {primary.server.name}: {reason}")
+            await _dump(primary, app, part)
+        part.replace(target)
+    except OSError as error:
+        raise UserError(str(target), f"was not written: {error.strerror or error}") from error
+    finally:
+        part.unlink(missing_ok=True)
+
+
+async def _try_replica(primary: Remote, replica: Remote, app: str, file: Path) -> str:
+    """Returns why the replica gave no complete dump, or nothing if the file has one."""
+    database, name = site_database(primary, app), replica.server.name
+    # On a replica, pg_dump leaves their contents out and succeeds.
+    if unlogged := (await database.relations()).unlogged:
+        return f"replicas have no data of what is unlogged: {', '.join(unlogged)}"
+    position, wait = await database.ask("SELECT pg_current_wal_lsn()"), Wait(CATCH_UP, 0.2)
+    try:
+        while await site_database(replica, "postgres").ask(HAS_REPLAYED, position=position) != "t":
+            if not await wait.pause():
+                return f"{name} lacks the newest commits"
+        await _dump(replica, app, file)
+    except UserError as error:
+        # Usually a conflict with recovery: the primary has taken an exclusive lock on a table.
+        return f"the export failed on {name}: {' '.join(error.detail.split()) or error.problem}"
+    return ""
+
+
+async def _dump(remote: Remote, app: str, file: Path) -> None:
+    status, errors = await remote.save(export_command(app), file, silent)
+    if status:
+        raise UserError(remote.server.name, "the database could not be read", detail=errors.decode(errors="replace"))

@@ -1,0 +1,186 @@
+"""Loads a dump into a new database, as the app's own user. That database takes the app's name once it is complete."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import secrets
+import shlex
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from colonnade.components.databases.api import APPLY as APPLY_ROLES
+from colonnade.components.databases.api import EXTENSIONS, LEFT_OUT, READ_DUMP, REFUSED
+from colonnade.components.shared.postgres.extensions import CRON, extensions_of
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE, SOCKETS
+from colonnade.components.shared.postgres.psql import psql, with_values
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.progress import Log, silent
+from colonnade.model.scripts import shell_script, sql_script
+from colonnade.operations.dumps.ask_database import old_database, site_database
+from colonnade.operations.dumps.dump_files import unpacked
+from colonnade.operations.dumps.dump_mask import REQUIRE_COMMIT, Mask, run_as_app
+from colonnade.operations.dumps.dump_needs import require_extensions, sort_order_warnings
+from colonnade.operations.dumps.sources import AS_SQL, Source, with_variables
+from colonnade.remote.connection import LOST, Remote, Result
+from colonnade.remote.login import unreachable
+
+REPLACED_DATABASE = "colonnade-replaced"
+ON_SEARCH_PATH = ("heroku_ext", "extensions")
+"""Schemas that Heroku and Supabase have there, which no dump says."""
+PREPARE, SWAP = sql_script("operations/dumps", "prepare-import"), sql_script("operations/dumps", "swap-databases")
+UNSUBSCRIBE = sql_script("operations/dumps", "unsubscribe")
+LOCALE = "SELECT datlocale FROM pg_database WHERE datname = :'app' AND datlocprovider = 'i'"
+UNCHANGED = "nothing was changed"
+
+
+@dataclass(frozen=True)
+class Import:
+    app: App
+    source: Source
+    schemas: Mapping[str, str]
+    """Of the dump's extensions."""
+    locale: str
+    """ICU's, for the new database. Empty for an order by code point."""
+    warnings: tuple[str, ...] = ()
+    finishing: Mapping[str, str] = field(default_factory=dict)
+    """SQL by its name for errors. It runs as the app's user, before the app can see the data."""
+    mask: Mask | None = None
+
+    async def run(self, primary: Remote, log: Log) -> None:
+        """Raises UserError with what PostgreSQL says, and whether the app has its old data."""
+        try:
+            await self._sql(primary, PREPARE, f"has no database for the dump; {UNCHANGED}")
+            loaded = await _read(primary, self.app, self.source, "load")
+            await self._complete(primary, log)
+            await self._sql(primary, UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
+            await self._sql(primary, SWAP, f"cannot be replaced; {UNCHANGED}")
+        except (UserError, asyncio.CancelledError):
+            await _drop(primary, IMPORT_DATABASE)
+            raise
+        for kind in _lines(loaded, LEFT_OUT):
+            log(f"warning: left out of {self.source.name}: {kind}")
+        await primary.require(
+            f"{APPLY_ROLES} again", "has the new data, but not all extensions", hint="colonnade apply"
+        )
+        if (dropped := await _drop(primary, REPLACED_DATABASE)).status:
+            log(f'warning: the old data is still in the database "{REPLACED_DATABASE}": {dropped.detail.strip()}')
+
+    async def _complete(self, primary: Remote, log: Log) -> None:
+        """Masks the loaded database, and warns of tables that behave differently from the others."""
+        if self.mask:
+            await self.mask.run(primary, self.app.name, log)
+        for name, sql in self.finishing.items():
+            await run_as_app(primary, self.app.name, name, sql)
+        relations = await site_database(primary, IMPORT_DATABASE).relations()
+        if names := ", ".join(relations.unlogged):
+            log(f"warning: a switchover, a crash or a restore empties what is unlogged: {names}")
+        if names := ", ".join(relations.foreign_tables):
+            log(f"warning: foreign tables read and write the same data as in {self.source.name}: {names}")
+
+    async def _sql(self, primary: Remote, sql: str, problem: str) -> None:
+        # pg_cron refuses a database with another name than the app's: apply-roles creates it afterwards.
+        schemas = {name: self.schemas.get(name, "public") for name in extensions_of(self.app) if name != CRON}
+        hosted = [schema for schema in ON_SEARCH_PATH if schema in self.schemas.values()]
+        topology = ["topology"] if "postgis_topology" in schemas else []
+        values = {
+            "app": self.app.name,
+            "new": IMPORT_DATABASE,
+            "old": REPLACED_DATABASE,
+            "locale": self.locale,
+            "extensions": json.dumps(schemas),
+            "extensions_sql": EXTENSIONS,
+            "search_path": ", ".join(('"$user"', "public", *hosted, *topology)) if hosted else "",
+            "subscription": subscription(self.app.name),
+        }
+        result = await primary.run(psql("postgres"), with_values(sql, **values))
+        if result.status < 0:
+            lost = "the connection was lost; the app has all of the new data or none"
+            raise unreachable(primary.server, lost, "look at the data, then run the command again")
+        if result.status:
+            hint = "colonnade apply, if the spec has changed since the last one"
+            raise UserError(self.app.name, problem, hint, detail=result.detail)
+
+
+async def plan_import(primary: Remote, app: App, source: Source) -> Import:
+    """Reads the beginning of the dump. UserError if the app lacks an extension for it."""
+    await primary.require(f"test -x {READ_DUMP}", "was set up by an older colonnade", hint="colonnade apply")
+    head = json.loads((await _read(primary, app, source, "head")).output)
+    require_extensions(app, source.name, head["extensions"])
+    present = await primary.require(psql("postgres"), "does not answer", with_values(LOCALE, app=app.name))
+    locale = app.database.locale or present.decode().strip()
+    warnings = tuple(sort_order_warnings(app, source.name, head["locale"], locale))
+    if not source.path:
+        await _require_all_rows(primary, source)
+    return Import(app, source, head["extensions"], locale, warnings)
+
+
+async def _require_all_rows(primary: Remote, source: Source) -> None:
+    """Refuses a replica with unlogged tables: pg_dump would leave their rows out, and succeed."""
+    old = old_database(primary, source)
+    if await old.ask("SELECT pg_is_in_recovery()") == "t" and (unlogged := (await old.relations()).unlogged):
+        problem = f"is a replica, and has no data of what is unlogged: {', '.join(unlogged)}; {UNCHANGED}"
+        raise UserError(source.name, problem, "name its primary in the URL")
+
+
+def subscription(app: str) -> str:
+    """Of `db follow`."""
+    return f"colonnade_{app}"
+
+
+def read_command(app: App, source: Source, step: str) -> str:
+    script = shell_script(
+        "operations/dumps",
+        "read-dump",
+        STEP=step,
+        KIND=source.kind,
+        OPTIONS=f"{AS_SQL} {source.parts}",
+        APP=app.name,
+        DATABASE=IMPORT_DATABASE,
+        SOCKETS=SOCKETS,
+        READ_DUMP=READ_DUMP,
+        REQUIRE_COMMIT=REQUIRE_COMMIT,
+        KEY=secrets.token_hex(16),
+    )
+    return f"{AS_POSTGRES} /bin/bash -c {shlex.quote(with_variables(script))}"
+
+
+async def _read(primary: Remote, app: App, source: Source, step: str) -> Result:
+    pieces = unpacked(source.path) if source.path else iter(())
+    result = Result(*await primary.feed(read_command(app, source, step), source.head, pieces, silent))
+    if result.status < 0:
+        raise unreachable(primary.server, f"the connection was lost; {UNCHANGED}", "run the command again")
+    if result.status:
+        raise _failure(source, result)
+    if step == "load":
+        # pg_restore may stop before the end of the file, where the checksum of a compressed one is.
+        deque(pieces, maxlen=0)
+    return result
+
+
+def _failure(source: Source, result: Result) -> UserError:
+    lines = result.errors.decode(errors="replace").splitlines()
+    detail = "\n".join(line for line in lines if not line.startswith((REFUSED, LEFT_OUT)))[-2000:]
+    hint = "create the dump again: pg_dump -Fc DATABASE" if source.path else "or import a file that pg_dump has written"
+    # Any other dump ends early because pg_dump or pg_restore has failed, and they say why.
+    if source.kind == "plain" and (refusals := _lines(result, REFUSED)):
+        return UserError(source.name, f"{refusals[0]}; {UNCHANGED}", hint)
+    if "psql:" in detail:
+        hint = "correct that in the old database or in the dump, then run the command again"
+    return UserError(source.name, f"could not be loaded; {UNCHANGED}", hint, detail=detail)
+
+
+def _lines(result: Result, beginning: str) -> list[str]:
+    lines = result.errors.decode(errors="replace").splitlines()
+    return [line.removeprefix(beginning) for line in lines if line.startswith(beginning)]
+
+
+async def _drop(primary: Remote, database: str) -> Result:
+    try:
+        return await primary.run(
+            psql("postgres"), with_values('DROP DATABASE IF EXISTS :"name" WITH (FORCE)', name=database)
+        )
+    except LOST as error:
+        return Result(-1, b"", str(error).encode())

@@ -1,0 +1,98 @@
+"""Moves an app's database in, from a dump or from a running database, and out to a file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from time import perf_counter
+
+from colonnade.model.app import App
+from colonnade.model.progress import silent
+from colonnade.model.site import Role
+from colonnade.operations.database_servers import find_primary, find_replica
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.dumps.ask_database import old_database
+from colonnade.operations.dumps.dump_export import export
+from colonnade.operations.dumps.dump_import import Import, plan_import
+from colonnade.operations.dumps.follow import copied, finish, follow
+from colonnade.operations.dumps.follow_checks import left_behind, require_followable
+from colonnade.operations.dumps.sources import Source
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+
+
+async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
+    """Replaces the app's database all at once, and migrates it. Returns the seconds that it took."""
+    planned = await plan_database_import(session, app, source)
+    if not yes:
+        session.log(f"Everything in the database of {app.name} is replaced by {source.name}, all at once.")
+        if source.variables:
+            session.log("Stop the writes to it first: what is written there from now on stays there.")
+        session.operator.confirm("Go on?")
+    return await run_import(session, planned)
+
+
+async def run_import(session: Session, planned: Import) -> float:
+    started = perf_counter()
+    async with open_operation(session, "db import") as fleet:
+        await planned.run(await find_primary(session, fleet), session.log)
+        session.log(f"loaded, {perf_counter() - started:.0f} s")
+        await _migrate(session, fleet, planned.app)
+    return perf_counter() - started
+
+
+async def follow_database(session: Session, app: App, source: Source, *, yes: bool = False) -> str:
+    """Begins to copy a running database. Returns how many tables are complete, like `3 of 12`."""
+    planned = await plan_database_import(session, app, source)
+    tables = await _check_old_database(session, source)
+    if not yes:
+        session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
+        session.operator.confirm("Go on?")
+    async with open_operation(session, "db follow") as fleet:
+        primary = await find_primary(session, fleet)
+        await follow(primary, planned, tables, session.log)
+        return await copied(primary, app.name)
+
+
+async def _check_old_database(session: Session, source: Source) -> str:
+    """Warns of the rows that stay behind, and returns the tables to publish."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        primary = await find_primary(session, fleet)
+        tables = await require_followable(primary, source)
+        for warning in await left_behind(old_database(primary, source)):
+            session.log(f"warning: {warning}")
+    return tables
+
+
+async def finish_following(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
+    """Once the writes to the old database have stopped. Returns the seconds that it took."""
+    started = perf_counter()
+    async with open_operation(session, "db follow") as fleet:
+        confirm = silent if yes else session.operator.confirm
+        await finish(await find_primary(session, fleet), app.name, source, session.log, confirm)
+        await _migrate(session, fleet, app)
+    return perf_counter() - started
+
+
+async def export_database(session: Session, app: App, target: Path) -> None:
+    """Saves all that was committed before the call."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        primary, replica = await find_primary(session, fleet), await find_replica(session, fleet)
+        await export(primary, replica, app.name, target, session.log)
+
+
+async def plan_database_import(session: Session, app: App, source: Source) -> Import:
+    """Changes nothing."""
+    async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
+        planned = await plan_import(await find_primary(session, fleet), app, source)
+    for warning in planned.warnings:
+        session.log(f"warning: {warning}")
+    return planned
+
+
+async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
+    """The data may be older than the live release."""
+    servers = AppServers(session.layout(), fleet, app)
+    if servers.apps and (await servers.survey()).live:
+        await Releases(servers, session.visitor_cas, session.log).migrate()

@@ -1,0 +1,49 @@
+"""How an operation begins: it connects, takes the site's lock, and has its run recorded on the monitors."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, nullcontext
+
+from colonnade.operations.opening.last_apply import read_history
+from colonnade.operations.opening.lock import site_lock
+from colonnade.operations.opening.run_record import recorded_run
+from colonnade.operations.opening.stale_spec import stale_spec_error
+from colonnade.operations.opening.unfinished import read_unfinished
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+
+
+@asynccontextmanager
+async def open_operation(session: Session, verb: str, *, record: str = "", subject: str = "") -> AsyncIterator[Fleet]:
+    """Connections to all servers that answer, under `lock_site`."""
+    site = session.site
+    async with (
+        open_fleet(site.servers, site.access) as fleet,
+        lock_site(session, fleet, verb, record=record, subject=subject),
+    ):
+        yield fleet
+
+
+@asynccontextmanager
+async def lock_site(
+    session: Session, fleet: Fleet, verb: str, *, record: str = "", subject: str = ""
+) -> AsyncIterator[None]:
+    """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work,
+    and of a spec that is behind the site.
+
+    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any,
+    and `subject` what its event says beside that.
+    """
+    site = session.site
+    async with (
+        site_lock(site, session.vault, fleet, verb),
+        recorded_run(site, fleet, record, subject) if record else nullcontext(),
+    ):
+        # An apply has looked before it asked.
+        if verb != "apply" and (error := stale_spec_error(session.loaded, await read_history(site, fleet))):
+            session.log(f"warning: {error}")
+        for unfinished in await read_unfinished(session, fleet):
+            if verb not in unfinished.verbs:
+                session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")
+        yield

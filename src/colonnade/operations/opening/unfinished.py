@@ -1,0 +1,58 @@
+"""What an earlier operation has left unfinished. Each keeps its own mark, from which it resumes.
+
+An unfinished removal of a server has none: it is a part of every plan until it is done.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from colonnade.components.app.api import RELEASES
+from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
+from colonnade.model.scripts import shell_script
+from colonnade.operations.patch.marks import BEGUN
+from colonnade.operations.rotate import texts as rotation_texts
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet
+from colonnade.spec.secrets.store import open_contents
+
+READ = shell_script(
+    "operations/opening",
+    "unfinished",
+    RESTORE=UNFINISHED_RESTORE,
+    RECOVERY=UNFINISHED_RECOVERY,
+    PATCH=BEGUN,
+    APPS=RELEASES,
+)
+
+
+@dataclass(frozen=True)
+class Unfinished:
+    title: str
+    command: str
+    """It finishes the operation."""
+    verbs: tuple[str, ...]
+    """Those that deal with it themselves."""
+
+
+async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
+    """As far as the servers answer."""
+    results, _ = await fleet.run_on(lambda remote: remote.run(READ))
+    marks = ((server, line) for server, result in results.items() for line in result.text.splitlines())
+    apps, unfinished = {app.name for app in session.site.apps}, list[Unfinished]()
+    for server, line in marks:
+        kind, _, rest = line.partition(" ")
+        if kind == "restore" and rest:
+            unfinished.append(Unfinished("a restore", rest, ("restore",)))
+        elif kind == "recovery":
+            unfinished.append(Unfinished("a recovery", "colonnade recover", ("recover",)))
+        elif kind == "patch":
+            unfinished.append(Unfinished(f"the patch of {server}", "colonnade patch", ("patch",)))
+        elif kind == "deploy" and rest in apps:
+            unfinished.append(
+                Unfinished(f"a deploy of {rest}", f"colonnade deploy --app {rest}", ("deploy", "rollback"))
+            )
+    if session.loaded.secrets_path.exists() and (rotation := open_contents(session.loaded).rotation):
+        title = f"the rotation of {rotation_texts.name(rotation)}"
+        unfinished.append(Unfinished(title, rotation_texts.command(rotation), ("secrets rotate",)))
+    return list(dict.fromkeys(unfinished))

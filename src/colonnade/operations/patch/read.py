@@ -1,0 +1,39 @@
+"""Asks servers for their updates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from colonnade.model.design import Design
+from colonnade.model.site import Server
+from colonnade.operations.patch.marks import BEGUN
+from colonnade.operations.patch.restarts import packages_of_units, units_to_restart
+from colonnade.operations.patch.server_updates import ServerUpdates, from_answers
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+
+async def read_updates(
+    design: Design, fleet: Fleet, servers: Iterable[Server], *, download: bool
+) -> dict[str, ServerUpdates]:
+    """Of all at once. UserError when one does not answer."""
+
+    async def read(remote: Remote) -> Any:
+        return await ask(remote, "updates", download=download, begun=BEGUN)
+
+    names = [server.name for server in servers]
+    updates = await fleet.run_or_raise(read, names)
+    restarts = await read_restarts(design, fleet, names)
+    return {name: from_answers(updates[name], restarts[name]) for name in names}
+
+
+async def read_restarts(design: Design, fleet: Fleet, names: Iterable[str]) -> dict[str, Any]:
+    """Whether each needs a reboot, and which of its units run old files and have to restart."""
+
+    async def read(remote: Remote) -> Any:
+        answer = await ask(remote, "needs_restart", packages=packages_of_units(design.servers[remote.server.name]))
+        return {**answer, "units": units_to_restart(answer["units"])}
+
+    return await fleet.run_or_raise(read, names)

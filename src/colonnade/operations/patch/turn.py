@@ -1,0 +1,102 @@
+"""One server's turn: out of rotation, updated, restarted, healthy, back in rotation."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from time import monotonic
+
+from colonnade.apply.steps import apply_changes
+from colonnade.errors import Exit, UserError
+from colonnade.model.design import Design
+from colonnade.model.plan import Change
+from colonnade.model.progress import Progress, Report
+from colonnade.model.site import Server
+from colonnade.operations.patch.drain import ServerDrain
+from colonnade.operations.patch.health import Health
+from colonnade.operations.patch.marks import mark_begun, mark_patched, unmark_begun
+from colonnade.operations.patch.read import read_restarts
+from colonnade.operations.patch.reboots import Connections
+from colonnade.operations.patch.restarts import restart_changes, upgrade_changes
+from colonnade.operations.patch.server_updates import ServerUpdates
+
+
+class StoppedAt(UserError):
+    """The turn of `server` failed."""
+
+    def __init__(self, server: str, cause: UserError, *, drained: bool) -> None:
+        super().__init__(server, cause.problem, detail=cause.detail, exit_code=cause.exit_code)
+        self.drained = drained
+
+
+@dataclass(frozen=True)
+class Turn:
+    design: Design
+    connections: Connections
+    health: Health
+    log: Report
+    server: Server
+    updates: ServerUpdates
+    watch: float
+    """Seconds for which the site has to stay healthy afterwards."""
+
+    async def run(self) -> None:
+        """StoppedAt if the server or the site is unhealthy afterwards. The server stays drained unless it is needed."""
+        drain = ServerDrain(self.design, self.server, Progress(self.log, self.log))
+        await self._drain(drain)
+        before = await self.health.readings(self.server)
+        try:
+            await self._renew()
+            await self.health.wait_for_server(self.server, before)
+        except UserError as error:
+            raise await self._stop(drain, error) from error
+        await drain.end(self.connections.fleet)
+        try:
+            await self.health.wait_for_site()
+            self.log(self.server.name, f"in rotation; watched for {self.watch:.0f} s" if self.watch else "in rotation")
+            await self.health.watch_site(self.watch)
+        except UserError as error:
+            if await drain.is_needed(self.connections.fleet):
+                raise StoppedAt(self.server.name, error, drained=False) from error
+            raise await self._stop(drain, error) from error
+        await mark_patched(self.connections.fleet, (self.server.name,))
+
+    async def _drain(self, drain: ServerDrain) -> None:
+        # First of all: a run that is killed while it drains must be able to go on, too.
+        await mark_begun(self.connections.fleet, self.server.name)
+        try:
+            is_idle = await drain.begin(self.connections.fleet)
+        except UserError as error:
+            # Where an earlier run stopped, the server stays as that run has left it.
+            if not self.updates.begun:
+                await drain.end(self.connections.fleet)
+                await unmark_begun(self.connections.fleet, self.server.name)
+            raise StoppedAt(self.server.name, error, drained=self.updates.begun) from error
+        self.log(self.server.name, "drained" if is_idle else "drained, with requests in flight")
+
+    async def _renew(self) -> None:
+        """Updates, then a reboot or the restarts that are needed."""
+        design, fleet = self.design.servers[self.server.name], self.connections.fleet
+        if self.updates.updates or self.updates.begun:
+            count, reason = len(self.updates.updates), self.updates.reboot_reason
+            await self._apply(upgrade_changes(design, count, reason))
+            self.log(self.server.name, f"{count} updates installed" if count else "packages are complete")
+        restarts = (await read_restarts(self.design, fleet, (self.server.name,)))[self.server.name]
+        if restarts["reboot"]:
+            started = monotonic()
+            self.log(self.server.name, f"reboots: {self.updates.reboot_reason or restarts['reboot']}")
+            await self.connections.reboot(self.server)
+            self.log(self.server.name, f"rebooted in {monotonic() - started:.0f} s")
+        elif changes := restart_changes(design, restarts["units"]):
+            await self._apply(changes)
+            self.log(self.server.name, f"restarted {', '.join(change.target for change in changes)}")
+
+    async def _apply(self, changes: tuple[Change, ...]) -> None:
+        await apply_changes(
+            self.design.layout.site, self.connections.fleet, changes, Progress(activity=self.health.report)
+        )
+
+    async def _stop(self, drain: ServerDrain, error: UserError) -> UserError:
+        # Another operator has the lock by now: the drains of this turn end by themselves.
+        if error.exit_code != Exit.LOCKED:
+            await drain.keep(self.connections.fleet)
+        return StoppedAt(self.server.name, error, drained=True)

@@ -1,0 +1,138 @@
+"""Makes a survivor the primary, with all commits that are left. Patroni is held from the first change to the last."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from colonnade.components.etcd import api as etcd
+from colonnade.components.patroni import api as patroni
+from colonnade.components.pgbackrest.api import STANZA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA
+from colonnade.components.shared.postgres.psql import psql
+from colonnade.errors import UserError
+from colonnade.model.layout import Layout
+from colonnade.model.progress import Log, server_lines
+from colonnade.model.recovery import UNFINISHED_RECOVERY
+from colonnade.model.scripts import shell_script, sql_script
+from colonnade.model.site import Server, apps_with_uploads
+from colonnade.operations.recover.decide import STARTING
+from colonnade.operations.recover.promotion import Promotion
+from colonnade.operations.recover.state import State
+from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
+from colonnade.operations.recover.transient_unit import UNIT, run_in_unit
+from colonnade.operations.recover.wal import format_position
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
+
+WORK = "/var/lib/postgresql/recover"
+DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
+_PATHS = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT, "DATA": DATA}
+HOLD = shell_script("operations/recover", "hold-patroni", **_PATHS, BIN=BIN, AS_POSTGRES=AS_POSTGRES)
+RELEASE = shell_script("operations/recover", "release-patroni", **_PATHS, WORK=WORK)
+
+
+def replay_script(promotion: Promotion) -> str:
+    end, backup = promotion.end, promotion.backup
+    return shell_script(
+        "operations/recover",
+        "replay",
+        DATA=DATA,
+        BIN=BIN,
+        WORK=WORK,
+        STANZA=STANZA,
+        TIMELINE=end.timeline,
+        NEW_TIMELINE=promotion.new_timeline,
+        ARCHIVED_TIMELINES=" ".join(map(str, sorted(promotion.archive.timelines))),
+        COMMIT=format_position(end.commit.position if end.commit else 0),
+        TARGET=format_position(end.position) if promotion.route else "",
+        FETCH=fetch_script(promotion.archive.repositories if promotion.route else ()),
+        BACKUP=f"--repo={backup.repository} --set={backup.label}" if backup else "",
+    )
+
+
+def keys_script(site: str, candidate: Server, system_id: str, config: str) -> str:
+    return shell_script(
+        "operations/recover",
+        "write-keys",
+        ASK=etcd.ASK,
+        PREFIX=f"/service/{site}",
+        CANDIDATE=json.dumps({candidate.name: f"{patroni.rest_url(candidate)}/patroni"}),
+        SYSTEM_ID=system_id,
+        CONFIG=config,
+    )
+
+
+def new_etcd_script(server: Server, write_keys: str) -> str:
+    member = f"{server.name}={etcd.peer_url(server)}"
+    paths = {"DATA": etcd.DATA, "ENVIRONMENT": etcd.ENVIRONMENT, "ASK": etcd.ASK}
+    return shell_script("operations/recover", "new-etcd-cluster", **paths, MEMBER=member, WRITE_KEYS=write_keys)
+
+
+@dataclass(frozen=True)
+class Takeover:
+    layout: Layout
+    fleet: Fleet
+    state: State
+    lost: Collection[str]
+    log: Log
+
+    @property
+    def _members(self) -> list[str]:
+        return [member.name for member in self.state.members if member.is_configured]
+
+    async def hold_patroni(self) -> None:
+        await self.fleet.require(HOLD, "Patroni does not stop", self._members)
+
+    async def replay(self, promotion: Promotion) -> None:
+        name = promotion.survivor.name
+        hint = f"run the command again; {WITHOUT_ARCHIVE}; to give up the data of {name}, add --lost {name}"
+        script = replay_script(promotion)
+        await run_in_unit(self.fleet.remotes[name], "postgres", script, "the replay has failed", hint, self.log)
+        self.log(f"{name} has replayed all WAL that is left, and begins timeline {promotion.new_timeline}")
+
+    async def write_keys(self, promotion: Promotion) -> None:
+        """Replaces Patroni's keys in an etcd that has its quorum."""
+        voter = next(voter.name for voter in self.state.voters if voter.has_quorum)
+        await self.fleet.require(await self._keys_script(promotion), "etcd does not take Patroni's keys", [voter])
+
+    async def new_etcd(self, name: str, promotion: Promotion) -> None:
+        """Makes this server the only member of etcd. Patroni's old keys are gone before it answers anyone."""
+        script = new_etcd_script(self.layout.site.by_name[name], await self._keys_script(promotion))
+        voters = [voter.name for voter in self.state.voters]
+        problem = "etcd does not start as a cluster of one member"
+        await self.fleet.require("systemctl stop 'etcd.servic[e]'", "etcd does not stop", voters)
+        await run_in_unit(self.fleet.remotes[name], "etcd", script, problem, "run the command again", self.log)
+        start = f"[ ! -e {etcd.JOIN} ] || systemctl start --no-block etcd"
+        await self.fleet.require(start, "etcd does not start", voters)
+
+    async def start_patroni(self, promotion: Promotion) -> None:
+        # Patroni does not promote a server that is drained.
+        await self.fleet.require(f"rm -f {patroni.LINK}", "cannot be undrained", [promotion.survivor.name])
+        await self.fleet.require(RELEASE, "Patroni stays held", self._members)
+        names = [name for name in self._members if name not in self.lost]
+        await self.fleet.require(patroni.start_command(self.layout), "Patroni does not start", names)
+
+    async def skip_upload_numbers(self, promotion: Promotion) -> None:
+        """Advances JuiceFS's counters, as a restore does: app servers may have cached files of the lost commits."""
+        if not (apps := apps_with_uploads(self.layout.site)):
+            return
+        remote = self.fleet.remotes[promotion.survivor.name]
+        wait = Wait(STARTING, 0.2, server_lines(self.log))
+        late = UserError(remote.server.name, "is not the primary yet", "colonnade logs -u patroni")
+        while not (databases := (await remote.run(psql("postgres"), DATABASES_OF_PRIMARY)).text.split()):
+            await wait.pause_or_raise(late)
+        # No replica may be left to confirm the commit.
+        statements = f"SET synchronous_commit = local;\n{sql_script('uploads', 'skip-upload-numbers')}".encode()
+        for app in apps:
+            if app.uploads_database in databases:
+                problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
+                await remote.require(psql(app.uploads_database), problem, statements)
+
+    async def _keys_script(self, promotion: Promotion) -> str:
+        """The configuration is that of the survivor's last apply. The copy in etcd may be older, or paused."""
+        server = self.layout.site.by_name[promotion.survivor.name]
+        path = f"{patroni.ROOT}/dynamic.json"
+        config = await self.fleet.remotes[server.name].require(f"cat {path}", f"{path} cannot be read")
+        return keys_script(self.layout.site.name, server, promotion.survivor.system_id, config.decode())

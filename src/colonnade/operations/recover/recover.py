@@ -1,0 +1,190 @@
+"""A recovery: look, decide, ask, act, and look again, until the site takes writes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+
+from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
+from colonnade.errors import Exit, UserError
+from colonnade.model.layout import Layout
+from colonnade.model.probe import Status
+from colonnade.model.progress import Log
+from colonnade.model.site import Role
+from colonnade.observe.run_probes import run_probes
+from colonnade.operations.database_servers import server_with_role
+from colonnade.operations.opening.lock import site_lock
+from colonnade.operations.opening.run_record import recorded_run
+from colonnade.operations.recover.act import Repair
+from colonnade.operations.recover.decide import Action, Step, next_step
+from colonnade.operations.recover.promote import Takeover
+from colonnade.operations.recover.promotion import Promotion, describe_loss, describe_plan
+from colonnade.operations.recover.read import read_state, still_running
+from colonnade.operations.recover.state import State
+from colonnade.operations.recover.survey import BUCKET, Survey
+from colonnade.operations.selection import require_lost_servers
+from colonnade.operations.session import Session
+from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.remote.waiting import Wait
+
+POLL_SECONDS = 1.0
+# Seconds for a step to take effect. A primary's lease of 20 s may have to end first.
+EFFECT_SECONDS = 90.0
+VOTING = (Role.DB, Role.ETCD, Role.CACHE)
+
+
+async def recover(
+    session: Session, lost: Collection[str] = (), *, yes: bool = False, without_archive: bool = False
+) -> tuple[str, int]:
+    """Returns the primary, and how many steps it took. `lost`: servers that are given up for good."""
+    site = session.site
+    require_lost_servers(site, lost)
+
+    def confirm() -> None:
+        if not yes:
+            session.operator.confirm("Go on?")
+
+    async with open_fleet(site.servers, site.access) as fleet, recorded_run(site, fleet, "recover"):
+        for error in fleet.failures.values():
+            session.log(f"{error.where}: {error.problem}")
+        return await Recovery(session.layout(), fleet, frozenset(lost), session.log, confirm, without_archive).run()
+
+
+@dataclass(frozen=True)
+class Recovery:
+    layout: Layout
+    fleet: Fleet
+    lost: frozenset[str]
+    """As the operator has declared them."""
+    log: Log
+    confirm: Callable[[], None]
+    """Raises UserError unless the operator agrees."""
+    without_archive: bool = False
+
+    async def run(self) -> tuple[str, int]:
+        """The primary, and how many steps it took. UserError if a write does not commit afterwards."""
+        site = self.layout.site
+        # The lock of those that are left: the usual one needs the majority that may be lost.
+        left = replace(site, servers=tuple(server for server in site.servers if server.name in self.fleet.remotes))
+        if not left.with_role(Role.DB) or not left.with_role(Role.ETCD):
+            hint = "bring one back; or put new servers into the spec, and see docs/disasters.md"
+            raise UserError(site.name, "no server of the database or of etcd answers", hint, exit_code=Exit.UNREACHABLE)
+        async with site_lock(left, self.layout.vault, self.fleet, "recover"):
+            done: list[Step] = []
+            while step := await self._settled_step(done[-1] if done else None):
+                await (self._promote(step) if step.survivors else self._take(step))
+                done.append(step)
+            return await self._committing_primary(), len(done)
+
+    async def _settled_step(self, last: Step | None) -> Step | None:
+        """The step that is still needed after the site has had its time to heal, and the last step its effect."""
+        seen: tuple[object, ...] = ()
+        wait = Wait(0, POLL_SECONDS)
+        while True:
+            state = await read_state(self.layout, self.fleet, self.lost)
+            if (step := next_step(state, self.lost)) is None:
+                return None
+            is_repeated = last is not None and (step.action, step.servers) == (last.action, last.servers)
+            patience = EFFECT_SECONDS if is_repeated else step.after
+            # Writes need not wait for the copy of a replica.
+            progress = [] if step.action is Action.WITHOUT_REPLICA else [m for m in state.members if m.progress]
+            if (now := (step.finding, *(member.progress for member in progress))) != seen:
+                seen, wait = now, Wait(patience, POLL_SECONDS)
+                for member in progress:
+                    self.log(f"{member.name}: {member.progress}")
+                if patience and not is_repeated and not progress:
+                    self.log(f"{step.finding}; waiting up to {patience:.0f} s for that to end by itself")
+            # The same finding may lead to a step on other servers.
+            wait.seconds = patience
+            if not await wait.pause():
+                if is_repeated or step.action is Action.FAIL:
+                    hint = "colonnade logs -u patroni -u etcd" if is_repeated else step.plan
+                    raise UserError(self.layout.site.name, step.finding, hint)
+                return step
+
+    async def _take(self, step: Step) -> None:
+        self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
+        if step.risk:
+            await self._require_lost()
+        await self._confirmed_state(step)
+        await Repair(self.layout, self.fleet, self.lost).carry_out(step)
+
+    async def _promote(self, step: Step) -> None:
+        """Says what a promotion loses, and asks. Until then it only reads."""
+        self.log(f"Found: {step.finding}.")
+        await self._require_lost()
+        state = await read_state(self.layout, self.fleet, self.lost)
+        survey = Survey(self.fleet, step.survivors, () if step.has_all_commits else self._archive_places(state))
+        announced = await survey.promotion()
+        plan = ". Then ".join(filter(None, (describe_plan(announced), step.plan)))
+        self.log(f"Next: {plan}. {step.risk}\n{_loss(step, announced, state)}")
+        takeover = Takeover(self.layout, self.fleet, await self._confirmed_state(step), self.lost, self.log)
+        await takeover.hold_patroni()
+        # Until Patroni was stopped, the WAL could still grow.
+        promotion = await survey.promotion()
+        if announced.end.is_ahead_of(promotion.end):
+            raise UserError(self.layout.site.name, "less WAL is left than a moment ago", "run the command again")
+        await takeover.replay(promotion)
+        if step.action is Action.NEW_ETCD:
+            await takeover.new_etcd(step.servers[0], promotion)
+        else:
+            await takeover.write_keys(promotion)
+        await takeover.start_patroni(promotion)
+        if not step.has_all_commits:
+            await takeover.skip_upload_numbers(promotion)
+
+    def _archive_places(self, state: State) -> list[str]:
+        site = self.layout.site
+        if self.without_archive or not backup_servers(site):
+            return []
+        if site.option(BackupOptions).bucket:
+            return [BUCKET]
+        return [member.name for member in state.members if member.has_repository]
+
+    async def _confirmed_state(self, step: Step) -> State:
+        """Asks the operator, and returns the state afterwards. Raises UserError if that calls for another step."""
+        self.confirm()
+        # The operator may have read for minutes.
+        state = await read_state(self.layout, self.fleet, self.lost)
+        now = next_step(state, self.lost)
+        if now is None or _essence(now) != _essence(step):
+            raise UserError(self.layout.site.name, "the site has changed meanwhile", "run the command again")
+        return state
+
+    async def _require_lost(self) -> None:
+        """A server that only this computer cannot reach may be the primary of a site that serves."""
+        site = self.layout.site
+        away = [name for name in self.fleet.failures if any(map(site.by_name[name].has, VOTING))]
+        if running := await still_running(site, self.fleet, away):
+            problem = "does not answer SSH, but its database or etcd answers other servers; nothing was changed"
+            hint = "turn it off at your provider, or repair its SSH"
+            raise UserError(" and ".join(running), problem, hint, exit_code=Exit.UNREACHABLE)
+        if undeclared := [name for name in away if name not in self.lost]:
+            options = " ".join(f"--lost {name}" for name in sorted({*self.lost, *away}))
+            hint = f"bring it back; or make sure that it is off, then: colonnade recover {options}"
+            problem = "cannot be reached, and is not declared lost; this step was not done"
+            raise UserError(" and ".join(undeclared), problem, hint, exit_code=Exit.UNREACHABLE)
+
+    async def _committing_primary(self) -> str:
+        names = self.fleet.reached(self.layout.with_role(Role.DB))
+        wait = Wait(EFFECT_SECONDS, POLL_SECONDS)
+        while True:
+            readings = await run_probes(self.layout, self.fleet, names)
+            primary = server_with_role(readings, ("primary",)) or ""
+            commits = next((reading for reading in readings.get(primary, ()) if reading.name == "commits"), None)
+            if commits and (commits.status is Status.OK or commits.facts.serves):
+                return primary
+            problem = commits.text if commits else "there is no primary"
+            await wait.pause_or_raise(UserError(primary, problem, "colonnade status"))
+
+
+def _loss(step: Step, promotion: Promotion, state: State) -> str:
+    if step.has_all_commits:
+        return "No acknowledged commit is lost."
+    return describe_loss(promotion, datetime.now(UTC), state.cluster.position if state.cluster else 0)
+
+
+def _essence(step: Step) -> tuple[object, ...]:
+    """Returns what the operator agrees to."""
+    return step.action, step.servers, step.survivors, step.has_all_commits

@@ -1,0 +1,111 @@
+"""New servers get the database and the releases of those that were lost, from the bucket."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.errors import UserError
+from colonnade.model.progress import silent
+from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
+from colonnade.operations.apply import Applied, apply
+from colonnade.operations.backup.backup import back_up
+from colonnade.operations.backup.listing import read_all_backups
+from colonnade.operations.backup.recovery_target import RecoveryTarget
+from colonnade.operations.backup.server_programs import find_target
+from colonnade.operations.database_servers import database_fleet, primary_by_files
+from colonnade.operations.deploy.deploy import Deployed, deploy
+from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.opening.unfinished_restore import mark_restore
+from colonnade.operations.restore.moments import describe_moment
+from colonnade.operations.restore.replace_database import UNPROTECTED, DatabaseReplacement, recover_commands
+from colonnade.operations.restore.restore import update_restored_extensions
+from colonnade.operations.session import Session
+from colonnade.operations.unused_data import find_unused_data
+from colonnade.operations.uploads.mounts import unmounted_uploads
+from colonnade.remote.fleet import open_fleet
+
+COMMAND = "colonnade restore --from-nothing"
+# A site that runs archives a segment at least every five minutes.
+STILL_RUNNING = timedelta(minutes=7)
+MAY_RUN = "warning: the old servers may still run. After this restore the bucket refuses their WAL and their backups"
+
+
+async def restore_from_bucket(
+    session: Session,
+    *,
+    yes: bool = False,
+    on_applied: Callable[[Applied], None] = silent,
+    on_live: Callable[[Deployed], None] = silent,
+) -> None:
+    """Raises UserError where the backups were on the site's own servers."""
+    bucket = session.site.option(BackupOptions).bucket
+    if not bucket:
+        problem = "the site's own servers had the backups"
+        raise UserError("backups.bucket", problem, "bring back one of the first two database servers")
+    session.log(
+        f"The servers of {session.site.name} get the newest state that {bucket} has. What they have now is lost."
+    )
+    if not yes:
+        session.operator.confirm("Go on?")
+    async with open_operation(session, "restore") as fleet:
+        # The servers begin with an empty database, which the backup then replaces.
+        await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+    # A key that can only read must not stop a recovery.
+    on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
+    async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
+        databases = database_fleet(session.site, fleet)
+        if not await read_all_backups(session.site, databases):
+            raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
+        primary = await primary_by_files(databases) or next(iter(databases.remotes))
+        target = await find_target(databases.remotes[primary], None)
+        _confirm_target(session, target, yes)
+        replacement = DatabaseReplacement(session.layout(), databases, primary, session.log, COMMAND)
+        async with unmounted_uploads(session.site, fleet):
+            await mark_restore(databases, COMMAND)
+            await replacement.run(recover_commands(databases.remotes, primary, target))
+        await mark_restore(databases, None)
+        await update_restored_extensions(session, databases, primary)
+        session.log(UNPROTECTED)
+        # It runs during the deploy, and also if the deploy fails.
+        await databases.remotes[primary].run("systemctl start --no-block colonnade-backup")
+        # The backup may have an app under a name that this spec lacks. An app of the spec may be empty then.
+        for finding in await find_unused_data(session.site, fleet):
+            session.log(f"warning: {finding.problem}")
+    await _deploy_saved(session, primary, on_live)
+    await _await_backup(session)
+
+
+def _confirm_target(session: Session, target: RecoveryTarget, yes: bool) -> None:
+    """Says from when on commits are lost. Asks again if there is more to say than the first question did."""
+    session.log(f"The archive ends at {describe_moment(target.archived)}. Later commits are lost.")
+    is_recent = datetime.now(UTC) - target.archived < STILL_RUNNING
+    warnings = (*target.warnings, *((MAY_RUN,) if is_recent else ()))
+    for warning in warnings:
+        session.log(warning)
+    if warnings and not yes:
+        session.operator.confirm("Go on?")
+
+
+async def _await_backup(session: Session) -> None:
+    session.log("The site serves. Waiting for its first backup.")
+    try:
+        await back_up(session)
+    except UserError as error:
+        # A key that can only read must not fail a recovery.
+        session.log(f"warning: new writes cannot be restored until `colonnade backup now` succeeds: {error}")
+
+
+async def _deploy_saved(session: Session, server: str, on_live: Callable[[Deployed], None]) -> None:
+    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+        async with open_fleet([session.site.by_name[server]], session.site.access) as fleet:
+            store = ReleaseStore(fleet.remotes[server], Path(folder))
+            saved = [(app, await store.load(app.name)) for app in session.site.apps]
+        for app, bundle in saved:
+            if bundle is None:
+                session.log(f"{app.name}: no release was saved: colonnade deploy --app {app.name}")
+        await deploy(session, [(app, bundle) for app, bundle in saved if bundle], on_live=on_live)

@@ -1,0 +1,34 @@
+"""Moments as people read them."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from colonnade.errors import UserError
+from colonnade.operations.backup.listing import Backup
+
+
+def describe_moment(moment: datetime) -> str:
+    """In the operator's zone, and in UTC where that is another."""
+    local = moment.astimezone()
+    utc = f" ({moment:%H:%M:%S} UTC)" if local.utcoffset() else ""
+    return f"{local:%Y-%m-%d %H:%M:%S %Z}{utc}"
+
+
+def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime) -> None:
+    """Raises UserError with the span that there is."""
+    if not backups:
+        raise UserError("--to", "there is no backup yet", "colonnade backup now")
+    if not backups[0].end <= moment <= now:
+        since = f"the database can be restored to any second since {describe_moment(backups[0].end)}"
+        raise UserError("--to", f"{moment.astimezone():%Y-%m-%d %H:%M:%S %Z} is not in the backups", since)
+
+
+def describe_length(seconds: float) -> str:
+    """In the largest unit that leaves two digits: `3 h 12 min`."""
+    minutes, days = int(seconds // 60), int(seconds // 86400)
+    if minutes == 0:
+        return f"{seconds:.0f} s"
+    if minutes < 60:
+        return f"{minutes} min"
+    return f"{minutes // 60} h {minutes % 60} min" if days < 2 else f"{days} days"

@@ -1,0 +1,175 @@
+"""Replaces the data of all database servers by an earlier state, while Patroni is stopped on all of them."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import partial
+
+from colonnade.components.databases.api import APPLY as APPLY_ROLES
+from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
+from colonnade.components.pgbackrest.api import ROOT
+from colonnade.components.shared.postgres.paths import DATA
+from colonnade.errors import UserError
+from colonnade.model.layout import Layout
+from colonnade.model.probe import Reading
+from colonnade.model.progress import Log, server_lines
+from colonnade.model.site import apps_with_uploads
+from colonnade.observe.run_probes import run_probes
+from colonnade.operations.backup.recovery_target import RecoveryTarget
+from colonnade.operations.backup.server_programs import PROGRESS, WARNING, log_report
+from colonnade.operations.database_servers import RESTORE_UNIT
+from colonnade.operations.uploads.mounts import skip_numbers
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import REPORT_EVERY, Wait, progress_of
+
+# Seconds until a member leads or streams after its start: it replays what its last checkpoint lacks.
+READY = 300.0
+# Seconds until a replica streams that was restored to the same moment as the primary.
+FOLLOW = 60.0
+GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
+STOP = f"systemctl stop {GUARDS} '{RESTORE_UNIT}.*' patroni"
+JOURNAL = f"journalctl -I -u {RESTORE_UNIT} -o cat --no-pager"
+EMPTY = f"find {DATA} -mindepth 1 -delete"
+UNPROTECTED = "What the site writes afterwards can be restored only once the next backup has ended."
+"""After a restore that gives the database a new identifier."""
+
+
+@dataclass(frozen=True)
+class Archived:
+    """Where the WAL ends that is in the archive."""
+
+    timeline: int
+    position: str
+
+
+def restore_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
+    """Every member replays to the same position, so that the replicas need no copy of the primary's data."""
+    words = shlex.join(target.options)
+    if target.is_earlier_database:
+        # With its former identifier the database would let the lost servers into the bucket again.
+        return _with_new_identity(members, primary, f"{words} --target-action=promote")
+    action = {name: "promote" if name == primary else "shutdown" for name in members}
+    return {name: f"{ROOT}/restore {words} --target-action={action[name]}" for name in members}
+
+
+def recover_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
+    """Returns the commands that restore the last commit in the archive, and shut the lost servers out of it."""
+    return _with_new_identity(members, primary, shlex.join(("--reach", target.last_segment, *target.options)))
+
+
+def _with_new_identity(members: Iterable[str], primary: str, words: str) -> dict[str, str]:
+    """The replicas copy the primary's data afterwards."""
+    return {name: f"{ROOT}/restore --new-identity {words}" if name == primary else EMPTY for name in members}
+
+
+@dataclass(frozen=True)
+class DatabaseReplacement:
+    layout: Layout
+    fleet: Fleet
+    """Database servers alone."""
+    primary: str
+    """The server that is to be it."""
+    log: Log
+    way_back: str = "colonnade restore --undo"
+    """What to try when a server's restore fails."""
+
+    @property
+    def replicas(self) -> tuple[str, ...]:
+        return tuple(name for name in self.fleet.remotes if name != self.primary)
+
+    async def archive(self) -> Archived:
+        """Ends all writes, and returns once everything that was acknowledged is in the archive.
+
+        Raises UserError when the archive does not take it. `start` the replicas if the database is to go on.
+        """
+        # Without a replica no commit is acknowledged.
+        await self._run(f"systemctl stop {GUARDS} patroni", self.replicas)
+        try:
+            answers = await self._run(f"{ROOT}/archive", (self.primary,))
+        except UserError as error:
+            hint = "colonnade status; --without-undo discards what is not archived yet"
+            raise UserError(error.where, "the last commits cannot be archived", hint, detail=error.detail) from error
+        timeline, position = answers[self.primary].decode().split()
+        return Archived(int(timeline, 16), position)
+
+    async def run(self, commands: Mapping[str, str]) -> None:
+        """Each server's command replaces its data. It may be run again after any failure."""
+        await self._run(STOP, self.replicas)
+        await self._run(STOP, (self.primary,))
+        await self._replace(commands)
+        await self._run(RESET, (self.primary,))
+        await self.start((self.primary,))
+        self.log(f"{self.primary} is the primary")
+        await self._follow()
+        # Apps that came later have no database in the earlier state.
+        await self._run(APPLY_ROLES, (self.primary,))
+        for app in apps_with_uploads(self.layout.site):
+            await self.fleet.run_or_raise(partial(skip_numbers, app=app), (self.primary,))
+
+    async def start(self, names: tuple[str, ...]) -> None:
+        """Returns when they lead or stream."""
+        if late := await self._start(names, READY):
+            problem = f"does not follow the primary {READY:.0f} s after its start"
+            raise UserError(" and ".join(late), problem, "colonnade logs -u patroni")
+
+    async def _follow(self) -> None:
+        """If a failover began shortly after the moment, PostgreSQL gives the new timeline a wrong beginning.
+
+        Replicas then follow the old one to its end. They get a copy of the primary's data. So does a replica that
+        streams and does not replay, because the WAL demands a higher limit than it has.
+        """
+        primary = await run_probes(self.layout, self.fleet, (self.primary,))
+        if astray := await self._start(self.replicas, FOLLOW, _position(primary[self.primary])):
+            self.log(f"{' and '.join(astray)}: copies the data of {self.primary}")
+            await self._run(f"{STOP}; {EMPTY}", astray)
+            await self.start(astray)
+
+    async def _start(self, names: tuple[str, ...], within: float, position: int = 0) -> tuple[str, ...]:
+        """Returns the servers that do not lead or stream, with WAL up to the position, after so many seconds without
+        progress. Raises UserError if a server does not say."""
+        await self._run(start_command(self.layout), names)
+        wait = Wait(within, 0.5, server_lines(self.log))
+        while True:
+            readings = await run_probes(self.layout, self.fleet, names)
+            running = [name for name in names if role_of(readings[name]) in ("primary", "streaming")]
+            lags = {name: position - _position(readings[name]) for name in running}
+            behind = {name: f"replays WAL: {lag:,} bytes left" for name, lag in lags.items() if lag > 0}
+            waiting = tuple(name for name in names if name not in running or name in behind)
+            if not waiting or not await wait.pause(progress_of(readings) | behind):
+                break
+        if silent := [name for name in waiting if is_unknown(readings[name])]:
+            raise UserError(
+                " and ".join(silent), "does not say whether it follows the primary", "run the command again"
+            )
+        return waiting
+
+    async def _replace(self, commands: Mapping[str, str]) -> None:
+        """In a unit of its own: it comes to its end even when the operator's connection does not."""
+
+        async def replace(remote: Remote) -> None:
+            run = f"systemd-run --quiet --wait --collect --unit={RESTORE_UNIT} {commands[remote.server.name]}"
+            restoring = asyncio.ensure_future(remote.run(run))
+            while not (await asyncio.wait([restoring], timeout=REPORT_EVERY))[0]:
+                await self._log_last(remote, PROGRESS)
+            if restoring.result().status:
+                detail = (await remote.run(f"{JOURNAL} -n 12")).text
+                raise UserError(remote.server.name, "the restore failed", self.way_back, detail=detail)
+            await self._log_last(remote, WARNING)
+            self.log(f"{remote.server.name} is restored")
+
+        await self.fleet.run_or_raise(replace, commands)
+
+    async def _log_last(self, remote: Remote, kind: str) -> None:
+        log_report(remote, (await remote.run(f"{JOURNAL} -n 1 --grep '^{kind}'")).text.strip(), self.log)
+
+    async def _run(self, command: str, names: tuple[str, ...]) -> dict[str, bytes]:
+        return await self.fleet.require(command, f"failed: {command}", names)
+
+
+def _position(readings: tuple[Reading, ...]) -> int:
+    """Returns how far a primary has written WAL, or a replica has replayed it."""
+    return max((reading.facts.wal or 0 for reading in readings), default=0)

@@ -1,0 +1,65 @@
+"""After a restore each app gets the release that belongs to its database, or is migrated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+
+from colonnade.model.app import App
+from colonnade.operations.deploy.fleet_state import live_at
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.server_steps import AppServers
+
+
+class Choice(StrEnum):
+    THEN = "then"
+    """The release that was live at the moment of the database."""
+    NOW = "now"
+    """The live one, whose migration runs on the earlier database."""
+
+
+@dataclass(frozen=True)
+class AppRelease:
+    """An app whose live release is another one than at the moment of the database."""
+
+    app: App
+    live: str
+    then: str
+    kept: bool
+    """The servers still have `then`."""
+
+    def fitting(self, choice: Choice) -> Choice:
+        return choice if self.kept else Choice.NOW
+
+    def describe(self, choice: Choice) -> str:
+        if self.fitting(choice) is Choice.THEN:
+            return f"{self.app.name}: goes back to release {self.then}, which was live then"
+        missing_note = "" if self.kept else ", which the servers no longer have"
+        then = f"release {self.then or 'unknown'} was live then{missing_note}"
+        return f"{self.app.name}: stays at release {self.live}, and its migration runs; {then}"
+
+
+async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> list[tuple[Releases, AppRelease]]:
+    """Apps that have been deployed since this moment."""
+    changed = []
+    for releases in all_releases:
+        state = await releases.servers.survey()
+        then = live_at(state.history, moment)
+        if state.live and then != state.live:
+            changed.append((releases, AppRelease(releases.servers.app, state.live, then, then in state.kept)))
+    return changed
+
+
+async def forget_migrations(all_servers: Iterable[AppServers]) -> None:
+    """Removes the marks of migrations that have run. The rest of an interrupted deploy would skip its migration."""
+    for servers in all_servers:
+        await servers.run_on(servers.all, "unmigrated")
+
+
+async def match_release(releases: Releases, change: AppRelease, choice: Choice) -> None:
+    if change.fitting(choice) is Choice.NOW:
+        await releases.migrate()
+        return
+    await releases.rollback(change.then, across=True)

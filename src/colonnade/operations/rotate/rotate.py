@@ -1,0 +1,142 @@
+"""Carries out a rotation: one apply for each step, all under one hold of the site's lock.
+
+The secrets file is written before each apply. So whatever ends the command, a rerun goes on from the same step.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.site import Role, Site
+from colonnade.operations.apply import apply_under_lock
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.rotate.texts import command, effect, name, step
+from colonnade.operations.selection import selected_app
+from colonnade.operations.session import Session
+from colonnade.operations.site_state import read_site_state, require_all
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
+from colonnade.spec.secrets.contents import Contents, Rotation, Secret
+from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
+from colonnade.spec.secrets.store import change, open_contents
+
+OF_APPS = (Secret.DATABASE, Secret.CACHE, Secret.KEY)
+POLL_SECONDS = 5.0
+
+
+async def rotate(
+    session: Session, secret: Secret, app: str | None = None, *, now: bool = False, yes: bool = False
+) -> Rotation:
+    """All steps that are left. UserError on any failure; then both the old and the new secrets are valid."""
+    rotation = _require_rotation(session, Rotation(secret=secret, app=app, began=datetime.now(UTC)))
+    if not yes:
+        session.log(effect(session.site, rotation, session.vault, session.ca_path, now))
+        session.operator.confirm("Go on?")
+    async with open_operation(session, "secrets rotate", record="rotate") as fleet:
+        if open_contents(session.loaded).rotation is None:
+            await _require_nothing_pending(session)
+            change(session.loaded, lambda old: begin(old, rotation, session.site, datetime.now(UTC)))
+        while contents := _unfinished(session):
+            await _step(session, contents, fleet, now)
+    return rotation
+
+
+def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
+    """The rotation to carry out, with its app; the interrupted one if it is the same. UserError if it cannot begin."""
+    if rotation.secret not in OF_APPS and rotation.app:
+        problem = f"{name(rotation)} cannot be replaced for one app"
+        hint = f"leave the app out: {command(rotation.model_copy(update={'app': None}))}"
+        raise UserError(rotation.app, problem, hint, exit_code=Exit.USAGE)
+    begun = open_contents(session.loaded).rotation
+    if begun and begun.secret == rotation.secret and rotation.app in (None, begun.app):
+        return begun
+    if begun:
+        problem = f"the rotation of {name(begun)} that began on {begun.began:%Y-%m-%d} is not finished"
+        raise UserError(session.site.name, problem, f"{command(begun)} finishes it")
+    return rotation if rotation.secret not in OF_APPS else _of_app(session.site, rotation)
+
+
+def _of_app(site: Site, rotation: Rotation) -> Rotation:
+    """The rotation with its app, the only one when none is given."""
+    if rotation.app is None and len(site.apps) > 1:
+        commands = " or ".join(command(rotation.model_copy(update={"app": app.name})) for app in site.apps)
+        raise UserError(site.name, "the site has several apps", commands, exit_code=Exit.USAGE)
+    app = selected_app(site, rotation.app)
+    if rotation.secret is Secret.KEY and "SECRET_KEY" in (*dict(app.env), *app.secrets):
+        problem = "has a SECRET_KEY of its own, which colonnade did not generate"
+        raise UserError(app.name, problem, "colonnade secrets set SECRET_KEY, then colonnade apply")
+    return rotation.model_copy(update={"app": app.name})
+
+
+def _unfinished(session: Session) -> Contents | None:
+    contents = open_contents(session.loaded)
+    return contents if contents.rotation else None
+
+
+async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -> None:
+    """Applies one step on every server, then records the start of the next."""
+    rotation = contents.rotation
+    assert rotation  # noqa: S101 - the caller has looked
+    session.log(step(rotation, now))
+    try:
+        await apply_under_lock(session.with_vault(contents.vault(datetime.now(UTC))))
+    except UserError as error:
+        # In the last step the old ones have ended on the servers that are done.
+        valid = "the new secrets are valid" if rotation.step == "revoke" else "old and new secrets are both valid"
+        again = f"{command(rotation)}{' --now' if now else ''}"
+        hint = f"{again} again resumes from here; until then {valid}"
+        raise UserError(error.where, error.problem, hint, detail=error.detail, exit_code=error.exit_code) from None
+    if rotation.step == "use" and not now:
+        await _wait_until_unused(session, contents, fleet)
+    keep = timedelta() if now else SESSIONS
+    change(session.loaded, lambda old: next_step(old, datetime.now(UTC), keep))
+
+
+async def _require_nothing_pending(session: Session) -> None:
+    """A rotation changes secrets and nothing else."""
+    async with read_site_state(session) as state:
+        require_all(session, state, "bring them back or remove them from the site: they would keep the old secrets")
+        if changes := state.plan().changes:
+            problem = f"{len(changes)} other changes are pending"
+            raise UserError(session.site.name, problem, "colonnade apply first", exit_code=Exit.CHANGES_PENDING)
+
+
+async def _wait_until_unused(session: Session, contents: Contents, fleet: Fleet) -> None:
+    """Jobs and commands that began before still have the old passwords: they may end first, however late."""
+    passwords = _old_passwords(session, contents)
+    last_text, wait = "", Wait(math.inf, POLL_SECONDS)
+    while units_on := await units_with_passwords(fleet, session.site, passwords):
+        text = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
+        if text != last_text:
+            session.log(f"waiting for {text}, which has an old password (--now does not wait)")
+            last_text = text
+        await wait.pause()
+
+
+def _old_passwords(session: Session, contents: Contents) -> list[str]:
+    old = contents.vault(datetime.now(UTC)).also
+    rotation = contents.rotation
+    if old is None or rotation is None:
+        return []
+    secrets = [rotation.secret] if rotation.app else [Secret.DATABASE, Secret.CACHE]
+    apps = [rotation.app] if rotation.app else [app.name for app in session.site.apps]
+    if rotation.secret in (Secret.CA, Secret.KEY):
+        return []
+    return [old.password(password_purpose(secret, app)) for secret in secrets for app in apps]
+
+
+async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[str]) -> dict[str, list[str]]:
+    """Units by server; servers without any are left out. Raises the error of a server that does not answer."""
+
+    async def find_units(remote: Remote) -> Any:
+        return await ask(remote, "processes_with_passwords", passwords=list(passwords))
+
+    names = fleet.reached(site.with_role(Role.APP))
+    units_on = await fleet.run_or_raise(find_units, names if passwords else [])
+    return {name: units for name, units in units_on.items() if units}

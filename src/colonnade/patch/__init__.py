@@ -1,1 +1,0 @@
-"""Installs updates on a serving site, one server after the other."""

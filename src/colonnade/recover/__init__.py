@@ -1,1 +1,0 @@
-"""`recover`: brings back a database that does not heal by itself."""

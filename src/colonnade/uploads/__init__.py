@@ -1,1 +1,0 @@
-"""What commands do with uploaded files: check the room, copy them, unmount them. Servers get components/uploads/."""

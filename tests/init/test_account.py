@@ -1,0 +1,120 @@
+"""All that a project declares is used, left out or open, and a dangerous question stops `check`."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from colonnade.cli.apply import apply
+from colonnade.cli.check import check
+from colonnade.cli.deploy import deploy
+from colonnade.cli.init import init
+from colonnade.errors import UserError
+from colonnade.spec import load
+from colonnade.spec.checks.unanswered import refuse_unanswered
+from tests.init.projects import FLASK, NODE, compose, initialised, write
+
+SEED = compose(fill={"build": ".", "command": "npm run seed"})
+DECLARED = {
+    **compose(
+        {
+            "environment": {"COLOUR": "red", "a.b": "c", "API_TOKEN": "t"},
+            "volumes": ["pics:/srv/pictures", "more:/srv/exports", ".:/srv"],
+            "ports": ["80:3000", "9229:9229"],
+            "made_up": "1",
+        },
+        mailer={"build": ".", "command": "node mail.js", "environment": {"SPEED": "9"}, "shm_size": "1g"},
+        tool={"build": ".", "command": "node tool.js", "profiles": ["tools"]},
+        pg={"image": "postgis/postgis:17"},
+        broker={"image": "rabbitmq:4"},
+    ),
+    "Procfile": "clock: node clock.js\n",
+    "app.json": '{"env": {"REGION": {}}, "buildpacks": []}',
+    "render.yaml": "",
+    "compose.prod.yaml": "",
+    "deploy/wiki.service": "",
+}
+NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up web mailer SPEED
+    mailer.shm_size tool pg postgis broker Procfile clock app.json REGION buildpacks render.yaml compose.prod.yaml
+    deploy/wiki.service Dockerfile compose.yaml"""
+
+
+@pytest.mark.parametrize("source", [{}, {"app.py": FLASK}], ids=["image", "Python"])
+def test_nothing_that_is_declared_is_missing(tmp_path: Path, source: dict[str, str]) -> None:
+    result = initialised(tmp_path, DECLARED | source)
+    assert set(NAMES.split()) - {entry["name"] for entry in result.account} == set()
+
+
+def test_the_report_ends_with_the_questions_worst_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    init(write(tmp_path, DECLARED | {"Procfile": "fill: npm run db:reset\n"}))
+    lines = capsys.readouterr().err.partition("`-e lab`\n")[2].splitlines()[:-1]
+    risks = dict.fromkeys(line.partition(":")[0] for line in lines)
+    assert list(risks) == ["open (data loss)", "open (destructive)", "open (failure)", "open (review)"]
+
+
+def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:
+    text = initialised(tmp_path, DECLARED).text
+    assert 'COLOUR = "red"  # from compose.yaml\n' in text
+    assert "limit = 3600 }  # from Procfile; see the open questions\n" in text
+
+
+@pytest.mark.parametrize("command", [check, apply, deploy])
+def test_a_dangerous_question_is_refused_until_its_line_is_gone(tmp_path, monkeypatch, command) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
+    result, path = initialised(tmp_path, SEED), tmp_path / "colonnade.toml"
+    assert "processes" not in result.app
+    with pytest.raises(UserError, match=r"colonnade.toml:\d+:1: unanswered: process fill .* `npm run seed` may"):
+        command(path)
+    path.write_text("\n".join(line for line in result.text.splitlines() if "UNANSWERED" not in line))
+    refuse_unanswered(path)
+
+
+def answer(monkeypatch: pytest.MonkeyPatch, yes: bool) -> None:
+    for stream in (sys.stdin, sys.stderr):
+        monkeypatch.setattr(stream, "isatty", lambda: True)
+    monkeypatch.setattr("typer.confirm", lambda *_, **__: yes)
+
+
+@pytest.mark.parametrize(("yes", "commands"), [(True, ["npm run seed"]), (False, [])])
+def test_a_terminal_is_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, yes: bool, commands: list[str]) -> None:
+    answer(monkeypatch, yes)
+    init(path := write(tmp_path, SEED))
+    refuse_unanswered(path)
+    assert [process.command for process in load(path).site.apps[0].processes] == commands
+
+
+def test_no_does_not_settle_a_question_about_data(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    answer(monkeypatch, False)
+    init(path := write(tmp_path, compose({"volumes": ["state:/data"]})))
+    with pytest.raises(UserError, match="volume /data"):
+        refuse_unanswered(path)
+
+
+@pytest.mark.parametrize(
+    ("web", "name"),
+    [
+        ({"environment": ["log.level=1"]}, "log.level"),
+        ({"environment": {"api.key": "x"}}, "api.key"),
+        ({"environment": {"A\nB": "x"}}, "A\nB"),
+        ({"command": "sh -c 'a\nb'"}, "web"),
+        ({"ports": ["99999"]}, "99999"),
+        ({"volumes": ["v:/my uploads"]}, "/my uploads"),
+        ({"build": {"context": "nowhere", "target": "x"}}, "path"),
+        ({"build": {"dockerfile": "Missing"}}, "Missing"),
+        ({"build": {"args": {"a-b": "1"}}}, "ARG a-b"),
+        ({"ports": {"a": []}, "volumes": 5, "healthcheck": "x", "env_file": [[]], "depends_on": 1}, "{'a': []}"),
+    ],
+)
+def test_a_value_that_no_spec_takes_is_a_question(tmp_path: Path, web: dict[str, object], name: str) -> None:
+    assert name in initialised(tmp_path, compose(web)).risks
+
+
+def test_a_long_name_is_cut_without_a_hyphen_at_its_end(tmp_path: Path) -> None:
+    assert initialised(tmp_path / f"1{'a' * 25}-b", NODE).spec["name"] == f"site-1{'a' * 25}"
+
+
+def test_files_are_named_where_no_app_is_found(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    init(write(tmp_path, {"Procfile": "web: node index.js\n"}))
+    assert "these files were not read: Procfile" in capsys.readouterr().err

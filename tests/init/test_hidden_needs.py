@@ -1,0 +1,209 @@
+"""What a project states only in its start scripts, its guides or the code that sets it up."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.init.projects import FLASK, NODE, compose, django, initialised
+
+RAILS = {"Gemfile": "gem 'rails'\n"}
+PUBLISHED = {"compose.yaml": "services: {web: {image: shop}}"}
+SCRIPT = {"Dockerfile": "FROM a\nEXPOSE 80\nCMD ./start.sh"}
+COMMAND = {"shop/management/commands/tidy.py": "import os\nos.environ['CDN_TOKEN']"}
+SUPERVISED = "[program:beat]\ncommand=sh -c 'celery -A app beat -s {}'"
+PHOTOS = django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"shop/models.py": "photo = models.ImageField()"}
+LOG = "LOGGING = {{'handlers': {{'a': {{'class': 'logging.FileHandler', 'filename': {}}}}}}}"
+Files = dict[str, str]
+
+
+def flask(source: str) -> Files:
+    return {"app.py": FLASK + source}
+
+
+def with_variables(**variables: str) -> Files:
+    return compose({"environment": variables})
+
+
+def mounting(line: str) -> Files:
+    return NODE | {"compose.yaml": f"services:\n  web:\n    build: .\n    volumes:\n      {line}\n"}
+
+
+@pytest.mark.parametrize(
+    ("name", "risk", "asked", "not_asked"),
+    [
+        ("CMD", "destructive", SCRIPT | {"start.sh": "shop seed\nshop"}, SCRIPT | {"start.sh": "echo no seed\nshop"}),
+        ("migration of CMD", "failure", SCRIPT | {"start.sh": "a migrate"}, SCRIPT | {"start.sh": "# a migrate"}),
+        (
+            "CMD",
+            "destructive",
+            PUBLISHED | {"Dockerfile": "FROM a\nCMD shop seed && shop"},
+            PUBLISHED | {"Dockerfile": "FROM a\nCMD shop"},
+        ),
+        ("`./start.sh`", "failure", RAILS | SCRIPT, RAILS | {"Dockerfile": "FROM a\nCMD bin/rails server"}),
+        (
+            "ENTRYPOINT",
+            "failure",
+            {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "worker: send"},
+            {"Dockerfile": "FROM a\nENTRYPOINT tini --", "Procfile": "worker: send"},
+        ),
+        (
+            "ENTRYPOINT",
+            "failure",
+            PUBLISHED | {"Procfile": "worker: send"},
+            {"compose.yaml": "services: {web: {image: shop, ports: [80]}, mail: {image: shop, command: send}}"},
+        ),
+        ("/models", "failure", mounting("# - ./models:/models"), mounting("# none")),
+        ("RETURN_HTTPS", "failure", with_variables(RETURN_HTTPS="false"), with_variables(RETURN_HTTPS="true")),
+        ("NO_HTTPS", "failure", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
+        ("RELAY", "review", with_variables(RELAY="a.myprovider.com"), with_variables(RELAY="a.post.test")),
+        ("for mail", "failure", with_variables(SMTP_HOST="a.test"), with_variables(SMTP_HOST="a.test", SMTP_PORT="25")),
+        ("CITY", "failure", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
+        ("package.json", "failure", flask("") | {"package.json": "{,}"}, flask("") | {"package.json": "{}"}),
+        ("TAGS", "failure", flask("os.getenv('TAGS').split()"), flask("os.getenv('TAGS', '').split()")),
+        ("N", "failure", flask("int(os.getenv('N'))"), flask("os.getenv('N') and int(os.getenv('N'))")),
+        ("logs", "failure", flask("os.mkdir('logs')"), flask("os.mkdir('/tmp/logs')")),
+        ("db", "failure", django("(TOP / 'db').mkdir()"), django("MEDIA_ROOT = TOP / 'db/a'\nMEDIA_ROOT.mkdir()")),
+        ("a.log", "failure", django(LOG.format("TOP / 'a.log'")), django(LOG.format("'/tmp/a.log'"))),
+        (
+            "schedule file of beat",
+            "failure",
+            flask("") | {"supervisord.conf": SUPERVISED.format("db/beat")},
+            flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")},
+        ),
+        (
+            "build",
+            "failure",
+            flask("") | {"client/package.json": '{"scripts": {"build": "vite build"}}'},
+            flask("") | {"docs/package.json": '{"scripts": {"build": "vite build"}}'},
+        ),
+        ("ALLOWED_HOSTS", "failure", django("ALLOWED_HOSTS = ['.a.test']"), django("ALLOWED_HOSTS = ['.localhost']")),
+        (
+            "ALLOWED_HOSTS",
+            "failure",
+            django("ALLOWED_HOSTS = ['*']", "blog = request.subdomain"),
+            django("ALLOWED_HOSTS = ['*']"),
+        ),
+        (
+            "STATIC_ROOT",
+            "failure",
+            django("STATIC_ROOT = TOP / 'static'") | {"static/app.js": ""},
+            django("STATIC_ROOT = TOP / 'static'") | {"static/.gitkeep": ""},
+        ),
+        ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
+        (
+            "tidy",
+            "review",
+            django() | COMMAND,
+            django() | COMMAND | {"Procfile": "clock: python manage.py tidy"},
+        ),
+        ("JWT_SECRET", "failure", NODE | {"README.md": "Set JWT_SECRET."}, NODE | {"CHANGES.md": "Set JWT_SECRET."}),
+        ("DB_TYPE", "data loss", flask("os.getenv('DB_TYPE')"), django("os.getenv('DB_TYPE')")),
+        (
+            "URL_SCHEME",
+            "failure",
+            NODE | {"README.md": "URL_SCHEME"},
+            with_variables(URL_SCHEME="https") | {"README.md": "URL_SCHEME"},
+        ),
+        (
+            "SENDER",
+            "failure",
+            NODE | {"config/runtime.exs": 'a = System.fetch_env!("SENDER")'},
+            NODE | {"config/runtime.exs": '# a = System.fetch_env!("SENDER")'},
+        ),
+        (
+            "SENDER",
+            "failure",
+            NODE | {"config/runtime.exs": 'System.get_env("SENDER") ||\n  raise "missing"'},
+            NODE | {"config/runtime.exs": 'System.get_env("SENDER") || "shop"'},
+        ),
+        (
+            "SENDER",
+            "failure",
+            NODE | {"config/application.rb": "ENV.fetch('SENDER')"},
+            NODE | {"config/application.rb": "ENV.fetch('SENDER') { 'shop' }"},
+        ),
+        (
+            "sqlite3",
+            "data loss",
+            NODE | {"config/database.yml": "adapter: <%= ENV.fetch('A', 'sqlite3') %>"},
+            NODE | {"config/database.yml": "adapter: <%= ENV['A'] || 'postgresql' %>\ntest:\n  adapter: sqlite3"},
+        ),
+        ("docker/shop.dockerfile", "review", NODE | {"docker/shop.dockerfile": ""}, NODE),
+        ("a/src/main/docker/Dockerfile.jvm", "review", NODE | {"a/src/main/docker/Dockerfile.jvm": ""}, NODE),
+    ],
+)
+def test_it_is_asked_only_where_it_matters(
+    tmp_path: Path, name: str, risk: str, asked: Files, not_asked: Files
+) -> None:
+    assert initialised(tmp_path / "a", asked).risks.get(name) == risk
+    assert initialised(tmp_path / "b", not_asked).risks.get(name) != risk
+
+
+def test_django_without_a_stated_module_of_settings(tmp_path: Path) -> None:
+    files = django() | {"manage.py": "main()", "wiki/settings/__init__.py": "", "wiki/settings/base.py": "A = 1"}
+    del files["wiki/settings.py"]
+    assert initialised(tmp_path, files).risks["DJANGO_SETTINGS_MODULE"] == "failure"
+    assert "from wiki.settings.base import *" in (tmp_path / "colonnade_settings.py").read_text()
+
+
+def test_what_only_a_command_reads_is_no_required_secret(tmp_path: Path) -> None:
+    result = initialised(tmp_path, django() | COMMAND)
+    assert "secrets" not in result.app
+    assert result.risks["CDN_TOKEN"] == "review"
+
+
+def test_a_second_database_never_gets_that_of_the_site(tmp_path: Path) -> None:
+    source = "os.getenv('TEST_DATABASE_URL')\nos.getenv('EXTERNAL_DB_NAME', 'a')\nos.environ['LEGACY_DB_HOST']"
+    result = initialised(tmp_path, flask(source))
+    assert (result.app["env"], result.risks) == ({"LEGACY_DB_HOST": ""}, {"LEGACY_DB_HOST": "failure"})
+
+
+def test_the_parts_of_an_outside_url_are_not_the_sites(tmp_path: Path) -> None:
+    result = initialised(tmp_path, with_variables(STATS_DB_URL="https://stats.post.test", STATS_DB_NAME="visits"))
+    assert result.app["env"]["STATS_DB_NAME"] == "visits"
+
+
+def test_a_default_behind_or_or_in_a_name(tmp_path: Path) -> None:
+    source = "PLACE = 'redis://localhost'\nos.getenv('LOCKS', PLACE)\nint(os.getenv('MAIL_PORT') or 587)"
+    result = initialised(tmp_path, flask(source))
+    assert (result.app["env"], result.spec["firewall"]) == ({"LOCKS": "${REDIS_URL}"}, {"egress": ["587/tcp"]})
+
+
+def test_the_health_page_of_a_mounted_app_is_not_at_the_top(tmp_path: Path) -> None:
+    api = "from fastapi import FastAPI\napi = FastAPI()\n@api.get('/health')\ndef health(): ...\n"
+    main = "from fastapi import FastAPI\nfrom v1 import api\napp = FastAPI()\napp.mount('/v1', api)\n"
+    assert initialised(tmp_path, {"main.py": main, "v1.py": api}).app["health"] == "/docs"
+
+
+@pytest.mark.parametrize(("body", "health"), [("Response()", "/ping/"), ("request.GET or Response(status=422)", None)])
+def test_a_view_that_needs_parameters_is_no_health_page(tmp_path: Path, body: str, health: str | None) -> None:
+    files = django(urls="path('ping/', guard(views.ping))") | {"wiki/views.py": f"def ping(request): return {body}"}
+    assert initialised(tmp_path, files).app.get("health") == health
+
+
+def test_the_checks_of_fly(tmp_path: Path) -> None:
+    assert initialised(tmp_path, NODE | {"fly.toml": '[checks.a]\npath = "/up"'}).app["health"] == "/up"
+
+
+def test_a_web_server_under_another_name_is_no_background_process(tmp_path: Path) -> None:
+    app = initialised(tmp_path, PUBLISHED | {"Procfile": "site: serve -p $PORT"}).app
+    assert (app["command"], "processes" in app) == ("serve -p $PORT", False)
+
+
+def test_beat_in_a_shell_ends_each_hour(tmp_path: Path) -> None:
+    app = initialised(tmp_path, flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")}).app
+    assert app["jobs"]["beat"]["command"].startswith("timeout --preserve-status 3600 sh -c")
+
+
+@pytest.mark.parametrize(("part", "uploads"), [("active_storage/engine", {"path": "storage"}), ("a", None)])
+def test_rails_keeps_its_storage_only_if_it_loads_it(tmp_path: Path, part: str, uploads: object) -> None:
+    parts = f"require 'action_controller/railtie'\nrequire '{part}'"
+    files = NODE | RAILS | {"config/storage.yml": "service: Disk", "config/application.rb": parts}
+    assert initialised(tmp_path, files).app.get("uploads") == uploads
+
+
+def test_next_writes_its_cache(tmp_path: Path) -> None:
+    files = NODE | {"package.json": '{"dependencies": {"next": "16"}}'}
+    assert initialised(tmp_path, files).app["writable"] == [".next/cache"]

@@ -1,0 +1,174 @@
+"""Values that `init` chooses or copies."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.init.projects import (
+    FLASK,
+    NODE,
+    compose,
+    django,
+    flask,
+    image,
+    initialised,
+)
+
+POSTGRES = {"image": "postgres:17"}
+Files = dict[str, str]
+
+
+@pytest.mark.parametrize(
+    ("files", "name", "value"),
+    [
+        (compose({"environment": {"POSTGRES_IP": "db"}}, db=POSTGRES), "POSTGRES_IP", "${DATABASE_HOST}"),
+        (compose({"environment": {"DATABASE_ENABLE_SSL": "true"}}), "DATABASE_ENABLE_SSL", "false"),
+        (NODE | {"go.mod": "require github.com/lib/pq v1.10.9"}, "PGSSLMODE", "disable"),
+        (
+            compose({"environment": {"CORS_ALLOWED_HOSTS": "http://localhost"}}),
+            "CORS_ALLOWED_HOSTS",
+            "https://${DOMAIN}",
+        ),
+        (NODE | {"backend/mix.exs": "{:phoenix, 1}"}, "RELEASE_DISTRIBUTION", "none"),
+        (flask("", f"{FLASK}class S(BaseSettings):\n  allowed_hosts: list[str]"), "ALLOWED_HOSTS", '["${DOMAIN}"]'),
+        (
+            flask("", f"{FLASK}os.environ['DATABASE_URL'].replace('://', 'ql://', 1)"),
+            "DATABASE_URL",
+            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
+        ),
+        (
+            NODE | {"src/main.rs": '"postgres" => Ok(Self::Postgres)'},
+            "DATABASE_URL",
+            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
+        ),
+        (
+            NODE | {"README.md": "DATABASE_URL is like jdbc:postgresql://db/shop"},
+            "DATABASE_URL",
+            "jdbc:postgresql://${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
+            "?user=${DATABASE_USER}&password=${DATABASE_PASSWORD}",
+        ),
+    ],
+)
+def test_a_variable_has_the_form_that_the_app_takes(tmp_path: Path, files: Files, name: str, value: str) -> None:
+    assert initialised(tmp_path, files).app["env"][name] == value
+
+
+def test_a_proxy_from_the_apps_image_is_not_the_app(tmp_path: Path) -> None:
+    files = compose({"command": "nginx -g x", "ports": ["80"]}, shop={"build": ".", "command": "puma"})
+    app = initialised(tmp_path, files).app
+    assert (app["command"], "processes" in app) == ("puma", False)
+
+
+def test_an_image_of_another_name_may_not_be_the_app(tmp_path: Path) -> None:
+    files = {"compose.yaml": "services:\n  web:\n    image: acme/shop:1\n"}
+    assert "web" in initialised(tmp_path / "wiki", files).risks
+    assert "web" not in initialised(tmp_path / "shop", files).risks
+
+
+def test_the_dockerfile_in_the_root_counts_before_one_that_gets_the_source(tmp_path: Path) -> None:
+    files = compose({"build": {"dockerfile": "infra/Dockerfile"}, "volumes": [".:/app"]}) | {"infra/Dockerfile": ""}
+    assert initialised(tmp_path, files).app["dockerfile"] == "Dockerfile"
+
+
+def test_an_example_for_production_is_a_compose_file(tmp_path: Path) -> None:
+    text = compose({"volumes": ["kept:/app/uploads"]}, db=POSTGRES)["compose.yaml"]
+    files = NODE | {"compose.yml.production-example": text.replace('"image"', "image")}
+    assert initialised(tmp_path, files).app["uploads"] == {"path": "/app/uploads"}
+
+
+def test_symfony_writes_its_cache(tmp_path: Path) -> None:
+    assert "var/cache" in initialised(tmp_path, NODE | {"composer.json": "symfony/framework-bundle"}).app["writable"]
+
+
+def test_a_page_behind_a_login_is_no_health_page(tmp_path: Path) -> None:
+    source = f"{FLASK}@app.get('/ping')\n@login_required\ndef a(): ...\n@app.get('/health')\ndef b(): ..."
+    assert initialised(tmp_path, flask("", source)).app["health"] == "/health"
+
+
+def test_a_declared_pool_replaces_the_usual_worker(tmp_path: Path) -> None:
+    files = flask("", f"{FLASK}import rq") | {"Procfile": "pool: flask rqworker-pool"}
+    assert initialised(tmp_path, files).app["processes"] == {"pool": "flask rqworker-pool"}
+
+
+def test_long_names_that_begin_alike_are_two_processes(tmp_path: Path) -> None:
+    files = NODE | {"Procfile": "worker_of_the_long_queue: work a\nworker_of_the_long_queue_high: work b"}
+    assert sorted(initialised(tmp_path, files).app["processes"].values()) == ["work a", "work b"]
+
+
+def test_a_link_to_manage_py_leads_to_the_app(tmp_path: Path) -> None:
+    (tmp_path / "manage.py").symlink_to("site/manage.py")
+    assert initialised(tmp_path, django(folder="site/")).app["path"] == "site"
+
+
+def test_a_module_that_no_spec_takes_is_asked_and_the_spec_loads(tmp_path: Path) -> None:
+    files = {name.replace("wiki/", "my-wiki/"): text for name, text in django().items()} | {"my-wiki/__init__.py": ""}
+    result = initialised(tmp_path, files)
+    assert (result.app["wsgi"], result.risks["web"]) == ("unknown:app", "failure")
+
+
+def test_a_demo_counts_after_the_app(tmp_path: Path) -> None:
+    files = {"demo.py": FLASK, "shop/__init__.py": "", "shop/web.py": FLASK}
+    assert initialised(tmp_path, files).app["wsgi"] == "shop.web:app"
+
+
+def test_a_health_check_without_a_scheme(tmp_path: Path) -> None:
+    assert initialised(tmp_path, image("HEALTHCHECK CMD curl localhost:80/up")).app["health"] == "/up"
+
+
+def test_a_copied_path_may_have_a_variable(tmp_path: Path) -> None:
+    files = image('COPY config/"${MODE}".exs /app\nCOPY ["config/a.exs", "/app"]') | {"config/a.exs": ""}
+    assert initialised(tmp_path, files).risks == {}
+
+
+def test_djangos_worker_for_rq_needs_no_list_of_apps(tmp_path: Path) -> None:
+    files = django() | {"wiki/jobs.py": "import django_rq\nimport rq"}
+    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker default"}
+
+
+def test_djangos_worker_for_rq_takes_all_queues(tmp_path: Path) -> None:
+    files = django("INSTALLED_APPS = ['django_rq']\nRQ_QUEUES = {'high': A, 'low': A}")
+    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker high low"}
+
+
+def test_djangos_default_port_for_mail_stays_closed(tmp_path: Path) -> None:
+    assert "firewall" not in initialised(tmp_path, django("EMAIL_PORT = 25")).spec
+
+
+@pytest.mark.parametrize(("files", "is_said"), [({}, True), ({"node_modules/a.js": ""}, False)])
+def test_a_build_needs_its_packages(tmp_path: Path, files: Files, is_said: bool) -> None:
+    result = initialised(tmp_path, flask("") | {"package.json": '{"scripts": {"build": "vite"}}'} | files)
+    assert any("npm install" in note for note in result.notes) == is_said
+
+
+def test_the_stage_of_the_dockerfile_in_the_root_is_kept(tmp_path: Path) -> None:
+    files = compose({"build": {"dockerfile": "./Dockerfile", "target": "app"}, "volumes": [".:/app"]})
+    assert initialised(tmp_path, files | {"Dockerfile": "FROM node AS app"}).app["target"] == "app"
+
+
+@pytest.mark.parametrize(
+    ("read", "gets_it"),
+    [
+        ("'CHAT_CHANNEL_URL'", False),
+        ("'IMAGE_DB_URL', 'https://images.example'", False),
+        ("'CHANNEL_URL'", True),
+        ("'TASKS_CELERY_BROKER_URL'", True),
+    ],
+)
+def test_a_link_gets_no_url_with_the_sites_password(tmp_path: Path, read: str, gets_it: bool) -> None:
+    assert ("_URL}" in str(initialised(tmp_path, flask("", f"{FLASK}os.getenv({read})")).app)) == gets_it
+
+
+def test_an_app_without_a_static_folder_serves_its_own(tmp_path: Path) -> None:
+    files = {"app.py": "app = Flask('a', static_folder=None)", "static/a.css": ""}
+    assert "static" not in initialised(tmp_path, files).app
+
+
+def test_a_variable_is_not_its_own_switch(tmp_path: Path) -> None:
+    source = f"{FLASK}if os.getenv('RELAY'):\n  relay = os.environ['RELAY']"
+    assert "only if" not in initialised(tmp_path, flask("", source)).text
+
+
+def test_a_volume_called_mod_may_have_data(tmp_path: Path) -> None:
+    assert initialised(tmp_path, compose({"volumes": ["kept:/srv/mod"]})).risks.get("/srv/mod") == "data loss"

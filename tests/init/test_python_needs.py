@@ -1,0 +1,75 @@
+"""What a Python project needs that the site does not give it by itself."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.init.projects import FLASK, django, initialised
+
+MEDIA = "MEDIA_ROOT = TOP / 'files'\nMEDIA_URL = '/f/'\n"
+
+
+@pytest.mark.parametrize(
+    ("settings", "urls", "url", "risks"),
+    [
+        (MEDIA, "static(settings.MEDIA_URL, document_root=x)", "/f/", {}),
+        (MEDIA, "re_path('^f/(.*)', guarded)", None, {}),
+        (MEDIA, "path(f'{settings.MEDIA_URL[1:]}<path:p>', guarded)", None, {}),
+        (MEDIA, "response['X-Accel-Redirect'] = '/-/uploads/' + name", None, {"MEDIA_URL": "exposure"}),
+        ("MEDIA_ROOT = TOP / 'files'", "", None, {}),
+    ],
+)
+def test_uploads_are_public_only_if_the_project_leaves_them_to_a_web_server(
+    tmp_path: Path, settings: str, urls: str, url: str | None, risks: dict[str, str]
+) -> None:
+    result = initialised(tmp_path, django(settings, urls))
+    assert (result.app["uploads"].get("url"), result.risks) == (url, risks)
+    assert any("uploads are public" in note for note in result.notes) == bool(url)
+    assert "/media/" not in (tmp_path / "colonnade_settings.py").read_text()
+
+
+@pytest.mark.parametrize(
+    ("files", "name"),
+    [
+        (django(f"{MEDIA}THUMBS = MEDIA_ROOT / 'thumbs'"), "THUMBS"),
+        (django("from .secrets import KEY\ntry:\n from .mine import *\nexcept ImportError: pass"), "wiki/secrets.py"),
+        (django("STATICFILES_DIRS = [TOP / 'a', os.path.join(TOP.parent, 'b')]", folder="src/"), "STATICFILES_DIRS b"),
+        (django("CELERY_BROKER_URL = 'redis://localhost'"), "CELERY_BROKER_URL"),
+        (django() | {"pyproject.toml": "project.requires-python = '>=3.15'"}, "requires-python"),
+        (django() | {"pyproject.toml": "dependency-groups = {run = [], dev = []}"}, "[dependency-groups] run"),
+        (django() | {"wiki/migrations/a.py": "CreateExtension('citext'), 'create extension zombodb'"}, "zombodb"),
+        (django() | {"package.json": '{"scripts": {"build:css": "x"}}'}, "build:css"),
+    ],
+)
+def test_what_would_fail_on_the_site_is_asked(tmp_path: Path, files: dict[str, str], name: str) -> None:
+    assert initialised(tmp_path, files).risks == {name: "failure"}
+
+
+def test_steps_that_make_static_files(tmp_path: Path) -> None:
+    files = django("COMPRESS_OFFLINE = True") | {"package.json": '{"scripts": {"build": "x"}}', "yarn.lock": ""}
+    app = initialised(tmp_path, files).app
+    assert app["build"] == "yarn run build"
+    assert app["collect"].endswith("--noinput && python manage.py compress --force")
+
+
+def test_an_application_of_a_subclass(tmp_path: Path) -> None:
+    files = {"base.py": "import flask\nclass Wiki(flask.Flask): ...\n", "serve.py": "app = Wiki('x')\n"}
+    assert initialised(tmp_path, files).app["wsgi"] == "serve:app"
+
+
+@pytest.mark.parametrize(
+    ("url", "risks"), [("'sqlite:///a.db'", ["data loss"]), ("os.getenv('DATABASE_URL', 'sqlite:///a.db')", [])]
+)
+def test_a_database_in_a_file_that_no_variable_replaces(tmp_path: Path, url: str, risks: list[str]) -> None:
+    assert list(initialised(tmp_path, {"app.py": f"{FLASK}connect({url})"}).risks.values()) == risks
+
+
+def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
+    assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "1"}).app["wsgi"] == "app:app"
+
+
+def test_a_comment_creates_no_extension(tmp_path: Path) -> None:
+    files = {"app.py": FLASK, "tasks.py": "# Create extension schema first\n"}
+    assert "schema" not in initialised(tmp_path, files).risks

@@ -1,0 +1,95 @@
+"""What would give a spec that passes `check` and is wrong: each becomes a value or a question."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.init.projects import FLASK, NODE, compose, django, initialised
+
+RAILS = NODE | {"Gemfile": "gem 'rails'\n"}
+DOCUMENTS = "from django.contrib.auth.decorators import login_required\nfile = models.FileField()\n"
+QUESTIONS = {
+    "connection": ("failure", NODE | {"go.mod": "require github.com/jackc/pgx/v5"}),
+    "migrations": ("failure", NODE | {"Cargo.toml": 'sqlx = { features = ["postgres"] }'}),
+    "of the app": ("review", {"Dockerfile": "FROM debian\nCMD serve"}),
+    "migration of CMD": ("failure", {"Dockerfile": "FROM node\nCMD npm run migrate && npm start"}),
+    "migration of ENTRYPOINT": ("failure", {"Dockerfile": "FROM a\nENTRYPOINT /go.sh", "bin/go.sh": "a migrate\n$@"}),
+    "migration of web": ("failure", compose({"command": "sh -c 'a --upgrade && a'"})),
+    "ENTRYPOINT": ("failure", {"Dockerfile": 'FROM a\nENTRYPOINT ["/serve"]', "Procfile": "worker: send"}),
+    "FROM php:8-fpm": ("failure", {"Dockerfile": "FROM php:8-fpm"}),
+    "DB_TYPE": ("data loss", {"Dockerfile": "FROM a\nENV A=1 \\\n DB_TYPE=sqlite3"}),
+    "sqlite3": ("data loss", RAILS | {"config/database.yml.sample": "production:\n  adapter: sqlite3"}),
+    "SESSION_DRIVER": (
+        "failure",
+        NODE | {"composer.json": "laravel/framework", "config/session.php": "env('SESSION_DRIVER', 'file')"},
+    ),
+    "NO_SSL": ("failure", compose({"environment": {"NO_SSL": "True"}})),
+    "SENDER": ("review", compose({"environment": {"SENDER": "a@example.com"}})),
+    "/app/.env": ("failure", compose({"volumes": ["./.env:/app/.env"]})),
+    "jobs": ("review", compose(queue={"build": ".", "command": "sidekiq"}) | {"Procfile": "jobs: bin/sidekiq -v"}),
+    "DYNO": ("failure", {"app.py": f"{FLASK}live = 'DYNO' in os.environ"}),
+    "configuration file": ("failure", {"app.py": f"{FLASK}app.config.from_pyfile('a.cfg')"}),
+    "MAP": ("review", {"app.py": f"{FLASK}os.getenv('MAP', '/etc/world.mmdb')"}),
+    "dependencies": ("failure", {"app.py": FLASK, "package.json": '{"dependencies": {"htmx": "2"}}'}),
+    "sqlite:///a.db": (
+        "data loss",
+        compose({"environment": {"DB_URL": "postgres://db/a"}}) | {"app.py": f"{FLASK}URL = 'sqlite:///a.db'"},
+    ),
+    "MEDIA_URL": ("exposure", django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"deals/models.py": DOCUMENTS}),
+}
+
+
+@pytest.mark.parametrize("name", QUESTIONS)
+def test_it_is_asked(tmp_path: Path, name: str) -> None:
+    risk, files = QUESTIONS[name]
+    assert initialised(tmp_path, files).risks.get(name) == risk
+
+
+@pytest.mark.parametrize("name", [".env.example", ".example.env", "app.env.sample"])
+def test_an_example_gives_only_values_of_the_site(tmp_path: Path, name: str) -> None:
+    text = "DB_URL=postgres://localhost/a\nAPP_URL=http://localhost\nLEVEL=debug\nJWT_SECRET=x\nSMTP_PORT=25\nA_KEY=\n"
+    result = initialised(tmp_path, NODE | {name: text})
+    assert result.app["env"] == {"DB_URL": "${DATABASE_URL}", "APP_URL": "https://${DOMAIN}"}
+    assert result.risks == dict.fromkeys(("JWT_SECRET", "A_KEY", "SMTP_PORT", "for mail", "migrations"), "failure") | {
+        "LEVEL": "review"
+    }
+    assert "firewall" not in result.spec
+
+
+def test_phoenix_never_gets_the_short_key_of_the_site(tmp_path: Path) -> None:
+    files = {"compose.yaml": "services: {web: {image: a}}", "mix.exs": "{:phoenix,", ".env.dist": "SECRET_KEY_BASE=x"}
+    app = initialised(tmp_path, files).app
+    assert (app["secrets"], "SECRET_KEY_BASE" in app["env"]) == (["SECRET_KEY_BASE"], False)
+
+
+def test_a_file_of_a_secret_becomes_its_variable(tmp_path: Path) -> None:
+    variables = {"DB_PASSWORD_FILE": "/run/secrets/a", "MAIL_LOGIN_FILE": "/run/secrets/b"}
+    app = initialised(tmp_path, compose({"environment": variables})).app
+    assert (app["env"], app["secrets"]) == ({"DB_PASSWORD": "${DATABASE_PASSWORD}"}, ["MAIL_LOGIN"])
+
+
+def test_a_switch_is_no_address(tmp_path: Path) -> None:
+    assert "env" not in initialised(tmp_path, {"app.py": f"{FLASK}os.getenv('MOCK_REDIS')"}).app
+
+
+def test_a_port_in_a_variable_of_the_dockerfile(tmp_path: Path) -> None:
+    assert initialised(tmp_path, {"Dockerfile": "FROM a\nARG A=81\nENV B ${A}\nEXPOSE $B/tcp"}).app["port"] == 81
+
+
+@pytest.mark.parametrize(
+    ("name", "has_default", "is_read"),
+    [
+        ("docker/compose.yaml", False, True),
+        ("compose.example.yml", False, True),
+        ("compose.example.yml", True, False),
+        ("compose.postgres.yml", True, True),
+        ("docker-compose.prod.yml", True, True),
+        ("compose.dev.yml", False, False),
+    ],
+)
+def test_which_compose_file_is_read(tmp_path: Path, name: str, has_default: bool, is_read: bool) -> None:
+    text = "services:\n  db: {image: postgres}\n  web: {image: a, environment: [A=1]}"
+    app = initialised(tmp_path, (compose() if has_default else NODE) | {name: text}).app
+    assert (app["dockerfile"], "env" in app) == ("Dockerfile", is_read)

@@ -1,0 +1,230 @@
+"""Servers of a test: the real on-host code on folders, and a runner that may be killed."""
+
+from __future__ import annotations
+
+import asyncio
+import io
+import json
+import re
+import subprocess
+import sys
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from itertools import count
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from colonnade.components.local_proxy import GATE_HEADER
+from colonnade.components.shared.generations import PLAIN
+from colonnade.model.drain import Drain
+from colonnade.model.site import Server
+from colonnade.observe.https import Answer
+from colonnade.onhost import collect, layers, migrate, release
+from colonnade.onhost import release_state as survey
+from colonnade.onhost import shared as host
+from colonnade.operations.deploy import health_gate as gate
+from colonnade.operations.deploy import server_steps
+from colonnade.remote import agent, waiting
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+from tests.operations.deploy.machine import Machine
+
+ROOT = "/srv/colonnade"
+
+
+class Killed(BaseException):
+    """The runner's process is gone, with no time to clean up."""
+
+
+@dataclass
+class World:
+    """All servers, and how many more steps their operator takes."""
+
+    machines: dict[str, Machine]
+    patch: pytest.MonkeyPatch
+    steps_left: float = float("inf")
+    out: set[str] = field(default_factory=set)
+    """Workers that get no requests."""
+    log: list[str] = field(default_factory=list)
+
+    @property
+    def fleet(self) -> Fleet:
+        remotes = {
+            name: cast(Remote, FakeRemote(machine.server, machine, self)) for name, machine in self.machines.items()
+        }
+        return Fleet({name: remote for name, remote in remotes.items() if name not in self.away})
+
+    away: set[str] = field(default_factory=set)
+
+    def step(self, what: str) -> None:
+        self.log.append(what)
+        self.steps_left -= 1
+        if self.steps_left < 0:
+            raise Killed
+
+    def serving(self, release: str) -> bool:
+        """Every app server serves it alone, is in rotation, and nothing is left of any deploy."""
+        apps = [(name, machine) for name, machine in self.machines.items() if name.startswith("app")]
+        served = [
+            (f"{name}-{worker}", served_release)
+            for name, machine in apps
+            for worker in ("1", "2", "1b", "2b")
+            if (served_release := machine.generation(worker))
+        ]
+        return (
+            len(served) == 2 * len(apps)
+            and {found for _, found in served} == {release}
+            and not self.out & {worker for worker, _ in served}
+            and all(machine.current() == release for machine in self.machines.values())
+            and not any((machine.root / "deploy.json").exists() for machine in self.machines.values())
+        )
+
+    def answer(self, worker: str, path: str) -> Answer:
+        """Of a worker by the real path."""
+        server, _, number = worker.removesuffix(PLAIN).rpartition("-")
+        machine = self.machines[server]
+        state, _ = machine.units.get(f"colonnade-web@{number}.service", ["inactive", 0])
+        by = {GATE_HEADER.lower(): worker if state == "active" else "another"}
+        here = machine.root / f"workers/{number}/app"
+        if path == "/":
+            return Answer(500 if (here / "broken-page").exists() else 200, by)
+        machine.asked += (here / "tires").exists()
+        ill = (here / "sick").exists() or ((here / "tires").exists() and machine.asked > 2)
+        return Answer(500 if ill else 200, by)
+
+
+@dataclass
+class FakeRemote:
+    server: Server
+    machine: Machine
+    world: World
+    sudo: bool = False
+
+    @asynccontextmanager
+    async def borrow_agent(self, words: str) -> AsyncIterator[FakeTalk]:
+        await asyncio.sleep(0)
+        yield FakeTalk(self._agent)
+
+    async def run(self, words: str, stdin: bytes = b"") -> tuple[int, bytes, bytes]:
+        """An archive of what was collected."""
+        command = words.partition(" -- ")[2].replace(ROOT, str(self.machine.folder))
+        done = subprocess.run(command.split(), capture_output=True, check=False)  # noqa: ASYNC221 - a test
+        return done.returncode, done.stdout, done.stderr
+
+    async def require(self, words: str, problem: str, stdin: bytes, hint: str) -> bytes:
+        assert words == server_steps.RECONNECT
+        self.world.step(f"{self.server.name}: reconnect")
+        return b""
+
+    async def feed(
+        self, words: str, head: bytes, source: Path, sent: Callable[[int], None]
+    ) -> tuple[int, bytes, bytes]:
+        data = source.read_bytes()  # noqa: ASYNC240 - a test
+        for size in (1, len(data) - 1):
+            sent(size)
+        return 0, self._agent(head + data), b""
+
+    def _agent(self, stdin: bytes) -> bytes:
+        """The request as the agent gets it, answered by the code that is sent with it."""
+        length, _, rest = stdin.partition(b"\n")
+        line, _, tar = rest[int(length) :].partition(b"\n")
+        request = json.loads(line)
+        verb = request["verb"]
+        self.world.step(f"{self.server.name}: {request.get('op', verb)}")
+        said: list[Any] = []
+        with self.world.patch.context() as patch:
+            for module in (release, migrate, collect):
+                patch.setattr(module, "ROOT", str(self.machine.folder))
+                patch.setattr(module, "reply", said.append)
+            for module in (host, release, migrate, collect, survey):
+                patch.setattr(module, "run", self.machine.systemd)
+            patch.setattr(release, "LOCK", str(self.machine.folder / "lock"))
+            patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
+            patch.setattr(survey, "text", self._text)
+            patch.setattr(migrate, "reports", lambda request: self.machine.reports)
+            patch.setattr(survey, "PYTHON", self.machine.python)
+            patch.setattr(survey, "MACHINE", "x86_64")
+            patch.setattr(collect, "give", lambda folder, user: None)
+            patch.setattr(layers, "compiled", lambda part, final: None)
+            patch.setattr(layers, "add_accounts", lambda part, group: None)
+            patch.setattr(layers, "allow", lambda path, group: None)
+            patch.setattr(sys, "stdin", SimpleNamespace(buffer=io.BytesIO(tar)))
+            if self.machine.full:
+                patch.setattr(layers, "free_bytes", lambda folder: 1 << 20)
+            {"release": release, "migrate": migrate, "collect": collect}[verb].main(request)
+        return json.dumps(said[-1]).encode()
+
+    def _text(self, path: str, opener: object = None) -> str:
+        found = Path(path.replace("/run/", f"{self.machine.folder}/"))
+        return found.read_text().strip() if found.exists() else ""
+
+
+@dataclass
+class FakeTalk:
+    """A process for each request."""
+
+    agent: Callable[[bytes], bytes]
+    known: set[str] = field(default_factory=set)
+    said: bytes = b""
+
+    def write(self, data: bytes) -> None:
+        self.said = self.agent(data)
+
+    async def line(self) -> bytes:
+        return self.said
+
+
+def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) -> World:
+    machines = {}
+    for server in servers:
+        machines[server.name] = Machine(server, folder / server.name)
+        for made_by_apply in ("releases", "workers"):
+            (folder / server.name / "web" / made_by_apply).mkdir(parents=True)
+    world = World(machines, patch)
+    _replace_drains(world, patch)
+
+    async def get(address: str, host: str, path: str, *rest: Any, headers: Mapping[str, str]) -> Answer:
+        return world.answer(headers[GATE_HEADER].partition(":")[2], path)
+
+    # The agent's program is in this process already; tests/onhost sends it.
+    patch.setattr(agent, "_source", lambda name: "")
+    patch.setattr(gate, "get", get)
+    # Time passes only as the gate looks at its clock, however busy this computer is.
+    clock = count(step=0.05).__next__
+    patch.setattr(gate, "monotonic", clock)
+    patch.setattr(waiting, "monotonic", clock)
+    patch.setattr(gate, "BETWEEN", 0)
+    patch.setattr(gate, "SOON", 0)
+    return world
+
+
+def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
+    def workers(drains: Iterable[Drain]) -> list[str]:
+        return sorted(
+            {name for drain in drains for name in re.findall(r"app-web/(\S+?)(?:[.]http)? state", drain.drain)}
+        )
+
+    async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | None = None) -> None:
+        for worker in workers(drains):
+            made.step(f"{worker}: out")
+            made.out.add(worker)
+
+    async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
+        for worker in workers(drains):
+            made.step(f"{worker}: back")
+            made.out.discard(worker)
+
+    async def without_operator_drains(fleet: Fleet, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
+        return tuple(drains)
+
+    fakes: list[Callable[..., Awaitable[Any]]] = [
+        drain_servers,
+        undrain_servers,
+        without_operator_drains,
+    ]
+    for fake in fakes:
+        patch.setattr(server_steps, fake.__name__, fake)

@@ -1,0 +1,114 @@
+"""What follows from what stands on the servers."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from colonnade.model.site import Role, Server
+from colonnade.operations.deploy.fleet_state import (
+    AppState,
+    Generation,
+    Intent,
+    ServerAppState,
+    Worker,
+    irreversible_since,
+    last_live,
+    previous,
+)
+
+NOTHING: dict[str, Any] = {}
+
+
+RESTS = Generation("", False, {"colonnade-web@1b.service": Worker("inactive", 0, "")})
+
+
+def serving(started: str, linked: str = "", state: str = "active", retired: bool = False) -> Generation:
+    return Generation(linked or started, retired, {"colonnade-web@1.service": Worker(state, 0, started)})
+
+
+def standing(name: str, current: str, started: str, **changes: Any) -> ServerAppState:
+    role = Role.APP if name.startswith("app") else Role.WEB
+    fields: dict[str, Any] = {
+        "releases": {"old": {"revision": "v1"}, "new": {"revision": "v2"}},
+        "generations": (serving(started), RESTS) if role is Role.APP else (),
+        "processes": {},
+        "intent": None,
+        "history": (),
+        "migrating": False,
+        "python": "3.13",
+        "machine": "x86_64",
+    }
+    return ServerAppState(Server(name, "10.0.0.1", frozenset({role})), current, **{**fields, **changes})
+
+
+def line(release: str, result: str = "live", irreversible: bool = False) -> dict[str, Any]:
+    return {"release": release, "result": result, "irreversible": irreversible, "at": f"at {release}", "who": "me"}
+
+
+def test_a_worker_that_was_not_restarted_does_not_run_the_release() -> None:
+    assert standing("app1", "new", "new").runs("new")
+    assert not standing("app1", "new", "old").runs("new")
+    assert not standing("app1", "old", "old").runs("new")
+    failed = (serving("new", state="activating"), RESTS)
+    assert not standing("app1", "new", "new", generations=failed).runs("new")
+    assert not standing("app1", "new", "new", generations=(serving("old", "new"), RESTS)).runs("new")
+
+
+def test_a_release_runs_once_the_one_before_gets_no_more_requests() -> None:
+    new = serving("new")
+    assert not standing("app1", "new", "", generations=(serving("old"), new)).runs("new")
+    assert standing("app1", "new", "", generations=(serving("old", retired=True), new)).runs("new")
+
+
+def test_which_workers_get_the_next_release() -> None:
+    def chosen(release: str, *generations: Generation) -> int:
+        return standing("app1", "old", "", generations=generations).generation_for(release, "old")
+
+    old, new, ends = serving("old"), serving("new"), serving("old", retired=True)
+    assert chosen("new", old, RESTS) == 1
+    assert chosen("next", ends, new) == 0
+    # Back to what still runs: nothing has to start.
+    assert chosen("old", new, ends) == 1
+    assert chosen("old", old, new) == 0
+    # An interrupted deploy of `new` has left both in rotation, and `old` serves for sure.
+    assert chosen("next", old, new) == 1
+
+
+def test_live_is_what_most_have_or_what_an_unfinished_deploy_began_with() -> None:
+    state = AppState((standing("app1", "new", "new"), standing("app2", "old", "old"), standing("app3", "old", "old")))
+    assert state.live == "old"
+    intent = Intent("new", "old", "me", "2026-01-01T00:00:00Z")
+    half = AppState((standing("app1", "new", "new", intent=intent), standing("app2", "new", "old")))
+    assert half.live == "old"
+    assert [state.server.name for state in half.remaining("new")] == ["app2"]
+    assert AppState((standing("app1", "", ""),)).live == ""
+
+
+def test_complete_means_everywhere_and_nothing_unfinished() -> None:
+    both = (standing("app1", "new", "new"), standing("web1", "new", ""))
+    assert AppState(both).complete("new")
+    assert not AppState((*both, standing("web2", "old", ""))).complete("new")
+    intent = Intent("new", "old", "me", "2026-01-01T00:00:00Z")
+    assert not AppState((*both, standing("app2", "new", "new", intent=intent))).complete("new")
+
+
+def test_a_release_is_kept_when_every_app_server_has_it() -> None:
+    state = AppState((standing("app1", "new", "new"), standing("app2", "new", "new", releases={"new": NOTHING})))
+    assert list(state.kept) == ["new"]
+    assert state.kept["new"]["revision"] == "v2"
+
+
+def test_previous_is_what_was_live_before_and_is_kept() -> None:
+    history = [line("a"), line("b"), line("bad", "failed: app1: x"), line("c")]
+    assert previous(history, "c", ["a", "b", "bad", "c"]) == "b"
+    assert previous(history, "c", ["a", "c"]) == "a"
+    assert previous(history, "c", ["c"]) is None
+    assert last_live(history, ["a", "bad", "c"]) == ["c", "a", "bad"]
+
+
+def test_what_has_no_way_back_is_what_came_after() -> None:
+    history = [line("a"), line("b", irreversible=True), line("c")]
+    assert irreversible_since(history, "a") == ["b"]
+    assert irreversible_since(history, "b") == []
+    # Also one that failed afterwards: its migration was made.
+    assert irreversible_since([line("a"), line("b", "failed: x", irreversible=True)], "a") == ["b"]

@@ -1,0 +1,83 @@
+"""A server unpacks a release as root: no path or link in it leads root outside."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from colonnade.onhost import collect, release, release_state
+from colonnade.onhost.shared import Failed
+from colonnade.operations.deploy.build import archive
+from colonnade.operations.deploy.build.archive import Member
+from colonnade.operations.deploy.build.layer import layer
+from tests.operations.deploy.test_layer import made
+
+
+@pytest.fixture
+def layers(tmp_path: Path) -> Path:
+    (tmp_path / "layers").mkdir()
+    return tmp_path / "layers"
+
+
+@pytest.fixture
+def outside(tmp_path: Path) -> Path:
+    (tmp_path / "outside").mkdir()
+    (tmp_path / "outside/secret.py").write_text("KEY = 'secret'\n")
+    return tmp_path / "outside"
+
+
+def link(name: str, target: Path) -> Member:
+    return Member(name, b"", target=str(target))
+
+
+@pytest.mark.parametrize("case", ["dots", "file below a link", "link below a link", "bytecode"])
+def test_nothing_is_written_outside(case: str, layers: Path, outside: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    members = {
+        "dots": [Member("../../outside/new", b"x")],
+        "file below a link": [link("a", outside), Member("a/new", b"x")],
+        "link below a link": [link("a", outside), link("a/new", outside)],
+        "bytecode": [link("__pycache__", outside), Member("new.py", b"x = 1")],
+    }
+    with pytest.raises(Failed, match=r"outside the release|could not be unpacked"):
+        made(layers, layer("app", members[case]), monkeypatch)
+    assert [path.name for path in outside.iterdir()] == ["secret.py"]
+
+
+def test_an_archive_has_only_keys_for_names(layers: Path, outside: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    pack = archive.write(layers.parent / "pack", [Member("../../../outside/new", b"x")])
+    with pytest.raises(Failed, match="outside the release"):
+        made(layers, layer("app", [Member("a", b"x")]), monkeypatch, pack)
+    assert not (outside / "new").exists()
+
+
+def test_a_link_is_not_compiled(layers: Path, outside: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    folder = made(layers, layer("app", [link("a.py", outside / "secret.py"), Member("b.py", b"")]), monkeypatch)
+    assert [path.name[0] for path in folder.glob("__pycache__/*")] == ["b"]
+
+
+@pytest.mark.parametrize(("kind", "name"), [("static", "css/a"), ("root", "etc"), ("root", ".colonnade/passwd")])
+def test_links_that_others_follow_are_refused(
+    kind: str, name: str, layers: Path, outside: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    folder = made(layers, layer("app", [link(name, outside)]), monkeypatch)
+    with pytest.raises(Failed, match="must not be a link"):
+        release.place(str(layers.parent), {"release": "r", "layers": {kind: folder.name}})
+
+
+@pytest.mark.parametrize("name", ["static", "static/css/a"])
+def test_collect_copies_nothing_from_outside(name: str, tmp_path: Path, outside: Path) -> None:
+    path = tmp_path / "releases/r/app" / name
+    path.parent.mkdir(parents=True)
+    path.symlink_to(outside)
+    with pytest.raises(Failed, match="leads outside the release"):
+        collect.begin("unit", str(tmp_path), {"release": "r", "static": "static"})
+    assert not [*(tmp_path / "collect").rglob("secret.py")]
+
+
+def test_a_workers_note_is_not_read_through_a_link_or_a_pipe(tmp_path: Path, outside: Path) -> None:
+    (tmp_path / "link").symlink_to(outside / "secret.py")
+    os.mkfifo(tmp_path / "pipe")
+    for name in ("link", "pipe"):
+        assert release_state.started_with(str(tmp_path / name), "colonnade-web@1.service") == ""

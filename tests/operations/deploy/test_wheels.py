@@ -1,0 +1,57 @@
+"""Packages that are published as source only, from a folder in place of an index, by the uv that is installed."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from colonnade.errors import UserError
+from tests.operations.deploy.conftest import Build, Write
+from tests.operations.deploy.source_packages import COMPILES, source_package
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def require(write: Write, folder: Path) -> Write:
+    """Writes requirements.txt; its packages come from the folder `index`."""
+
+    def written(*lines: str) -> Path:
+        return write("requirements.txt", "\n".join(("--no-index", "--find-links ./index", *lines)))
+
+    return written
+
+
+def test_pure_python_is_built_and_the_wait_has_a_name(bundle: Build, require: Write, folder: Path) -> None:
+    source_package(folder / "index", "plain")
+    require("plain==1")
+    said: list[str] = []
+    built = bundle(say=said.append)
+    assert built.requirements == ("plain==1",)
+    assert said == ["installing requirements.txt for Python 3.13 on x86_64", "trying to build plain from source"]
+
+
+def test_every_package_that_needs_a_compiler_is_named_with_a_way_out(
+    bundle: Build, require: Write, folder: Path
+) -> None:
+    source_package(folder / "index", "native", before=COMPILES)
+    source_package(folder / "index", "tagged", tag="cp311-cp311-linux_x86_64")
+    source_package(folder / "index", "plain")
+    require("native==1", "tagged==1", "plain==1")
+    with pytest.raises(UserError) as caught:
+        bundle()
+    assert str(caught.value) == (
+        f"{folder}/requirements.txt: native==1 and tagged==1 need a compiler, and have no wheel for Python 3.13 on "
+        "x86_64\n"
+        "  try: build a wheel of native==1 and tagged==1 on a Debian 13 machine and require the file: ./wheels/….whl"
+    )
+
+
+def test_servers_that_the_site_has_itself_are_left_out(bundle: Build, require: Write, folder: Path) -> None:
+    source_package(folder / "index", "uwsgi", before=COMPILES)
+    source_package(folder / "index", "plain")
+    require("uwsgi==1", "plain==1")
+    said: list[str] = []
+    assert bundle(say=said.append).requirements == ("plain==1",)
+    assert "web: uwsgi is left out: colonnade runs the app with its own server" in said

@@ -1,0 +1,168 @@
+"""`db export`, `db import` and `db copy` on real PostgreSQL: no row is lost, and a mask leaves no real value."""
+
+from __future__ import annotations
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+from colonnade.errors import UserError
+from colonnade.operations.dumps import copy_data
+from colonnade.operations.dumps import dumps as import_export
+from colonnade.operations.dumps.sources import source_of
+from tests.operations.dumps.postgres_on_loopback import APP, Postgres, wait_until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+USERS = """CREATE TABLE users (id serial PRIMARY KEY, email text);
+    INSERT INTO users (email) SELECT n % 250 || '@real.example' FROM generate_series(1, 500) AS n;"""
+MASK = "UPDATE users SET email = id || '@masked.example';"
+REAL = "SELECT count(*) FROM {} AS whole_row WHERE whole_row::text ~ '@real'"
+
+
+def export_and_import(session, tmp_path):
+    asyncio.run(import_export.export_database(session, APP, tmp_path / "dump"))
+    asyncio.run(import_export.import_database(session, APP, source_of(str(tmp_path / "dump")), yes=True))
+
+
+def from_primary(session):
+    return "".join(line for line in session.logged if line.startswith("reads from the primary"))
+
+
+def test_a_replica_gives_large_objects_views_and_sequences(session, databases, tmp_path):
+    more = """SELECT lo_from_bytea(4711, 'picture'); CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM users;
+        CREATE SEQUENCE invoices; ALTER SEQUENCE invoices RESTART 5000"""
+    databases.primary.sql(USERS + more, user="web")
+    export_and_import(session, tmp_path)
+    question = (
+        "SELECT encode(lo_get(4711), 'escape'), (TABLE total), nextval('invoices'), nextval('users_id_seq') > 500"
+    )
+    assert databases.primary.sql(question, user="web") == "picture|500|5000|t"
+    assert not from_primary(session)
+
+
+def test_unlogged_tables_are_exported_and_an_import_warns_of_them(session, databases, tmp_path):
+    databases.primary.sql(USERS.replace("TABLE", "UNLOGGED TABLE"), user="web")
+    databases.wait_for_replica()
+    export_and_import(session, tmp_path)
+    assert databases.primary.sql("SELECT count(*), nextval('users_id_seq') FROM users") == "500|501"
+    assert "unlogged: public.users" in from_primary(session)
+    assert any("a switchover" in line and "public.users" in line for line in session.logged)
+
+
+def test_a_replica_that_lags_costs_no_row(session, databases, tmp_path):
+    databases.replica.sql("SELECT pg_wal_replay_pause()")
+    try:
+        databases.primary.sql(USERS, user="web")
+        asyncio.run(import_export.export_database(session, APP, tmp_path / "dump"))
+    finally:
+        databases.replica.sql("SELECT pg_wal_replay_resume()")
+    assert (
+        databases.primary.attempt("pg_restore -f - | grep -c @real", (tmp_path / "dump").read_bytes()).text == "500\n"
+    )
+    assert "lacks the newest commits" in from_primary(session)
+
+
+def test_a_conflict_with_recovery_does_not_end_the_export(session, databases, tmp_path, monkeypatch):
+    primary, replica, save = databases.primary, databases.replica, Postgres.save
+    large = "CREATE TABLE large AS SELECT md5(n::text) FROM generate_series(1, 50000) AS n"
+    primary.sql(USERS + large, user="web")
+    databases.wait_for_replica()
+    dumps = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pg_dump' AND query ~ '^COPY'"
+
+    async def read_slowly(postgres, words, target, on_progress):
+        if postgres == replica:
+            words = f"set -o pipefail; {words} | (until [ -e /tmp/go ]; do sleep 0.1; done; cat)"
+        return await save(postgres, words, target, on_progress)
+
+    monkeypatch.setattr(Postgres, "save", read_slowly)
+    with ThreadPoolExecutor() as pool:
+        exported = pool.submit(export_and_import, session, tmp_path)
+        try:
+            wait_until(lambda: replica.sql(dumps) == "1")
+            primary.sql("ALTER TABLE users ADD name text")
+            databases.wait_for_replica()
+        finally:
+            primary.shell("touch /tmp/go")
+        exported.result()
+    assert "the export failed on b" in from_primary(session)
+    assert primary.sql("SELECT count(*), count(name), (SELECT count(*) FROM large) FROM users") == "500|0|50000"
+
+
+def test_a_replica_with_unlogged_tables_is_no_source(session, databases):
+    databases.primary.sql("CREATE UNLOGGED TABLE cache AS SELECT 1 AS key", user="web")
+    databases.wait_for_replica()
+    source = source_of(f"postgresql://web@127.0.0.1:{databases.replica.port}/web")
+    with pytest.raises(UserError, match=r"is a replica.*public\.cache"):
+        asyncio.run(import_export.import_database(session, APP, source, yes=True))
+
+
+def test_a_dump_that_ends_inside_a_transaction_replaces_nothing(session, databases, tmp_path):
+    databases.primary.sql(USERS, user="web")
+    (tmp_path / "dump.sql").write_text("BEGIN;\nCREATE TABLE half (id int);\n")
+    with pytest.raises(UserError, match="COMMIT is missing") as refused:
+        asyncio.run(import_export.import_database(session, APP, source_of(str(tmp_path / "dump.sql")), yes=True))
+    assert "nothing was changed" in refused.value.problem
+    assert databases.primary.sql("SELECT count(*) FROM users") == "500"
+
+
+@pytest.fixture
+def copy(session, databases, tmp_path, monkeypatch):
+    """Creates the users and more, and copies the database with a mask."""
+    monkeypatch.chdir(tmp_path)
+
+    def run(sql, mask=MASK):
+        databases.primary.sql(USERS + sql, user="web")
+        databases.wait_for_replica()
+        Path("mask.sql").write_text(mask)
+        asyncio.run(copy_data.copy_data(session, session, APP, Path("mask.sql"), yes=True))
+
+    return run
+
+
+def test_a_mask_reaches_rows_that_a_policy_hides_and_the_policy_stays(copy, databases):
+    copy("""ALTER TABLE users ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+        CREATE POLICY tenant ON users USING (id = 1)""")
+    assert databases.primary.sql(REAL.format("users")) == "0"
+    assert databases.primary.sql("SELECT count(*) FROM users", user="web") == "1"
+
+
+def test_materialized_views_have_the_masked_values(copy, databases):
+    copy("""CREATE MATERIALIZED VIEW emails AS SELECT email FROM users; CREATE VIEW plain AS TABLE emails;
+        CREATE MATERIALIZED VIEW again AS TABLE plain""")
+    assert [databases.primary.sql(REAL.format(view)) for view in ("emails", "again")] == ["0", "0"]
+    assert databases.primary.sql("SELECT count(*) FROM again") == "500"
+
+
+@pytest.mark.parametrize("mask", [MASK, "TRUNCATE users", "DELETE FROM users"])
+def test_statistics_have_no_real_value(copy, databases, mask):
+    copy("CREATE INDEX ON users (lower(email)); CREATE STATISTICS pairs (mcv) ON (id % 2), email FROM users", mask)
+    assert [databases.primary.sql(REAL.format(view)) for view in ("pg_stats", "pg_stats_ext")] == ["0", "0"]
+    analyzed = databases.primary.sql("SELECT count(*) FROM pg_stats WHERE tablename = 'users'")
+    assert analyzed == ("2" if mask == MASK else "0")
+
+
+def test_a_mask_without_its_commit_fails(copy, databases):
+    with pytest.raises(UserError, match="COMMIT is missing"):
+        copy("", f"BEGIN; {MASK}")
+    assert databases.primary.sql("SELECT count(*) FROM pg_database WHERE datname ~ '^colonnade'") == "0"
+
+
+def test_the_rows_that_a_mask_changed_are_printed_also_those_of_its_triggers(copy, session):
+    audit = """CREATE TABLE audit (email text); CREATE TABLE tokens AS SELECT generate_series(1, 3);
+        CREATE TABLE untouched AS SELECT 1;
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql
+            AS 'BEGIN INSERT INTO audit VALUES (OLD.email); RETURN NEW; END';
+        CREATE TRIGGER noted AFTER UPDATE ON users FOR EACH ROW EXECUTE FUNCTION note()"""
+    copy(audit, "BEGIN; UPDATE users SET email = '' WHERE id > 20; COMMIT; TRUNCATE tokens")
+    assert [line for line in session.logged if "mask.sql" in line] == [
+        "mask.sql: public.audit had 0 rows: 480 added, 0 unchanged",
+        "mask.sql: public.tokens had 3 rows: 3 deleted, 0 unchanged",
+        "mask.sql: public.users had 500 rows: 480 changed, 20 unchanged",
+    ]
+
+
+def test_a_mask_that_changes_nothing_is_named(copy, session):
+    copy("", f"BEGIN; {MASK} ROLLBACK")
+    assert "warning: mask.sql has changed no row" in session.logged

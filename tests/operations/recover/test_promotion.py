@@ -1,0 +1,84 @@
+"""Which survivor is promoted, how it reaches the end of the archive, and what the operator reads about the loss."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from colonnade.components.etcd.api import compare_hashes
+from colonnade.operations.recover.promotion import (
+    SKIPPED_TIMELINES,
+    Archive,
+    Backup,
+    Route,
+    Survivor,
+    best_route,
+    best_survivor,
+    describe_loss,
+    plan_promotion,
+)
+from colonnade.operations.recover.wal import Commit, Lineage, WalEnd
+
+MB16 = 1 << 24
+NOON = datetime(2026, 3, 1, 12, tzinfo=UTC)
+# Timeline 2 begins in the middle of segment 5.
+LINEAGE = Lineage.parse(2, "1\t0/5800000\tno recovery target specified\n")
+SEGMENTS = frozenset(map(LINEAGE.segment, range(1, 10)))
+
+
+def end(timeline, position, commit=None):
+    return WalEnd(timeline, position, position // MB16, Commit(*(commit or (timeline, position)), NOON))
+
+
+def survivor(name, timeline, position, commit=None):
+    segment = f"{timeline:08X}{position // MB16:016X}"
+    return Survivor(name, "7", end(timeline, position, commit), segment, timeline)
+
+
+def backup(timeline, segment):
+    return Backup(1, f"backup {segment}", f"{timeline:08X}{segment:016X}", segment * MB16 + 1000, 1)
+
+
+def test_the_newest_timeline_wins_and_then_the_most_wal():
+    assert best_survivor([survivor("a", 1, 9000), survivor("b", 2, 2000), survivor("c", 2, 3000)]).name == "c"
+
+
+def test_the_timeline_of_an_interrupted_recovery_does_not_beat_a_server_with_newer_commits():
+    assert best_survivor([survivor("a", 18, 2100, commit=(1, 2000)), survivor("b", 2, 3000)]).name == "b"
+
+
+@pytest.mark.parametrize(("position", "needs_backup"), [(0x57FFFF0, False), (0x5800000, True), (0x7000000, True)])
+def test_a_survivor_with_a_record_beyond_the_next_timelines_beginning_needs_a_backup(position, needs_backup):
+    archive = Archive(segments=SEGMENTS, backups=(backup(1, 2), backup(1, 3)))
+    route = best_route(survivor("a", 1, position), archive, LINEAGE)
+    assert route == (Route(range(3, 10), backup(1, 3)) if needs_backup else Route(range(5, 10)))
+
+
+def test_a_backup_of_an_abandoned_timeline_leads_nowhere():
+    archive = Archive(segments=SEGMENTS, backups=(backup(1, 6),))
+    assert best_route(survivor("a", 1, 0x7000000), archive, LINEAGE) is None
+
+
+def test_wal_without_a_newer_commit_is_not_replayed_but_its_timeline_is_not_reused():
+    own, archive = survivor("a", 1, 0x5000000), Archive(segments=SEGMENTS, timelines=frozenset({2, 3}))
+    promotion = plan_promotion([own], own, archive, Route(range(5, 10)), end(2, 0x9000000, commit=(1, 0x5000000)))
+    assert (promotion.route, promotion.has_gap, promotion.new_timeline) == (None, False, 4 + SKIPPED_TIMELINES)
+
+
+def test_the_loss_has_a_time_and_says_what_cannot_be_reached():
+    own = survivor("a", 1, 0x7000000)
+    promotion = plan_promotion([own], own, Archive(place="in the bucket", segments=SEGMENTS), None, None)
+    assert describe_loss(promotion, NOON + timedelta(days=7), reported=0x9000000) == (
+        "The last commit that is left is from 2026-03-01 12:00:00 UTC, 7 days ago. Any later commit is lost. "
+        "a then lacks 33,554,432 bytes of the WAL that the last primary has reported. "
+        "The archive in the bucket has newer WAL, but lacks the segments or a backup that lead to it."
+    )
+    assert "the time is unknown" in describe_loss(replace(promotion, end=replace(own.end, commit=None)), NOON)
+
+
+def test_a_member_of_etcd_that_has_just_compacted_is_not_called_divergent():
+    line = '{} [{{"HashKV": {{"hash": {}, "compact_revision": {}}}}}]'.format
+    comparison = compare_hashes("\n".join([line("a", 1, 100), line("b", 2, 200), line("c", 1, 100)]))
+    assert (comparison.compared, comparison.divergent) == (("a", "c"), ())

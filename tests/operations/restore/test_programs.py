@@ -1,0 +1,290 @@
+"""The servers' programs restore with the real PostgreSQL and pgBackRest: each reaches its target, or fails."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import time
+from datetime import datetime
+
+import pytest
+
+from colonnade.components.pgbackrest.api import COPY_SOCKETS, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.operations.backup.recovery_target import Goal
+from colonnade.operations.restore.replace_database import recover_commands, restore_commands
+from tests.golden.test_accepted import root
+from tests.operations.restore.server import ADDRESS, ARCHIVE, PGBACKREST, Server, booted
+from tests.sites import ROOT as PROJECT
+
+__all__ = ["root"]
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+REHEARSAL = (REHEARSAL_SOCKETS, REHEARSAL_PORT)
+VERIFY = f"{ROOT}/verify now"
+OLD = "/var/lib/postgresql/old"
+KEYS = "/etc/colonnade/tls/postgres/server"
+TLS = (f"ssl_cert_file = '{KEYS}.crt'", f"ssl_key_file = '{KEYS}.key'")
+
+
+@pytest.fixture(scope="module")
+def container(root, tmp_path_factory):
+    with booted(root, tmp_path_factory.mktemp("server")) as server:
+        server.run(f"cp {ROOT}/settings /root/settings")
+        yield server
+
+
+@pytest.fixture
+def server(container):
+    container.run(f"cp /root/settings {ROOT}/settings")
+    container.begin_anew()
+    return container
+
+
+def beside(server: Server, moment: datetime, check: bool = True):
+    return server.run(f"{ROOT}/beside start {shlex.join(server.target(Goal(moment)).options)}", check=check)
+
+
+def rehearse(server: Server) -> None:
+    server.run(f"{ROOT}/rehearsal start {ADDRESS}")
+
+
+def restore(server: Server, moment: datetime | None, check: bool = True):
+    """Replaces the data as on a primary. Without a moment it does so as after the loss of all servers."""
+    target = server.target(moment and Goal(moment))
+    commands = restore_commands("a", "a", target) if moment else recover_commands("a", "a", target)
+    server.stop()
+    return server.run(commands["a"], check=check)
+
+
+def limit_in_wal(server: Server, name: str) -> int:
+    return int(server.run(f"{BIN}/pg_controldata {DATA} | grep '^{name} setting'").stdout.split()[-1])
+
+
+def test_restores_pass_limits_that_were_raised_and_lowered_since_the_backup(server):
+    server.write(1)
+    server.start("max_connections = 120", "max_locks_per_transaction = 128", "max_prepared_transactions = 5")
+    server.ask("BEGIN; INSERT INTO rows VALUES (2); PREPARE TRANSACTION 'two'; COMMIT PREPARED 'two'")
+    server.start("max_connections = 30", "max_locks_per_transaction = 64", "max_prepared_transactions = 0", *TLS)
+    moment = server.write(3)
+    server.write(4)
+    server.archive()
+
+    beside(server, moment)
+    assert server.rows(COPY_SOCKETS) == [1, 2, 3]
+    assert "restored in" in server.run(VERIFY).stdout
+    rehearse(server)
+    assert server.rows(*REHEARSAL) == [1, 2, 3, 4]
+    restore(server, moment)
+    # A replica with today's limit must be able to replay the promotion.
+    assert limit_in_wal(server, "max_connections") <= 30
+    server.start()
+    assert server.rows() == [1, 2, 3]
+
+
+def test_restores_need_no_library_and_no_memory_that_only_the_backup_had(server):
+    library = f"{BIN}/../lib/gone.so"
+    server.run(f"cp {BIN}/../lib/auth_delay.so {library}")
+    server.run(f"cp {DATA}/postgresql.conf /tmp/plain.conf")
+    server.start("shared_preload_libraries = 'gone'", "session_preload_libraries = 'gone'")
+    server.run(f"echo \"shared_buffers = '8000GB'\" >>{DATA}/postgresql.conf")
+    server.back_up()
+    server.run(f"cp /tmp/plain.conf {DATA}/postgresql.conf; rm {library}")
+    server.start("shared_preload_libraries = 'pg_stat_statements'")
+    server.ask("CREATE EXTENSION pg_stat_statements; CREATE EXTENSION bloom; CREATE INDEX ON rows USING bloom (n)")
+    moment = server.write(1)
+    server.archive()
+
+    beside(server, moment)
+    assert server.ask("SELECT count(*) > 0 FROM pg_stat_statements", COPY_SOCKETS) == "t"
+    server.run(VERIFY)
+    restore(server, moment)
+
+
+def test_a_backup_that_a_restore_has_left_behind_is_passed_over(server):
+    moment = server.write(1)
+    server.write(2)
+    server.back_up()
+    restore(server, moment)
+    server.start(*TLS)
+    server.write(3)
+    server.archive()
+    rehearse(server)
+    assert server.rows(*REHEARSAL) == [1, 3]
+
+
+def test_a_backup_with_a_corrupt_page_is_passed_over(server):
+    server.write(1)
+    path = server.ask("VACUUM FREEZE rows; SELECT pg_relation_filepath('rows')")
+    server.stop()
+    server.run(f"dd if=/dev/urandom of={DATA}/{path} bs=64 seek=10 count=1 conv=notrunc")
+    server.start("autovacuum = off", *TLS)
+    server.back_up()
+    said = server.run(f"{ROOT}/rehearsal start {ADDRESS}").stdout
+    assert server.rows(*REHEARSAL) == [1]
+    assert "has a corrupt page, so " in said
+
+
+def three_segments(server: Server) -> str:
+    """Archives rows 1 to 3, and returns a pattern for the file of the second row."""
+    for number in (1, 2, 3):
+        server.write(number)
+        if number == 2:
+            segment = server.ask("SELECT pg_walfile_name(pg_current_wal_lsn())")
+        server.archive()
+    return f"{ARCHIVE}/*/*/{segment}-*"
+
+
+def test_a_gap_in_the_archive_is_not_taken_for_its_end(server):
+    server.run(f"rm {three_segments(server)}")
+    failed = server.run(VERIFY, check=False)
+    assert failed.returncode and "WAL is missing after segment" in failed.stdout
+    assert "cannot be restored" in server.target(None).warnings[0]
+    restore(server, None)
+    server.start()
+    assert server.rows() == [1]
+
+
+def test_a_segment_that_cannot_be_read_is_not_taken_for_the_end(server):
+    server.run(f"chmod 0 {three_segments(server)}")
+    assert server.run(VERIFY, check=False).returncode
+    failed = restore(server, None, check=False)
+    assert failed.returncode and "before the target" in failed.stdout
+
+
+def test_a_damaged_record_is_not_taken_for_the_end(server):
+    path = three_segments(server)
+    name = path.rpartition("/")[2][:24]
+    server.run(f"""{PGBACKREST} --no-archive-async archive-get {name} /tmp/{name}; rm {path}
+        dd if=/dev/urandom of=/tmp/{name} bs=64 seek=1 count=1 conv=notrunc
+        {PGBACKREST} --no-archive-async --reset-archive-push-queue-max archive-push /tmp/{name}""")
+    for failed in (server.run(VERIFY, check=False), restore(server, None, check=False)):
+        assert failed.returncode and "but the archive goes on" in failed.stdout
+
+
+def test_a_copy_that_makes_no_progress_fails_and_is_removed(server):
+    moment = server.write(1)
+    server.archive()
+    # The restore_command hangs.
+    server.run(f"""echo PATIENCE=15 >>{ROOT}/settings
+        echo 'case $0$1 in *fetch-walserve) exec sleep infinity ;; esac' >>{ROOT}/settings""")
+    failed = beside(server, moment, check=False)
+    assert failed.returncode and "no progress for 15 s" in failed.stdout and "progress: replays WAL" in failed.stdout
+    assert server.run("ls /var/lib/postgresql").stdout == "17\n"
+
+
+def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server):
+    server.archive()
+    server.run(VERIFY)
+    # Nobody reads its output, as after the end of the operator's connection.
+    assert server.run(f"{{ {VERIFY} || echo interrupted >&2; }} | true").stdout.endswith("interrupted\n")
+    assert server.run("ls /var/lib/postgresql").stdout == "17\n"
+    assert "colonnade_backup_verified 1" in server.run(f". {ROOT}/settings; cat $METRICS").stdout
+
+
+def test_a_copy_reaches_no_other_database(server):
+    """The running database stands for any other."""
+    server.start("listen_addresses = '*'", *TLS)
+    server.back_up()
+    server.ask("""CREATE EXTENSION postgres_fdw; CREATE EXTENSION dblink; CREATE PUBLICATION everything;
+        CREATE SERVER outside FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '5432');
+        CREATE USER MAPPING FOR postgres SERVER outside;
+        CREATE FOREIGN TABLE outside (n int) SERVER outside OPTIONS (table_name 'rows')""")
+    moment = server.write(100)
+    assert server.ask("SELECT n FROM outside") == "100"
+    server.archive()
+    beside(server, moment)
+    rehearse(server)
+    update = "UPDATE rows SET n = 99"
+    for copy, statement in (
+        (REHEARSAL, "UPDATE outside SET n = 99"),
+        (REHEARSAL, "CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=5432' PUBLICATION everything"),
+        (REHEARSAL, f"COPY rows TO PROGRAM 'psql -h {SOCKETS} -p 5432 -c \"{update}\" 2>/tmp/said'"),
+        (REHEARSAL, f"SELECT dblink_exec('host=127.0.0.1 port=5432', '{update}')"),
+        ((COPY_SOCKETS,), f"SELECT dblink_exec('host={SOCKETS} port=5432', '{update}')"),
+        ((COPY_SOCKETS,), "SELECT n FROM outside"),
+    ):
+        answer = server.ask(statement, *copy, check=False)
+        assert server.rows() == [100], statement
+        assert "Network is unreachable" in answer + server.run("cat /tmp/said; rm /tmp/said", check=False).stdout
+    assert "accepting" in server.run(f"pg_isready -h {ADDRESS} -p {REHEARSAL_PORT}").stdout
+
+
+def test_a_server_that_returns_after_a_total_loss_is_shut_out(server):
+    before_loss = server.write(1)
+    server.write(2)
+    server.archive()
+    server.stop()
+    server.run(f"cp -a {DATA} {OLD}")
+    restore(server, None)
+    server.start(*TLS)
+    server.back_up()
+    server.write(3)
+
+    # It runs pgBackRest alone, as the programs of every release do in the end.
+    old = f"pgbackrest --stanza=colonnade --pg1-path={OLD} --lock-path=/tmp/old"
+    settings = f"port = 5440\narchive_command = '{old} --no-archive-async archive-push %p'\n"
+    server.run(
+        f"cat >>{OLD}/postgresql.conf; {AS_POSTGRES} {BIN}/pg_ctl -D {OLD} -l /tmp/old.log start", settings.encode()
+    )
+    try:
+        files = f"find {ARCHIVE}/17-1 /var/lib/pgbackrest/backup -type f | sort | xargs md5sum"
+        unchanged = server.run(files).stdout
+        server.ask("INSERT INTO rows VALUES (666); SELECT pg_switch_wal()", port=5440)
+        refused = server.run(f"{AS_POSTGRES} {old} --pg1-port=5440 backup", check=False)
+        assert refused.returncode and "do not match" in refused.stdout
+        assert "no backups of this database" in server.run(f"PGPORT=5440 {ROOT}/keep ls", check=False).stdout
+        deadline = time.monotonic() + 60
+        while server.ask("SELECT failed_count > 0 FROM pg_stat_archiver", port=5440) != "t":
+            assert time.monotonic() < deadline
+            time.sleep(0.5)
+        assert server.run(files).stdout == unchanged
+    finally:
+        server.run(f"{AS_POSTGRES} {BIN}/pg_ctl -D {OLD} -m immediate stop")
+
+    server.archive()
+    server.run(f"{ROOT}/keep ls")
+    rehearse(server)
+    assert server.rows(*REHEARSAL) == [1, 2, 3]
+    beside(server, before_loss)
+    assert server.rows(COPY_SOCKETS) == [1]
+
+    identifier = "SELECT system_identifier FROM pg_control_system()"
+    former = {server.ask(identifier), server.ask(identifier, COPY_SOCKETS)}
+    restore(server, before_loss)
+    server.start()
+    assert server.rows() == [1] and server.ask(identifier) not in former
+    server.back_up()
+    server.run(VERIFY)
+
+
+def test_a_site_that_was_shut_out_by_mistake_gets_its_repository_back(server):
+    server.archive()
+    server.stop()
+    server.run(f"cp -a {DATA} {OLD}")
+    restore(server, None)
+    server.start()
+    server.back_up()
+    server.stop()
+    server.run(f"rm -r {DATA}; mv {OLD} {DATA}")
+    server.start(*TLS)
+    (command,) = re.findall(r"(?m)^runuser .* stanza-upgrade$", (PROJECT / "docs/backups.md").read_text())
+    server.run(command)
+    server.back_up()
+    server.write(1)
+    server.archive()
+    rehearse(server)
+    assert server.rows(*REHEARSAL) == [1]
+
+
+def test_a_repository_that_takes_no_writes_stops_no_recovery(server):
+    server.write(1)
+    server.archive()
+    server.stop()
+    server.run("chmod -R a-w /var/lib/pgbackrest")
+    try:
+        assert "warning: the bucket takes no writes" in restore(server, None).stdout
+    finally:
+        server.run("chmod -R u+w /var/lib/pgbackrest")
+    server.start()
+    assert server.rows() == [1]

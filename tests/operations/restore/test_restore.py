@@ -1,0 +1,192 @@
+"""The order of a restore, and what it leaves behind when it fails."""
+
+import asyncio
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.plan import Plan
+from colonnade.operations.apply import Applied
+from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget
+from colonnade.operations.operator import Operator
+from colonnade.operations.restore import beside as restore_beside
+from colonnade.operations.restore import from_bucket as restore_from_bucket
+from colonnade.operations.restore import restore
+from colonnade.operations.restore.replace_database import Archived, DatabaseReplacement
+from colonnade.operations.session import load_session
+from colonnade.remote.connection import Remote, Result
+from colonnade.spec import load
+from colonnade.spec.secrets.store import set_secret
+from tests.sites import example
+
+MOMENT = datetime(2026, 1, 1, tzinfo=UTC)
+TARGET = RecoveryTarget(("--type=time",), "last-segment", MOMENT)
+MARKED = replace(TARGET, warnings=("warning: backup F has a corrupt page",))
+TO = ("restore", "--to", "2026-01-01 00:00 UTC")
+PREPARATION = [
+    *("site_lock", "recorded_run", "_plan", "unfinished_restore", "primary_by_files", "primary_by_files"),
+    *("maintenance on", "unmounted_uploads", "marked", "archive"),
+]
+END = ["end recorded_run", "end site_lock"]
+
+
+def replace_steps(steps, module):
+    steps.note(module, "primary_by_files", "b")
+    steps.note(module, "mark_restore", label=lambda fleet, command: "marked" if command else "unmarked")
+    steps.note(restore, "update_extensions")
+    steps.around(module, "unmounted_uploads")
+    steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
+
+
+@pytest.fixture
+def in_place(steps):
+    replace_steps(steps, restore)
+    steps.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), TARGET, None, []))
+    steps.note(restore, "unfinished_restore")
+    steps.note(restore, "find_target")
+    steps.note(restore, "forget_migrations")
+    steps.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: f"maintenance {state}")
+    steps.note(restore, "record_restore", label=lambda _, past: "finished" if past.is_finished else "begun")
+    steps.note(DatabaseReplacement, "archive", Archived(1, "0/1"))
+    steps.note(DatabaseReplacement, "start")
+    return steps
+
+
+def test_the_page_is_up_while_the_database_is_replaced(in_place):
+    assert " is back at " in in_place.run(*TO, "--yes")
+    assert in_place.events == [
+        *PREPARATION,
+        *("find_target", "find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
+        *("update_extensions", "forget_migrations", "maintenance off"),
+        *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
+        *END,
+    ]
+
+
+def test_nothing_changes_before_the_confirmation(in_place):
+    with pytest.raises(UserError) as caught:
+        in_place.run(*TO)
+    assert caught.value.exit_code == Exit.NEEDS_CONFIRMATION
+    assert in_place.events == [*PREPARATION[:5], *END]
+
+
+def test_a_marked_backup_is_named_before_the_confirmation(in_place):
+    in_place.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), MARKED, None, []))
+    with pytest.raises(UserError):
+        in_place.run(*TO)
+    assert "backup F has a corrupt page" in in_place.capsys.readouterr().err
+
+
+def test_the_site_serves_again_if_the_last_commits_cannot_be_archived(in_place):
+    in_place.note(DatabaseReplacement, "archive", UserError("b", "no archive"))
+    with pytest.raises(UserError, match="no archive"):
+        in_place.run(*TO, "--yes")
+    assert in_place.events == [*PREPARATION, "unmarked", "start", "maintenance off", "end unmounted_uploads", *END]
+
+
+def test_a_restore_that_could_not_be_undone_needs_without_undo(in_place):
+    in_place.note(restore, "find_target", gap_before_the_last_commit)
+    with pytest.raises(UserError, match="could not be undone"):
+        in_place.run(*TO, "--yes")
+    assert "replace, b leads" not in in_place.events and "maintenance off" in in_place.events
+    in_place.run(*TO, "--yes", "--without-undo")
+    assert "replace, b leads" in in_place.events and "begun" not in in_place.events
+
+
+def gap_before_the_last_commit(remote, goal):
+    if goal.position:
+        raise UserError("b", "WAL is missing")
+
+
+def test_without_undo_it_goes_on_without_them(in_place):
+    in_place.note(DatabaseReplacement, "archive", UserError("b", "no archive"))
+    in_place.run(*TO, "--yes", "--without-undo")
+    assert "replace, b leads" in in_place.events
+    assert "begun" not in in_place.events
+
+
+def test_a_partly_restored_database_keeps_its_mark_and_the_page(in_place):
+    in_place.note(DatabaseReplacement, "run", UserError("b", "the restore failed"))
+    with pytest.raises(UserError, match="the restore failed"):
+        in_place.run(*TO, "--yes")
+    assert in_place.events == [*PREPARATION, *["find_target"] * 2, "begun", "run", "end unmounted_uploads", *END]
+
+
+@pytest.fixture
+def from_nothing(steps):
+    bucket = 'bucket = "b-1"\nendpoint = "s3.example.com"\nregion = "eu"\naccess_key = "KEY"\nsecret_key = "SECRET"\n'
+    steps.spec.write_text(f"{steps.spec.read_text()}\n[backups]\n{bucket}")
+    for name in ("KEY", "SECRET"):
+        set_secret(load(steps.spec), name, "value")
+    replace_steps(steps, restore_from_bucket)
+    steps.connect(restore_from_bucket)
+    steps.note(restore_from_bucket, "apply", Applied(example("trio"), Plan((), ()), 0, 3))
+    steps.note(restore_from_bucket, "read_all_backups", ["one"])
+    steps.note(restore_from_bucket.ReleaseStore, "load")
+    steps.note(restore_from_bucket, "deploy")
+    steps.note(restore_from_bucket, "find_target", TARGET)
+    steps.note(restore_from_bucket, "back_up")
+    steps.note(restore_from_bucket, "find_unused_data", [])
+    return steps
+
+
+def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
+    steps = from_nothing
+    applied, back = steps.run("restore", "--from-nothing", "--yes").splitlines()
+    assert "nothing to do" in applied
+    assert " is back, after " in back
+    assert steps.events == [
+        "site_lock",
+        *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
+        *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
+        *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
+        *("update_extensions", "b: systemctl start --no-block colonnade-backup"),
+        *("find_unused_data", "end recorded_run", "end site_lock", "load", "deploy", "back_up"),
+    ]
+
+
+@pytest.mark.parametrize("target", [MARKED, replace(TARGET, archived=datetime.now(UTC) + timedelta(days=1))])
+def test_a_warning_about_the_bucket_needs_a_second_confirmation(from_nothing, target):
+    from_nothing.note(restore_from_bucket, "find_target", target)
+    session = load_session(from_nothing.spec, None, Operator(log=from_nothing.events.append, confirm=print))
+    asyncio.run(restore_from_bucket.restore_from_bucket(session))
+    assert from_nothing.capsys.readouterr().out == "Go on?\n" * 2
+    warning = next(event for event in from_nothing.events if event.startswith("warning: "))
+    assert from_nothing.events.index(warning) < from_nothing.events.index("marked")
+
+
+@pytest.fixture
+def beside(steps):
+    steps.connect(restore_beside)
+    for name in ("read_all_backups", "require_within"):
+        steps.note(restore_beside, name)
+    steps.note(restore_beside, "read_past_restores", ())
+    steps.note(restore_beside, "find_target", TARGET)
+    steps.note(restore_beside, "find_primary", lambda _, fleet: fleet.remotes["a"])
+    steps.note(restore_beside, "find_replica", lambda _, fleet: fleet.remotes["c"])
+
+    def answer(remote, words, stdin, receive):
+        receive(b"progress: replays WAL\n")
+        receive(b"noon\n")
+        return 0, b""
+
+    steps.note(Remote, "stream", answer, lambda remote, words, *_: f"{remote.server.name}: {words}")
+    return steps
+
+
+def test_a_copy_is_made_on_a_replica_after_the_primary_has_archived(beside):
+    assert beside.run(*TO, "--beside") == "last commit in it: noon\nread it: colonnade psql --beside\n"
+    commands = [event.replace(restore_beside.ROOT, "") for event in beside.events if ": " in event]
+    assert commands[:2] == ["a: /archive", "c: /beside start --type=time 2>&1"]
+
+
+def test_a_copy_that_an_older_program_has_paused_too_early_is_removed(beside):
+    def answer(remote, words):
+        return Result(int(words == restore_beside.HAS_STOPPED), b"", b"")
+
+    beside.note(Remote, "run", answer, lambda remote, words: words)
+    with pytest.raises(UserError, match="paused before the moment"):
+        beside.run(*TO, "--beside")
+    assert beside.events[-1].endswith("/beside stop")
