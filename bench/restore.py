@@ -21,8 +21,8 @@ from bench.row import Row, at_most, skipped
 from colonnade.cli.common.session import Session
 from colonnade.cli.lab import packages
 from colonnade.components.pgbackrest.api import CONFIG, ROOT
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.lab import image
+from colonnade.model.postgres import DEFAULT
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.spec import load
 
@@ -78,7 +78,7 @@ def _fill(server: Server, megabytes: int) -> datetime:
 def _seconds(server: Server, moment: datetime, version: str) -> float:
     """Restores into an empty folder. Only our time includes the choice of the backup."""
     server.stop()
-    server.run(f"cat {CONFIG}.{version} >{CONFIG}; find {DATA} -mindepth 1 -delete; sync")
+    server.run(f"cat {CONFIG}.{version} >{CONFIG}; find {DEFAULT.data} -mindepth 1 -delete; sync")
     began = perf_counter()
     options = shlex.join(server.target(Goal(moment)).options)
     if version == "release":

@@ -13,7 +13,7 @@ import pytest
 from colonnade.components import discover
 from colonnade.components.app.api import RELEASES
 from colonnade.components.tls.authorities import signer
-from colonnade.model import drain, recovery, revision, textfile
+from colonnade.model import drain, postgres, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
@@ -104,6 +104,7 @@ STATE = (
     (release_state.ROOT, "/srv/colonnade", "Servers seem to have no release, and a rollback finds none."),
     (RELEASES, "/srv/colonnade", "New servers get no release."),
     (lock.PATH, "/run/colonnade.lock", "Operators with two versions apply at the same time."),
+    (postgres.RECORD, "/etc/colonnade/postgresql-version", "The site is taken for one on PostgreSQL 17."),
     (revision.PATH, "/etc/colonnade/secrets-revision", "An old secrets file brings revoked passwords back."),
     (recovery.HAS_DATABASE, "/etc/colonnade/has-database", "Blank servers start an empty database."),
     (recovery.LOST, "/etc/colonnade/lost-servers", "A recovered site stops serving."),

@@ -9,9 +9,11 @@ import pytest
 
 from colonnade.components.patroni.configuration import rest_url
 from colonnade.components.patroni.diagnostics import query
-from colonnade.components.patroni.probes import COMMIT, PROGRESS, REPLICAS, TRY_COMMIT, probes
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.patroni.probes import COMMIT, PROGRESS, REPLICAS, probes, try_commit
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
+from colonnade.model.postgres import DEFAULT
 from colonnade.onhost.shared import shell
+from tests.postgres_paths import BIN, DATA
 from tests.sites import designed
 
 PRINT_ARGUMENTS = "printf '%s\\n' \"$@\""
@@ -51,19 +53,19 @@ def test_a_member_that_does_not_run_adds_its_progress(answer: str, status: int, 
 
 def test_only_a_running_primary_is_asked_to_commit() -> None:
     program("psql", f"{PRINT_ARGUMENTS}; exit 2")
-    assert run(TRY_COMMIT) == (0, "no-primary\n")
+    assert run(try_commit(DEFAULT)) == (0, "no-primary\n")
     Path("postmaster.pid").touch()
-    assert run(TRY_COMMIT) == (2, f"-AtqX\n-h\n{SOCKETS}\n-c\n{REPLICAS}\n-c\n{COMMIT}\n")
+    assert run(try_commit(DEFAULT)) == (2, f"-AtqX\n-h\n{SOCKETS}\n-c\n{REPLICAS}\n-c\n{COMMIT}\n")
     Path("standby.signal").touch()
-    assert run(TRY_COMMIT) == (0, "no-primary\n")
+    assert run(try_commit(DEFAULT)) == (0, "no-primary\n")
 
 
 def test_a_query_runs_in_each_database_of_a_primary_until_one_fails() -> None:
     sql = "SELECT '$HOME', \"a b\""
     listing = f"[ \"$5\" != '{query.DATABASES}' ] || exec printf 'a b\\nbad\\nc\\n'"
     program("psql", f'{listing}\necho "$PGOPTIONS|$5|$7"; [ "$5" != bad ] || exit 3')
-    assert run(query.in_each_database(sql)) == (3, f"{query.OPTIONS}|a b|{sql}\n{query.OPTIONS}|bad|{sql}\n")
+    assert run(query.in_each_database(DEFAULT, sql)) == (3, f"{query.OPTIONS}|a b|{sql}\n{query.OPTIONS}|bad|{sql}\n")
     program("psql", "echo refused; exit 2")
-    assert run(query.in_each_database(sql)) == (1, "refused\n")
+    assert run(query.in_each_database(DEFAULT, sql)) == (1, "refused\n")
     Path("standby.signal").touch()
-    assert run(query.in_each_database(sql)) == (0, "")
+    assert run(query.in_each_database(DEFAULT, sql)) == (0, "")

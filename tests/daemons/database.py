@@ -10,9 +10,9 @@ from pathlib import Path
 
 from colonnade.components.patroni.configuration import CONFIG
 from colonnade.components.patroni.drains import FOLDER
-from colonnade.components.shared.postgres.paths import DATA
 from tests.daemons.servers import AS_POSTGRES, Container, containers, designed_site
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 TLS = "/etc/colonnade/tls/patroni"
 # On the loopback interface a connection comes from the address to which it goes.

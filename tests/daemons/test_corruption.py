@@ -7,12 +7,13 @@ from collections.abc import Iterator
 import pytest
 
 from colonnade.components.patroni.guards import COPY_ANEW, HEAL
-from colonnade.components.shared.postgres.paths import BIN, CORRUPTION, DATA
+from colonnade.components.shared.postgres.paths import CORRUPTION
 from colonnade.model.textfile import path_of
 from tests.daemons.database import Database, database
 from tests.daemons.servers import AS_POSTGRES, Container
 from tests.lab.bad_pages import FROZEN_TABLE, spoil
 from tests.lab.waiting import until
+from tests.postgres_paths import BIN, DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 COUNT = "SELECT count(*) FROM spoiled"

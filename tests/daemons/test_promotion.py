@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from colonnade.components.patroni.api import RESET
-from colonnade.components.shared.postgres.paths import DATA
 from tests.daemons.database import database
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 HELD = "held before the leader key"

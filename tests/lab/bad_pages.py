@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.shared.postgres.paths import DATA
+from tests.postgres_paths import DATA
 
 # Frozen, so that nothing writes its pages again.
 FROZEN_TABLE = (

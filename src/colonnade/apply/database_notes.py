@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from colonnade.components.databases.api import SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import LIBRARIES, extensions, extensions_of
-from colonnade.components.shared.postgres.paths import VERSION
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
@@ -47,7 +46,7 @@ def differences(app: App, locale: str | None, created: Iterable[str]) -> Iterato
             f'"{app.database.locale}" in {table} is for a new one. `db export` and `db import` make a new one'
         )
     for name in created:
-        is_everywhere = name in extensions() and extensions()[name].package == f"postgresql-{VERSION}"
+        is_everywhere = name in extensions() and extensions()[name].is_on_every_server
         if name in extensions() and name not in extensions_of(app) and not is_everywhere:
             lacks = "PostgreSQL no longer loads its library, and " if name in LIBRARIES else ""
             yield (

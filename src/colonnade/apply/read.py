@@ -7,6 +7,7 @@ from typing import Any
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual, from_answer
 from colonnade.model.document_versions import read_document
+from colonnade.model.postgres import require_supported
 from colonnade.model.recovery import MARKERS
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -24,4 +25,6 @@ async def read(fleet: Fleet) -> tuple[dict[str, Actual], dict[str, UserError]]:
     # Not above: a failure there means that the server is away, and an apply may go on without it.
     for name, answer in answers.items():
         answer["manifest"] = read_document(name, "manifest.json", answer["manifest"])
-    return {name: from_answer(answer) for name, answer in answers.items()}, {**fleet.failures, **failed}
+    actual = {name: from_answer(answer) for name, answer in answers.items()}
+    require_supported({name: state.facts.postgres_version for name, state in actual.items()})
+    return actual, {**fleet.failures, **failed}

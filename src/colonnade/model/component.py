@@ -114,7 +114,7 @@ class Component:
     """What monitors watch for, once for the whole site; asked only where the site has it."""
     cleanups: Callable[[Layout, Server], Iterable[Cleanup]] = no_cleanups
     """What the others (the layout has only them) drop of a server that is removed from the component."""
-    data_paths: tuple[str, ...] = ()
+    data_paths: tuple[str, ...] | Callable[[Layout], tuple[str, ...]] = ()
     """Its data on a server: archived when the server is removed: if it returns, it begins empty."""
     survives: Callable[[Site, frozenset[str]], Tier | None] | None = None
     """The state of its tier when only these servers are alive."""
@@ -136,6 +136,9 @@ class Component:
 
     def on(self, server: Server) -> bool:
         return not self.roles or bool(self.roles & server.roles)
+
+    def data_of(self, layout: Layout) -> tuple[str, ...]:
+        return self.data_paths(layout) if callable(self.data_paths) else self.data_paths
 
 
 def majority_tier(name: str, members: Iterable[Server], alive: frozenset[str]) -> Tier:

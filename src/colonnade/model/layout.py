@@ -8,6 +8,7 @@ from functools import cached_property
 
 from colonnade.model.app import App, uses_tls
 from colonnade.model.authority import Authority, trusted_path
+from colonnade.model.postgres import Postgres, recorded_postgres
 from colonnade.model.rules import Rule
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
@@ -148,6 +149,8 @@ class Facts:
     open_files: int = 20_000
     """The most that systemd may give to a process. A container has less than a machine."""
     name_servers: Sequence[str] = field(default_factory=list)
+    postgres_version: str = ""
+    """The major version that the server records for its site. Empty without a record."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -169,6 +172,12 @@ class Layout:
     rules: tuple[Rule, ...] = ()
     """Of every component, in the order of their names."""
     _unmeasured: Facts = field(default=Facts(memory=2 << 30, cpus=2))
+
+    @cached_property
+    def postgres(self) -> Postgres:
+        """Return the site's major version of PostgreSQL, with its paths and packages."""
+        names = (server.name for server in self.site.servers if server.name in self.facts)
+        return recorded_postgres(self.facts[name].postgres_version for name in names)
 
     @cached_property
     def _listeners(self) -> dict[tuple[str, str], tuple[Listener, ...]]:

@@ -13,6 +13,7 @@ from colonnade.onhost.manifest import load_manifest
 from colonnade.onhost.shared import describe, reply, run, unit_states
 
 RELEASES = "/srv/colonnade"
+POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
 UNITS = ("/etc/systemd/system", "/usr/lib/systemd/system")
 # Its environment file.
 WORKER = "/etc/colonnade/apps/{}-1.env"
@@ -110,7 +111,16 @@ def facts(address: str, public: list[str]) -> dict:
         "database_disk": disk_size("/var/lib/postgresql"),
         "open_files": open_files(),
         "name_servers": name_servers(),
+        "postgres_version": postgres_version(),
     }
+
+
+def postgres_version() -> str:
+    try:
+        with open(POSTGRES_RECORD, errors="replace") as file:
+            return file.read().strip()
+    except FileNotFoundError:
+        return ""
 
 
 def open_files() -> int:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from colonnade.components.patroni.api import role_of
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.errors import Exit, UserError
+from colonnade.model.postgres import Postgres
 from colonnade.model.probe import Readings
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Site
@@ -18,7 +18,6 @@ FAILOVER = 30
 """Seconds that a command waits for a primary."""
 
 RESTORE_UNIT = "colonnade-restore"
-IS_PRIMARY = shell_script("operations", "is-primary", UNIT=RESTORE_UNIT, DATA=DATA)
 
 
 async def find_primary(session: Session, fleet: Fleet) -> Remote:
@@ -55,14 +54,15 @@ def server_with_role(readings: Readings, roles: tuple[str, ...]) -> str | None:
     return next((by_role[role] for role in roles if role in by_role), None)
 
 
-async def primary_by_files(fleet: Fleet, within: float = 0) -> str | None:
+async def primary_by_files(postgres: Postgres, fleet: Fleet, within: float = 0) -> str | None:
     """Of database servers alone; None if none is the primary for so many seconds. UserError if one does not say.
 
     By PostgreSQL's files: on a busy server Patroni may not answer in time.
     """
+    is_primary = shell_script("operations", "is-primary", UNIT=RESTORE_UNIT, DATA=postgres.data)
 
     async def primaries() -> list[str]:
-        answers = await fleet.require(IS_PRIMARY, "does not say whether it is the primary")
+        answers = await fleet.require(is_primary, "does not say whether it is the primary")
         return [name for name, answer in answers.items() if answer]
 
     wait = Wait(within, 1)

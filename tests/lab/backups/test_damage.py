@@ -11,12 +11,13 @@ from contextlib import contextmanager
 
 import pytest
 
-from colonnade.components.shared.postgres.paths import CORRUPTION, DATA
+from colonnade.components.shared.postgres.paths import CORRUPTION
 from tests.lab.backups.queries import ask, keys
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 KEEPERS = ("a", "b")

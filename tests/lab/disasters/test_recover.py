@@ -10,7 +10,6 @@ import pytest
 
 from colonnade import lab
 from colonnade.cli.lab import spec_of
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.lab import root_filesystem
 from tests.lab.backups.queries import ask, keys
 from tests.lab.database import limited, roles, rows, sql
@@ -28,6 +27,7 @@ from tests.lab.machines import lost, on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 ARCHIVER = "SELECT pid FROM pg_stat_activity WHERE backend_type = 'archiver'"

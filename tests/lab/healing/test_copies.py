@@ -10,13 +10,13 @@ from time import time
 
 import pytest
 
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.onhost.manifest import MANIFEST
 from colonnade.operations.patch.health import HEALTHY_SECONDS
 from tests.lab.database import PROGRESS, journal, roles, slow_copies
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.updates import PATCH, power_button, publish, reboot_required, updates
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 AS_NEW = f'systemctl stop patroni && rm -r {DATA} && sed -i \'s/"patroni.service"/"unknown.service"/\' {MANIFEST}'

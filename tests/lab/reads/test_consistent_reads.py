@@ -15,11 +15,12 @@ from bench.consistent_reads import with_key
 
 from colonnade.cli.drill import drill_target, selected_drills
 from colonnade.components.positions import NAME as POSITIONS
-from colonnade.components.positions.faults import REPLAY
+from colonnade.components.positions.faults import replay_process
 from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.drill import campaign
 from colonnade.drill.judgement.verdict import Verdict
 from colonnade.drill.preconditions import require_healthy_site
+from colonnade.model.postgres import DEFAULT
 from tests.lab.database import roles
 from tests.lab.drilled import drilled, recovered_run
 from tests.lab.machines import on
@@ -111,7 +112,8 @@ def test_a_read_that_its_replica_cannot_answer_fails_and_later_ones_go_to_the_pr
     """An open transaction keeps its connection, whatever becomes of the rotation."""
     write = f"\\! {psql(consistent, 'web')} -c 'INSERT INTO written DEFAULT VALUES'"
     # Replay stops, but replicas still receive and confirm commits. Only a write makes them fall behind.
-    stop, resume = f"kill -STOP {REPLAY}", f"kill -CONT {REPLAY}"
+    process = replay_process(DEFAULT)
+    stop, resume = f"kill -STOP {process}", f"kill -CONT {process}"
     wait = "\\! touch /run/begun; until [ -e /run/stopped ]; do sleep 0.1; done"
     lines = ("BEGIN;", "SELECT pg_is_in_recovery();", wait, write, "SELECT 'answered';")
     until(lambda: is_read_by_replica(consistent), "no replica answers reads", 90)

@@ -14,12 +14,13 @@ from pathlib import Path
 
 from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.api import INFO, PUSH_WAL, ROOT, STATE
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
 from colonnade.remote.agent import COMMAND, payload
 from tests.apply.machine import Machine
 from tests.golden.test_accepted import CONTAINER
+from tests.postgres_paths import BIN, DATA
 
 DISK = 400 << 20
 """Bytes of the file system that has a server's backups."""

@@ -16,13 +16,14 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.pgbackrest.api import CONFIG, PASSPHRASE, ROOT, STATE, BackupOptions
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.model.design import Design
 from tests.golden.test_accepted import root as root  # the image
 from tests.golden.test_rules import RULES, promtool
 from tests.lab.backups.storage import write_certificate
 from tests.lab.waiting import until
 from tests.operations.backup.members import PG_CTL, REPOSITORY, Member, little_room, members
+from tests.postgres_paths import BIN, DATA
 from tests.sites import VAULT, design_of, example, file_of, with_options, without
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]

@@ -11,11 +11,12 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.pgbackrest.api import INFO, ROOT, STANZA
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, CORRUPTION, DATA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, CORRUPTION
 from colonnade.operations.backup.listing import parse
 from tests.golden.test_accepted import root as root  # the image
 from tests.lab.waiting import until
 from tests.operations.backup.members import PG_CTL, Member, little_room, members
+from tests.postgres_paths import DATA
 from tests.sites import ROOT as PROJECT
 from tests.sites import designed
 

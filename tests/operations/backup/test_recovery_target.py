@@ -7,8 +7,9 @@ from datetime import UTC, datetime
 import pytest
 
 from colonnade.errors import UserError
+from colonnade.model.postgres import DEFAULT
 from colonnade.operations.backup.recovery_target import PastRestore, goal_at, goal_before, parse_target, restore_to_undo
-from colonnade.operations.restore.replace_database import EMPTY, restore_commands
+from colonnade.operations.restore.replace_database import empty_command, restore_commands
 from tests.sites import example
 
 SITE = example("guestbook")
@@ -37,8 +38,8 @@ def test_undo_returns_to_the_end_of_the_timeline_before() -> None:
 
 def test_a_database_from_before_a_total_loss_gets_a_new_identity() -> None:
     target = parse_target("1 at-9 latest SEGMENT 0 earlier\n", goal_at((), at(10)))
-    commands = restore_commands("ab", "a", target)
-    assert "/restore --new-identity " in commands["a"] and commands["b"] == EMPTY
+    commands = restore_commands(DEFAULT, "ab", "a", target)
+    assert "/restore --new-identity " in commands["a"] and commands["b"] == empty_command(DEFAULT)
 
 
 def test_nothing_can_be_undone_before_the_first_restore() -> None:

@@ -15,13 +15,14 @@ from pathlib import Path
 from time import monotonic, sleep
 
 from colonnade.components.databases.api import APPLY
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.components.shared.postgres.psql import PSQL
 from colonnade.lab.host import environment
 from colonnade.model.resources import File
 from colonnade.model.site import Server
 from colonnade.remote.connection import Remote, Result
 from tests.golden.test_accepted import CONTAINER
+from tests.postgres_paths import BIN
 from tests.sites import designed, example
 
 SITE = example("trio")

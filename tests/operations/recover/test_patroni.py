@@ -11,6 +11,7 @@ from colonnade.components.etcd import FOUND
 from colonnade.components.etcd import api as etcd
 from colonnade.components.patroni.api import ROOT
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.model.postgres import DEFAULT
 from colonnade.model.site import Role, Server
 from colonnade.operations.recover.promote import keys_script, new_etcd_script, replay_script
 from colonnade.operations.recover.survey import Survey
@@ -50,8 +51,8 @@ def test_only_the_survivor_is_elected_and_a_lost_primary_of_an_unknown_timeline_
 
         server = Server(survivor.name, survivor.address, frozenset({Role.DB}))
         fleet = Fleet({server.name: InContainer(server, None, sudo=False)})
-        promotion = asyncio.run(Survey(fleet, [server.name], ()).promotion())
-        survivor.run(f"cd /; {AS_POSTGRES} sh -c {shlex.quote(replay_script(promotion))}")
+        promotion = asyncio.run(Survey(DEFAULT, fleet, [server.name], ()).promotion())
+        survivor.run(f"cd /; {AS_POSTGRES} sh -c {shlex.quote(replay_script(DEFAULT, promotion))}")
         keys = keys_script("shop", server, promotion.survivor.system_id, survivor.run(f"cat {ROOT}/dynamic.json"))
         survivor.run(new_etcd_script(server, keys))
         replica.run(f"rm -r {etcd.DATA}")

@@ -9,8 +9,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
+from colonnade.model.postgres import DEFAULT
 from colonnade.model.site import Role, Server
 from colonnade.operations.recover.promote import replay_script
 from colonnade.operations.recover.promotion import SKIPPED_TIMELINES, describe_loss
@@ -18,6 +19,7 @@ from colonnade.operations.recover.survey import Survey
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.lab.waiting import until
+from tests.postgres_paths import BIN, DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 LOST, THIRD = "/var/lib/postgresql/lost", "/var/lib/postgresql/third"
@@ -111,11 +113,11 @@ class Scene:
                 return Result(status, output.encode(), errors.encode())
 
         remote = InContainer(Server("b", "127.0.0.1", frozenset({Role.DB})), None, sudo=False)
-        return asyncio.run(Survey(Fleet({"b": remote}), ("b",), places).promotion())
+        return asyncio.run(Survey(DEFAULT, Fleet({"b": remote}), ("b",), places).promotion())
 
     def recover(self, promotion):
         """Returns the rows that the survivor has afterwards."""
-        self.run(replay_script(promotion))
+        self.run(replay_script(DEFAULT, promotion))
         self.start(DATA)
         assert int(self.sql(DATA, "SELECT timeline_id FROM pg_control_checkpoint()")) == promotion.new_timeline
         return self.read(DATA)
@@ -200,7 +202,7 @@ def test_a_replica_that_is_ahead_of_the_archive_keeps_its_own_commits_through_se
     first = scene.survey()
     assert (first.route, first.has_gap) == (None, False)
     # It ends after the promotion, before it has written the history files of the skipped numbers.
-    scene.run(replay_script(first).replace('cd "$folder/pg_wal"', "exit"))
+    scene.run(replay_script(DEFAULT, first).replace('cd "$folder/pg_wal"', "exit"))
     second = scene.survey()
     assert second.end.commit == first.end.commit
     assert scene.recover(second) == [1, 2]

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.api import PASSPHRASE, PUSH_WAL, ROOT, STANZA
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.design import design
 from colonnade.lab import cgroups, nspawn, processes
 from colonnade.lab.host import environment
@@ -24,6 +24,7 @@ from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine as EmptyServer
 from tests.golden.test_accepted import BEFORE
+from tests.postgres_paths import BIN, DATA
 from tests.sites import VAULT, measured
 
 ADDRESS = "203.0.113.11"

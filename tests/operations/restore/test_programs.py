@@ -10,11 +10,13 @@ from datetime import datetime
 import pytest
 
 from colonnade.components.pgbackrest.api import COPY_SOCKETS, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
+from colonnade.model.postgres import DEFAULT
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.restore.replace_database import recover_commands, restore_commands
 from tests.golden.test_accepted import root
 from tests.operations.restore.server import ADDRESS, ARCHIVE, PGBACKREST, Server, booted
+from tests.postgres_paths import BIN, DATA
 from tests.sites import ROOT as PROJECT
 
 __all__ = ["root"]
@@ -52,7 +54,7 @@ def rehearse(server: Server) -> None:
 def restore(server: Server, moment: datetime | None, check: bool = True):
     """Replaces the data as on a primary. Without a moment it does so as after the loss of all servers."""
     target = server.target(moment and Goal(moment))
-    commands = restore_commands("a", "a", target) if moment else recover_commands("a", "a", target)
+    commands = restore_commands(DEFAULT, "a", "a", target) if moment else recover_commands(DEFAULT, "a", "a", target)
     server.stop()
     return server.run(commands["a"], check=check)
 

@@ -16,6 +16,7 @@ from colonnade.model.app import App
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.design import Design
 from colonnade.model.drain import Drain
+from colonnade.model.layout import Layout
 from colonnade.model.plan import RETIRE, Change, Plan
 from colonnade.model.site import Server, Site
 
@@ -122,7 +123,7 @@ def _removal(transition: Design, target: Design, server: Server, actual: Actual 
     )
     cleanups = [cleanup for name in components for cleanup in discover()[name].cleanups(target.layout, server)]
     stops = tuple(_stops(server, components, actual)) if actual else ()
-    deletions = tuple(_deletions(server, whole_server, components, actual)) if actual else ()
+    deletions = tuple(_deletions(target.layout, server, whole_server, components, actual)) if actual else ()
     return Removal(server, whole_server, components, stops, drains if stops else (), tuple(cleanups), deletions)
 
 
@@ -134,8 +135,10 @@ def _stops(server: Server, components: tuple[str, ...], actual: Actual) -> Itera
                 yield Change(server.name, component, "stop", name, "none, drained before", stops=True, step=step)
 
 
-def _deletions(server: Server, whole_server: bool, components: tuple[str, ...], actual: Actual) -> Iterator[Change]:
-    data = [path for name in components for path in discover()[name].data_paths]
+def _deletions(
+    layout: Layout, server: Server, whole_server: bool, components: tuple[str, ...], actual: Actual
+) -> Iterator[Change]:
+    data = [path for name in components for path in discover()[name].data_of(layout)]
     step = {"component": "base", "data": data, "name": server.name, "address": server.address}
     if whole_server:
         count = len(actual.manifest["files"])

@@ -17,6 +17,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.drain import LEASES
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer
+from colonnade.model.postgres import RECORD as POSTGRES_RECORD
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
@@ -98,6 +99,8 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     yield Task("start D-Bus", "systemctl start dbus.service")
     yield Directory("/etc/colonnade")
     yield File(REVISION, revision_text(layout.vault))
+    # On every server, so that the record outlives the database servers.
+    yield File(POSTGRES_RECORD, f"{layout.postgres.version}\n")
     for path in (SYSCTL, UPGRADES, NEEDRESTART, SSHD_DROP_IN):
         yield File(path, text(layout, path))
     yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,))

@@ -25,7 +25,8 @@ READ_DUMP = f"{FOLDER}/read-dump"
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    yield from map(Package, sorted({extensions()[name].package for name in extensions_of(*layout.site.apps)}))
+    patterns = {extensions()[name].package for name in extensions_of(*layout.site.apps)}
+    yield from map(Package, sorted(map(layout.postgres.package, patterns)))
     yield Directory(FOLDER)
     yield File(EXTENSIONS, program("databases", "extensions.sql"))
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)

@@ -1,4 +1,4 @@
-"""PostgreSQL 17 under Patroni: one primary, replicas in quorum-synchronous replication, promotion by etcd's lease."""
+"""PostgreSQL under Patroni: one primary, replicas in quorum-synchronous replication, promotion by etcd's lease."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from colonnade.components.pgbackrest.api import backup_servers
 from colonnade.components.shared.managed import for_plan
 from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
@@ -82,7 +82,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if archives:
         # It makes the folders into which PostgreSQL's sandbox lets it write.
         yield Package("pgbackrest")
-    for name in ("postgresql-17", "patroni", "python3-etcd", "python3-dnspython", "curl"):
+    for name in (layout.postgres.package(), "patroni", "python3-etcd", "python3-dnspython", "curl"):
         yield Package(name)
     yield File(NO_CLUSTER, render("patroni", NO_CLUSTER), early=True)
     yield Directory("/etc/patroni")
@@ -132,8 +132,8 @@ def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
         "SITE": layout.site.name,
         "CONFIG": CONFIG,
         "DYNAMIC": DYNAMIC,
-        "DATA": DATA,
-        "BIN": BIN,
+        "DATA": layout.postgres.data,
+        "BIN": layout.postgres.bin,
         "SOCKETS": SOCKETS,
         "COMMIT_ALONE": conf.COMMIT_ALONE,
         "SLOTS_TTL": conf.SLOTS_TTL,
@@ -219,7 +219,7 @@ COMPONENT = Component(
     journals=JOURNALS,
     cleanups=cleanups,
     admits_members=True,
-    data_paths=(DATA,),
+    data_paths=lambda layout: (layout.postgres.data,),
     drains=draining.drains,
     survives=survives,
     stop_objection=stop_objection,

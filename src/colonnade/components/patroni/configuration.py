@@ -12,7 +12,7 @@ from colonnade.components.shared import timeouts
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres.clients import GUARD, Client, client_name
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import BIN, DATA, IMPORT_DATABASE, SOCKETS
+from colonnade.components.shared.postgres.paths import IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.postgres.settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.authority import Authority, trusted_path
@@ -145,8 +145,8 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "connect_address": host_port(server.address, POSTGRES_PORT),
         "use_unix_socket": True,
         "use_unix_socket_repl": True,
-        "data_dir": DATA,
-        "bin_dir": BIN,
+        "data_dir": layout.postgres.data,
+        "bin_dir": layout.postgres.bin,
         "bin_name": {"pg_basebackup": COPY_PRIMARY, "pg_rewind": REWIND},
         "before_stop": BEFORE_STOP,
         **({"pre_promote": BEFORE_PROMOTION} if is_synchronous(layout) else {}),

@@ -8,49 +8,44 @@ from dataclasses import replace
 
 from colonnade.components.shared.daemon_faults import Daemon, frozen, killed, slowed, starved, stopped
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
 
 UNIT = "patroni.service"
-# systemd counts Patroni as the unit's main process; the postmaster is one among the others.
-POSTMASTER = f"p=$(head -n 1 {DATA}/postmaster.pid)"
 CHILDREN = "$(cat /proc/$p/task/$p/children)"
 # From nothing to 2.9 s each time, and a tenth of a second in between. systemd makes one $ of two.
 STALLER = "colonnade-drill-stall-disk"
 REMOVER = "colonnade-drill-remove-wal"
-MOUNT = f"$(findmnt -n -o TARGET -T {DATA})"
 STALLS = "while :; do fsfreeze -f $0; sleep $$((RANDOM % 3)).$$((RANDOM % 10)); fsfreeze -u $0; sleep 0.1; done"
-OWN_DISK = (
-    f"[ $(findmnt -n -o FSTYPE -T {DATA}) != overlay ] || "
-    "{ echo 'its disk is that of the computer it runs on'; false; }"
-)
-RUNS = f"{{ {POSTMASTER} && kill -0 $p; }} 2>/dev/null || {{ echo PostgreSQL does not run; false; }}"
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     # Without a second copy of each commit a killed primary may lose what it acknowledged.
     durable = layout.site.option(PatroniOptions).durability != "none"
-    yield from postgresql(Daemon("patroni", UNIT, server.name), durable)
+    yield from postgresql(Daemon("patroni", UNIT, server.name), layout.postgres.data, durable)
     yield from patroni(Daemon("patroni", UNIT, server.name, "-patroni"))
-    yield stalled_disk(server)
+    yield stalled_disk(server, layout.postgres.data)
     if len(layout.with_role(Role.DB)) > 1:
         yield throttled(server)
         yield removed_wal(server)
 
 
-def postgresql(daemon: Daemon, durable: bool) -> Iterable[Fault]:
+def postgresql(daemon: Daemon, data: str, durable: bool) -> Iterable[Fault]:
+    # systemd counts Patroni as the unit's main process; the postmaster is one among the others.
+    postmaster = f"p=$(head -n 1 {data}/postmaster.pid)"
+    runs = f"{{ {postmaster} && kill -0 $p; }} 2>/dev/null || {{ echo PostgreSQL does not run; false; }}"
     server = daemon.server
     first = "SIGKILL to PostgreSQL's first process, the postmaster"
-    yield Fault("patroni", "kill", server, first, f"{POSTMASTER}; kill -KILL $p", daemon.start, RUNS, safe=durable)
+    yield Fault("patroni", "kill", server, first, f"{postmaster}; kill -KILL $p", daemon.start, runs, safe=durable)
     every = "SIGKILL to every process of PostgreSQL at once"
-    at_once = f"{POSTMASTER}; kill -STOP $p; kill -KILL {CHILDREN} $p"
-    yield Fault("patroni", "kill-all", server, every, at_once, daemon.start, RUNS, safe=durable)
+    at_once = f"{postmaster}; kill -STOP $p; kill -KILL {CHILDREN} $p"
+    yield Fault("patroni", "kill-all", server, every, at_once, daemon.start, runs, safe=durable)
     # Patroni goes on renewing its lease: with the primary the whole site stalls, not one server's part.
     frozen_text = "SIGSTOP to every process of PostgreSQL, while Patroni runs on"
-    freeze = f"{POSTMASTER}; kill -STOP $p; kill -STOP {CHILDREN}"
-    yield Fault("patroni", "freeze", server, frozen_text, freeze, daemon.resume, RUNS)
+    freeze = f"{postmaster}; kill -STOP $p; kill -STOP {CHILDREN}"
+    yield Fault("patroni", "freeze", server, frozen_text, freeze, daemon.resume, runs)
     yield replace(stopped(daemon), text="Patroni and PostgreSQL are stopped, as by hand")
     yield starved(daemon)
     yield replace(slowed(daemon), safe=False)
@@ -64,16 +59,21 @@ def patroni(daemon: Daemon) -> Iterable[Fault]:
     yield replace(frozen(daemon, safe=False), text=f"SIGSTOP to {main}", inject=stop)
 
 
-def stalled_disk(server: Server) -> Fault:
+def stalled_disk(server: Server, data: str) -> Fault:
     """As with a disk that has errors, or one in a network that is overloaded."""
+    mount = f"$(findmnt -n -o TARGET -T {data})"
+    has_own_disk = (
+        f"[ $(findmnt -n -o FSTYPE -T {data}) != overlay ] || "
+        "{ echo 'its disk is that of the computer it runs on'; false; }"
+    )
     return Fault(
         "patroni",
         "stall-disk",
         server.name,
         "the disk of its data stalls writes for up to three seconds at a time",
-        inject=f"systemd-run --quiet --collect --unit={STALLER} /bin/bash -c '{STALLS}' {MOUNT}",
-        undo=f"systemctl stop {STALLER} 2>/dev/null; fsfreeze -u {MOUNT} 2>/dev/null || true",
-        needs=OWN_DISK,
+        inject=f"systemd-run --quiet --collect --unit={STALLER} /bin/bash -c '{STALLS}' {mount}",
+        undo=f"systemctl stop {STALLER} 2>/dev/null; fsfreeze -u {mount} 2>/dev/null || true",
+        needs=has_own_disk,
     )
 
 

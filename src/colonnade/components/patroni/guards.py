@@ -8,7 +8,7 @@ from typing import Any
 from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
-from colonnade.components.shared.postgres.paths import BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
@@ -66,9 +66,9 @@ def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
         url=rest_url(server),
         etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
         paths={
-            "data": DATA,
+            "data": layout.postgres.data,
             "sockets": SOCKETS,
-            "psql": f"{BIN}/psql",
+            "psql": f"{layout.postgres.bin}/psql",
             "config": CONFIG,
             "dynamic": DYNAMIC,
             "ca": layout.certificate("postgres", server).ca_path,
@@ -84,7 +84,7 @@ def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
     settings = json_settings(
         server=server.name,
         site=layout.site.name,
-        data=DATA,
+        data=layout.postgres.data,
         socket=f"{SOCKETS}/.s.PGSQL.5432",
         user="postgres",
         frozen_after=layout.site.option(PatroniOptions).frozen_after,
@@ -114,7 +114,9 @@ def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
 def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
     addresses = {member.name: member.address for member in layout.with_role(Role.DB)}
     ca = layout.certificate("postgres", server).ca_path
-    settings = json_settings(server=server.name, members=addresses, site=layout.site.name, data=DATA, ca=ca)
+    settings = json_settings(
+        server=server.name, members=addresses, site=layout.site.name, data=layout.postgres.data, ca=ca
+    )
     yield File(f"{FAILOVER}.json", settings)
     yield File(FAILOVER, program("patroni", "failover.py"), mode=0o755)
     yield from _unit_files(layout, server, FAILOVER_SERVICE, BOOT_SERVICE)

@@ -11,9 +11,10 @@ from typing import Any
 from colonnade.components.patroni import corruption
 from colonnade.components.patroni.configuration import ASYNCHRONOUS_LAG, rest_url
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.components.shared.postgres.replication import with_progress
 from colonnade.model.layout import Layout
+from colonnade.model.postgres import Postgres
 from colonnade.model.probe import (
     CURL_TIMED_OUT,
     NO_FACTS,
@@ -32,9 +33,14 @@ UNIT = "patroni.service"
 PROGRESS = "/etc/colonnade/patroni/progress"
 REPLICAS = sql_script("components/patroni", "confirming-replicas")
 COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'status')"
-PSQL = f"{AS_POSTGRES} {BIN}/psql -AtqX -h {SOCKETS}"
-TRY_COMMIT = shell_script("components/patroni", "try-commit", DATA=DATA, PSQL=PSQL, REPLICAS=REPLICAS, COMMIT=COMMIT)
 KILLED = 137
+
+
+def try_commit(postgres: Postgres) -> str:
+    psql = f"{AS_POSTGRES} {postgres.bin}/psql -AtqX -h {SOCKETS}"
+    return shell_script(
+        "components/patroni", "try-commit", DATA=postgres.data, PSQL=psql, REPLICAS=REPLICAS, COMMIT=COMMIT
+    )
 
 
 def read_member(output: Output) -> Result:
@@ -106,7 +112,8 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     yield corruption.PROBE
     has_replicas = len(layout.with_role(Role.DB)) > 1
     is_asynchronous = layout.site.option(PatroniOptions).durability == "none"
-    yield Probe("patroni", "commits", TRY_COMMIT, partial(read_commit, has_replicas and not is_asynchronous))
+    needs_replica = has_replicas and not is_asynchronous
+    yield Probe("patroni", "commits", try_commit(layout.postgres), partial(read_commit, needs_replica))
     if has_replicas and is_asynchronous:
         cluster = f"curl -s -m 2 --cacert {ca} {url}/cluster"
         yield Probe("patroni", "promotion", cluster, partial(read_promotion, server.name))

@@ -25,7 +25,7 @@ from colonnade.components.shared.postgres.disk import reserve
 from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloading
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.components.shared.programs import program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.authority import Authority
@@ -82,8 +82,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         *(("verify-uploads",) if apps_with_uploads(layout.site) else ()),
         STANZA=STANZA,
         CONFIG=BACKUP_CONFIG,
-        DATA=DATA,
-        BIN=BIN,
+        DATA=layout.postgres.data,
+        BIN=layout.postgres.bin,
         SOCKETS=SOCKETS,
         MEMBERS=len(layout.with_role(Role.DB)),
         HBA=HBA,

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from colonnade.components.pgbackrest.options import PASSPHRASE, STANZA, BackupOptions, repositories
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres.disk import reserve
-from colonnade.components.shared.postgres.paths import DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
@@ -126,7 +126,7 @@ def bucket_lines(layout: Layout, options: BackupOptions) -> Lines:
 def _member(layout: Layout, server: Server, member: Server, number: int) -> Lines:
     if member != server:
         yield from _connection(layout, server, member, f"pg{number}-host")
-    yield f"pg{number}-path={DATA}"
+    yield f"pg{number}-path={layout.postgres.data}"
     yield f"pg{number}-socket-path={SOCKETS}"
 
 

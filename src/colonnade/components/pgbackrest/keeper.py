@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbackrest.configuration import BACKUP_CONFIG, REPOSITORY, STATE
 from colonnade.components.pgbackrest.options import STANZA, BackupOptions
-from colonnade.components.shared.postgres.paths import CORRUPTION, DATA
+from colonnade.components.shared.postgres.paths import CORRUPTION
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
@@ -27,7 +27,7 @@ def keeper_programs(layout: Layout, server: Server, folder: str) -> Iterable[Fil
         stanza=STANZA,
         state=STATE,
         folder=None if options.bucket else REPOSITORY,
-        data=DATA,
+        data=layout.postgres.data,
         days=options.days,
         corruption=CORRUPTION,
         members=[{"name": member.name, "address": member.address, "host": host} for member, host in hosts],

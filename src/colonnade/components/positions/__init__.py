@@ -56,7 +56,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     if len(layout.with_role(Role.DB)) > 1:
-        yield delayed_replay(server)
+        yield delayed_replay(layout.postgres, server)
     if has_read_barrier(layout.site):
         yield from daemon_faults(Daemon("positions", NAME, server.name))
 

@@ -15,6 +15,7 @@ from datetime import UTC, datetime
 from functools import partial
 
 from colonnade.errors import Exit, UserError
+from colonnade.model.postgres import RECORD, require_supported
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
 from colonnade.operations.opening.secrets_revision import require_newest
@@ -38,9 +39,16 @@ async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: flo
     """Another operator may have rotated secrets until now: with older ones nothing is changed."""
     async with majority_lock(site, fleet, verb, wait):
         await require_newest(site, vault, fleet)
+        await require_supported_postgres(fleet)
         if verb not in DURING_RESTORE:
             await require_no_restore(site, fleet)
         yield
+
+
+async def require_supported_postgres(fleet: Fleet) -> None:
+    """Raise UserError if a server that answers records a version of PostgreSQL that this release cannot run."""
+    answers, _ = await fleet.run_on(lambda remote: remote.run(f"cat {RECORD}"))
+    require_supported({name: answer.text.strip() for name, answer in answers.items() if not answer.status})
 
 
 @asynccontextmanager

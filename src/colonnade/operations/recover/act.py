@@ -13,7 +13,7 @@ from colonnade.model.recovery import LOST
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role
 from colonnade.operations.recover.decide import Action, Step
-from colonnade.operations.recover.promote import RELEASE
+from colonnade.operations.recover.promote import release_script
 from colonnade.remote.fleet import Fleet
 
 PATRONICTL = f"patronictl -c {CONFIG}"
@@ -32,7 +32,8 @@ class Repair:
             case Action.REJOIN_ETCD:
                 await self._run(step.servers, shell_script("operations/recover", "rejoin-etcd", DATA=etcd.DATA), step)
             case Action.START_PATRONI:
-                await self._run(step.servers, f"{RELEASE} && {{ {start_command(self.layout)}; }}", step)
+                release = release_script(self.layout.postgres)
+                await self._run(step.servers, f"{release} && {{ {start_command(self.layout)}; }}", step)
             case Action.RESUME:
                 await self._run(step.servers, f"{PATRONICTL} resume", step)
             case Action.WITHOUT_REPLICA:

@@ -9,10 +9,11 @@ from dataclasses import dataclass
 from colonnade.components.etcd import api as etcd
 from colonnade.components.patroni import api as patroni
 from colonnade.components.pgbackrest.api import STANZA
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
+from colonnade.model.postgres import Postgres
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
 from colonnade.model.scripts import shell_script, sql_script
@@ -28,18 +29,25 @@ from colonnade.remote.waiting import Wait
 
 WORK = "/var/lib/postgresql/recover"
 DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
-_PATHS = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT, "DATA": DATA}
-HOLD = shell_script("operations/recover", "hold-patroni", **_PATHS, BIN=BIN, AS_POSTGRES=AS_POSTGRES)
-RELEASE = shell_script("operations/recover", "release-patroni", **_PATHS, WORK=WORK)
+_PATHS = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT}
 
 
-def replay_script(promotion: Promotion) -> str:
+def hold_script(postgres: Postgres) -> str:
+    paths = {**_PATHS, "DATA": postgres.data, "BIN": postgres.bin}
+    return shell_script("operations/recover", "hold-patroni", **paths, AS_POSTGRES=AS_POSTGRES)
+
+
+def release_script(postgres: Postgres) -> str:
+    return shell_script("operations/recover", "release-patroni", **_PATHS, DATA=postgres.data, WORK=WORK)
+
+
+def replay_script(postgres: Postgres, promotion: Promotion) -> str:
     end, backup = promotion.end, promotion.backup
     return shell_script(
         "operations/recover",
         "replay",
-        DATA=DATA,
-        BIN=BIN,
+        DATA=postgres.data,
+        BIN=postgres.bin,
         WORK=WORK,
         STANZA=STANZA,
         TIMELINE=end.timeline,
@@ -83,12 +91,12 @@ class Takeover:
         return [member.name for member in self.state.members if member.is_configured]
 
     async def hold_patroni(self) -> None:
-        await self.fleet.require(HOLD, "Patroni does not stop", self._members)
+        await self.fleet.require(hold_script(self.layout.postgres), "Patroni does not stop", self._members)
 
     async def replay(self, promotion: Promotion) -> None:
         name = promotion.survivor.name
         hint = f"run the command again; {WITHOUT_ARCHIVE}; to give up the data of {name}, add --lost {name}"
-        script = replay_script(promotion)
+        script = replay_script(self.layout.postgres, promotion)
         await run_in_unit(self.fleet.remotes[name], "postgres", script, "the replay has failed", hint, self.log)
         self.log(f"{name} has replayed all WAL that is left, and begins timeline {promotion.new_timeline}")
 
@@ -110,7 +118,7 @@ class Takeover:
     async def start_patroni(self, promotion: Promotion) -> None:
         # Patroni does not promote a server that is drained.
         await self.fleet.require(f"rm -f {patroni.LINK}", "cannot be undrained", [promotion.survivor.name])
-        await self.fleet.require(RELEASE, "Patroni stays held", self._members)
+        await self.fleet.require(release_script(self.layout.postgres), "Patroni stays held", self._members)
         names = [name for name in self._members if name not in self.lost]
         await self.fleet.require(patroni.start_command(self.layout), "Patroni does not start", names)
 

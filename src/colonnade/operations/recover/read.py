@@ -13,7 +13,6 @@ from colonnade.components.etcd.api import HEALTH_URL
 from colonnade.components.patroni import api as patroni
 from colonnade.components.patroni.api import POSTGRES_PORT, PROGRESS, REST_PORT, rest_url
 from colonnade.components.pgbackrest.api import REPOSITORY, STANZA
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
@@ -103,7 +102,7 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
     if server.has(Role.DB):
         ca = layout.certificate("postgres", server).ca_path
         questions |= {
-            "data": f"[ ! -e {DATA}/global/pg_control ] || echo yes",
+            "data": f"[ ! -e {layout.postgres.data}/global/pg_control ] || echo yes",
             "unit": _unit_state("patroni"),
             "member": f"curl -s -m 10 --cacert {ca} {rest_url(server)}/patroni",
             "progress": f"[ ! -x {PROGRESS} ] || {PROGRESS}",

@@ -8,11 +8,13 @@ import shlex
 from base64 import b64decode
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from colonnade.components.pgbackrest.api import CONFIG, STANZA
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, BIN, DATA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
+from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
 from colonnade.operations.recover.promotion import (
     Archive,
@@ -47,6 +49,7 @@ def fetch_script(repositories: Iterable[int]) -> str:
 
 @dataclass(frozen=True)
 class Survey:
+    postgres: Postgres
     fleet: Fleet
     survivors: Collection[str]
     """The database servers that have data, and are not given up."""
@@ -55,7 +58,7 @@ class Survey:
 
     async def promotion(self) -> Promotion:
         """Returns the promotion that loses least. Raises UserError if a repository does not answer."""
-        survivors = (await self.fleet.run_or_raise(_read_survivor, self.survivors)).values()
+        survivors = (await self.fleet.run_or_raise(partial(_read_survivor, self.postgres), self.survivors)).values()
         chosen = best_survivor(survivors)
         remote = self.fleet.remotes[chosen.name]
         archive = await _read_archive(remote, chosen, self.places)
@@ -67,7 +70,7 @@ class Survey:
         reach = None
         if route:
             names = lineage.back_from(route.segments[-1], archive.segments, SEARCHED)
-            reach = await _read_end(remote, lineage, names, fetch, _ask_archive)
+            reach = await _read_end(self.postgres, remote, lineage, names, fetch, _ask_archive)
         promotion = plan_promotion(survivors, chosen, archive, route, reach)
         if promotion.backup and (needed := promotion.backup.size + WAL_ROOM) > chosen.free_bytes:
             problem = (
@@ -78,10 +81,9 @@ class Survey:
         return promotion
 
 
-async def _read_survivor(remote: Remote) -> Survivor:
-    text = await _ask_server(
-        remote, shell_script("operations/recover", "own-wal", DATA=DATA, BIN=BIN, ARCHIVE_CONFIG=CONFIG)
-    )
+async def _read_survivor(postgres: Postgres, remote: Remote) -> Survivor:
+    script = shell_script("operations/recover", "own-wal", DATA=postgres.data, BIN=postgres.bin, ARCHIVE_CONFIG=CONFIG)
+    text = await _ask_server(remote, script)
     facts: dict[str, list[list[str]]] = {"system": [], "free": [], "segment": [], "history": [], "repository": []}
     for kind, *words in map(str.split, text.splitlines()):
         facts[kind].append(words)
@@ -91,8 +93,9 @@ async def _read_survivor(remote: Remote) -> Survivor:
     histories = {timeline_of(name): b64decode("".join(content)).decode() for name, *content in facts["history"]}
     newest = max(segments)
     lineage = Lineage.parse(timeline_of(newest), histories.get(timeline_of(newest), ""))
-    copy = f'cp {DATA}/pg_wal/"$1" "$2"'
-    end = await _read_end(remote, lineage, lineage.back_from(number_of(newest), segments, SEARCHED), copy, _ask_server)
+    copy = f'cp {postgres.data}/pg_wal/"$1" "$2"'
+    names = lineage.back_from(number_of(newest), segments, SEARCHED)
+    end = await _read_end(postgres, remote, lineage, names, copy, _ask_server)
     return Survivor(
         remote.server.name,
         system_id=facts["system"][0][0],
@@ -159,9 +162,11 @@ async def _read_lineage(remote: Remote, timeline: int, fetch: str) -> Lineage:
     return Lineage.parse(timeline, await _ask_archive(remote, script))
 
 
-async def _read_end(remote: Remote, lineage: Lineage, names: list[str], fetch: str, ask: Ask) -> WalEnd:
+async def _read_end(
+    postgres: Postgres, remote: Remote, lineage: Lineage, names: list[str], fetch: str, ask: Ask
+) -> WalEnd:
     dump = await ask(
-        remote, shell_script("operations/recover", "wal-end", SEGMENTS=" ".join(names), FETCH=fetch, BIN=BIN)
+        remote, shell_script("operations/recover", "wal-end", SEGMENTS=" ".join(names), FETCH=fetch, BIN=postgres.bin)
     )
     return WalEnd.parse(lineage, number_of(names[0]), dump)
 

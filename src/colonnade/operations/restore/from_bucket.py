@@ -58,16 +58,16 @@ async def restore_from_bucket(
     # A key that can only read must not stop a recovery.
     on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
     async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
-        databases = database_fleet(session.site, fleet)
+        layout, databases = session.layout(), database_fleet(session.site, fleet)
         if not await read_all_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
-        primary = await primary_by_files(databases) or next(iter(databases.remotes))
+        primary = await primary_by_files(layout.postgres, databases) or next(iter(databases.remotes))
         target = await find_target(databases.remotes[primary], None)
         _confirm_target(session, target, yes)
-        replacement = DatabaseReplacement(session.layout(), databases, primary, session.log, COMMAND)
+        replacement = DatabaseReplacement(layout, databases, primary, session.log, COMMAND)
         async with unmounted_uploads(session.site, fleet):
             await mark_restore(databases, COMMAND)
-            await replacement.run(recover_commands(databases.remotes, primary, target))
+            await replacement.run(recover_commands(layout.postgres, databases.remotes, primary, target))
         await mark_restore(databases, None)
         await update_restored_extensions(session, databases, primary)
         session.log(UNPROTECTED)

@@ -11,9 +11,9 @@ from functools import partial
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
 from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
 from colonnade.components.pgbackrest.api import ROOT
-from colonnade.components.shared.postgres.paths import DATA
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
+from colonnade.model.postgres import Postgres
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import apps_with_uploads
@@ -33,7 +33,6 @@ FOLLOW = 60.0
 GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
 STOP = f"systemctl stop {GUARDS} '{RESTORE_UNIT}.*' patroni"
 JOURNAL = f"journalctl -I -u {RESTORE_UNIT} -o cat --no-pager"
-EMPTY = f"find {DATA} -mindepth 1 -delete"
 UNPROTECTED = "What the site writes afterwards can be restored only once the next backup has ended."
 """After a restore that gives the database a new identifier."""
 
@@ -46,24 +45,33 @@ class Archived:
     position: str
 
 
-def restore_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
+def empty_command(postgres: Postgres) -> str:
+    return f"find {postgres.data} -mindepth 1 -delete"
+
+
+def restore_commands(
+    postgres: Postgres, members: Iterable[str], primary: str, target: RecoveryTarget
+) -> dict[str, str]:
     """Every member replays to the same position, so that the replicas need no copy of the primary's data."""
     words = shlex.join(target.options)
     if target.is_earlier_database:
         # With its former identifier the database would let the lost servers into the bucket again.
-        return _with_new_identity(members, primary, f"{words} --target-action=promote")
+        return _with_new_identity(postgres, members, primary, f"{words} --target-action=promote")
     action = {name: "promote" if name == primary else "shutdown" for name in members}
     return {name: f"{ROOT}/restore {words} --target-action={action[name]}" for name in members}
 
 
-def recover_commands(members: Iterable[str], primary: str, target: RecoveryTarget) -> dict[str, str]:
+def recover_commands(
+    postgres: Postgres, members: Iterable[str], primary: str, target: RecoveryTarget
+) -> dict[str, str]:
     """Returns the commands that restore the last commit in the archive, and shut the lost servers out of it."""
-    return _with_new_identity(members, primary, shlex.join(("--reach", target.last_segment, *target.options)))
+    return _with_new_identity(postgres, members, primary, shlex.join(("--reach", target.last_segment, *target.options)))
 
 
-def _with_new_identity(members: Iterable[str], primary: str, words: str) -> dict[str, str]:
+def _with_new_identity(postgres: Postgres, members: Iterable[str], primary: str, words: str) -> dict[str, str]:
     """The replicas copy the primary's data afterwards."""
-    return {name: f"{ROOT}/restore --new-identity {words}" if name == primary else EMPTY for name in members}
+    empty = empty_command(postgres)
+    return {name: f"{ROOT}/restore --new-identity {words}" if name == primary else empty for name in members}
 
 
 @dataclass(frozen=True)
@@ -125,7 +133,7 @@ class DatabaseReplacement:
         primary = await run_probes(self.layout, self.fleet, (self.primary,))
         if astray := await self._start(self.replicas, FOLLOW, _position(primary[self.primary])):
             self.log(f"{' and '.join(astray)}: copies the data of {self.primary}")
-            await self._run(f"{STOP}; {EMPTY}", astray)
+            await self._run(f"{STOP}; {empty_command(self.layout.postgres)}", astray)
             await self.start(astray)
 
     async def _start(self, names: tuple[str, ...], within: float, position: int = 0) -> tuple[str, ...]:

@@ -81,12 +81,12 @@ class Restored:
 
 async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bool = False) -> Restored:
     """Raises UserError on any failure; the maintenance page stays up once the database has been touched."""
-    site = session.site
+    site, layout = session.site, session.layout()
     async with open_operation(session, "restore", record="restore", subject=request.command) as fleet:
         databases = database_fleet(site, fleet, request.lost)
         plan = await _plan(session, fleet, databases, request)
         earlier = await unfinished_restore(site, databases)
-        had_primary = await primary_by_files(databases, 0 if earlier or plan.unfinished else FAILOVER)
+        had_primary = await primary_by_files(layout.postgres, databases, 0 if earlier or plan.unfinished else FAILOVER)
         session.log(_describe(plan, request))
         if not (had_primary or plan.unfinished):
             session.log(
@@ -95,12 +95,10 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         if not yes:
             session.operator.confirm("Go on?")
         started = perf_counter()
-        leader = await primary_by_files(databases, FAILOVER if had_primary else 0)
+        leader = await primary_by_files(layout.postgres, databases, FAILOVER if had_primary else 0)
         if had_primary and not leader:
             raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
-        replacement = DatabaseReplacement(
-            session.layout(), databases, leader or next(iter(databases.remotes)), session.log
-        )
+        replacement = DatabaseReplacement(layout, databases, leader or next(iter(databases.remotes)), session.log)
         apps = [app.name for app in site.apps]
         await switch_maintenance(site, fleet, "on", apps)
         # Before the last commits are archived: what an app has just written must be among them.
@@ -116,7 +114,9 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
                     await switch_maintenance(site, fleet, "off", apps)
                     raise
             # After a failure from here on the page stays: a partly restored database must not serve.
-            await replacement.run(restore_commands(databases.remotes, replacement.primary, plan.target))
+            await replacement.run(
+                restore_commands(layout.postgres, databases.remotes, replacement.primary, plan.target)
+            )
         # The database is whole. If its release fails below, a deploy may be what helps.
         await mark_restore(databases, None)
         if begun and not begun.is_undo:

@@ -9,9 +9,9 @@ from difflib import get_close_matches
 
 from colonnade.components.shared.postgres.extensions import CRON, OTHER_NAMES, extensions
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import VERSION
 from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.design import Note
+from colonnade.model.postgres import DEFAULT
 from colonnade.model.site import Site
 from colonnade.spec.checks.problems import Problem
 
@@ -48,7 +48,9 @@ def _extensions(site: Site) -> Iterator[Problem]:
         for index, name in enumerate(app.database.extensions):
             keys = ("apps", app.spec_name, "database", "extensions", index)
             if name not in extensions():
-                yield Problem(keys, f'Debian has no extension "{name}" for PostgreSQL {VERSION}', _instead_of(name))
+                yield Problem(
+                    keys, f'Debian has no extension "{name}" for PostgreSQL {DEFAULT.version}', _instead_of(name)
+                )
             elif name in UNUSABLE:
                 yield Problem(keys, f"{name} {UNUSABLE[name]}", "remove it")
             elif name == CRON and app.name != with_cron[0]:
@@ -70,7 +72,7 @@ def _settings(site: Site) -> Iterator[Problem]:
         if (setting := settings().get(name.lower())) is None:
             close = get_close_matches(name.lower(), settings(), n=1)
             hint = f'did you mean "{close[0]}"?' if close else "colonnade psql -- -c 'SHOW ALL' lists them"
-            yield Problem(keys, f"PostgreSQL {VERSION} has no such setting", hint, at_key=True)
+            yield Problem(keys, f"PostgreSQL {DEFAULT.version} has no such setting", hint, at_key=True)
         elif setting.context == "internal":
             yield Problem(keys, "this setting cannot be changed", "remove it", at_key=True)
         elif not setting.accepts(value):

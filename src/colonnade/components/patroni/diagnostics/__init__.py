@@ -18,14 +18,15 @@ XID_AGE = "max by (server) (pg_database_wraparound_age_datfrozenxid_seconds)"
 
 
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    postgres = layout.postgres
     for name, read, command, promql in (
-        ("replication slots", cluster.read_slots, on_primary(cluster.SLOTS), ""),
-        ("transaction wraparound", cluster.read_wraparound, on_primary(cluster.WRAPAROUND), XID_AGE),
+        ("replication slots", cluster.read_slots, on_primary(postgres, cluster.SLOTS), ""),
+        ("transaction wraparound", cluster.read_wraparound, on_primary(postgres, cluster.WRAPAROUND), XID_AGE),
         ("open transactions", cluster.read_transactions, on_every_member(cluster.TRANSACTIONS), ""),
-        ("invalid indexes", tables.read_indexes, in_each_database(tables.INDEXES), ""),
-        ("collations", tables.read_collations, in_each_database(tables.COLLATIONS), ""),
-        ("dead rows", tables.read_dead_rows, in_each_database(tables.DEAD_ROWS), ""),
-        ("bloat", tables.read_bloat, in_each_database(tables.BLOAT), ""),
+        ("invalid indexes", tables.read_indexes, in_each_database(postgres, tables.INDEXES), ""),
+        ("collations", tables.read_collations, in_each_database(postgres, tables.COLLATIONS), ""),
+        ("dead rows", tables.read_dead_rows, in_each_database(postgres, tables.DEAD_ROWS), ""),
+        ("bloat", tables.read_bloat, in_each_database(postgres, tables.BLOAT), ""),
     ):
         yield Diagnostic("patroni", name, read, command, promql)
     yield corruption.DIAGNOSTIC

@@ -6,7 +6,8 @@ import json
 import shlex
 from typing import Any
 
-from colonnade.components.shared.postgres.paths import AS_POSTGRES, DATA, SOCKETS
+from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
+from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
 
 # A catalog that another session has locked is left alone, and no query of these keeps a busy server busy.
@@ -19,18 +20,18 @@ def on_every_member(sql: str) -> str:
     return f"{PSQL} -c {shlex.quote(sql)}"
 
 
-def on_primary(sql: str) -> str:
-    return _unless_replica(on_every_member(sql))
+def on_primary(postgres: Postgres, sql: str) -> str:
+    return _unless_replica(postgres, on_every_member(sql))
 
 
-def in_each_database(sql: str) -> str:
+def in_each_database(postgres: Postgres, sql: str) -> str:
     """On the primary: replicas have the same tables."""
     script = shell_script("components/patroni", "in-each-database", PSQL=PSQL, DATABASES=DATABASES, SQL=sql)
-    return _unless_replica(script)
+    return _unless_replica(postgres, script)
 
 
-def _unless_replica(command: str) -> str:
-    return f"[ ! -e {DATA}/standby.signal ] || exit 0\n{command}"
+def _unless_replica(postgres: Postgres, command: str) -> str:
+    return f"[ ! -e {postgres.data}/standby.signal ] || exit 0\n{command}"
 
 
 def rows(text: str) -> list[dict[str, Any]]:

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from colonnade.components.shared.postgres.paths import VERSION
 from colonnade.components.shared.postgres.settings import Value
 from colonnade.model.app import App
+from colonnade.model.postgres import SERVER_PACKAGE
 from colonnade.model.site import Site
 
 STATISTICS = "pg_stat_statements"
@@ -32,13 +32,18 @@ OTHER_NAMES = {"pgvector": "vector", "timescale": "timescaledb", "cron": CRON, "
 @dataclass(frozen=True, slots=True)
 class Extension:
     package: str
+    """A pattern for `Postgres.package`."""
     is_trusted: bool
     requires: tuple[str, ...]
 
     @property
+    def is_on_every_server(self) -> bool:
+        return self.package == SERVER_PACKAGE
+
+    @property
     def needs_no_key(self) -> bool:
         """Every server has it, and an app may create it."""
-        return self.is_trusted and self.package == f"postgresql-{VERSION}"
+        return self.is_trusted and self.is_on_every_server
 
 
 @cache

@@ -1,10 +1,7 @@
-"""Where Debian's PostgreSQL is on a database server."""
+"""Where Debian's PostgreSQL is on a database server, whatever its version. `Layout.postgres` has the other paths."""
 
 from __future__ import annotations
 
-VERSION = 17
-DATA = f"/var/lib/postgresql/{VERSION}/colonnade"
-BIN = f"/usr/lib/postgresql/{VERSION}/bin"
 SOCKETS = "/var/run/postgresql"
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --init-groups"
 """Before a command that root runs as its user."""
