@@ -34,6 +34,11 @@ class Change:
     """No unit of the component has run on this server: a change interrupts nothing."""
     step: Mapping[str, Any] = field(default_factory=dict, repr=False)
 
+    @property
+    def is_noticed(self) -> bool:
+        """Return whether it interrupts the site. A component says that it does not with `Unit.effect`."""
+        return self.stops and not self.effect.startswith("none")
+
 
 @dataclass(frozen=True)
 class LastApply:

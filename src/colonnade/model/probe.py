@@ -105,10 +105,10 @@ class Reading:
     status: Status
     text: str = ""
     facts: ProbeFacts = NO_FACTS
+    is_pending: bool = False
+    """The probe has not answered or failed yet."""
 
 
-# For a server that has not been probed yet.
-NOT_CHECKED = "not reached yet"
 # By server.
 Readings = Mapping[str, tuple[Reading, ...]]
 

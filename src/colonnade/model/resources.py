@@ -90,7 +90,7 @@ class Unit:
     conditional: bool = False
     interrupts: bool = True
     effect: str = "none"
-    """What a restart does to the service, in words, for the plan."""
+    """What a restart does to the service, in words, for the plan. Begins with `none` if users notice nothing."""
     progress: str | None = None
     """A shell command that prints a line during long work. A new line renews `ready_within` and delays a restart."""
     reverts: tuple[str, ...] = ()

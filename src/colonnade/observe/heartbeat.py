@@ -13,7 +13,7 @@ from time import monotonic
 from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.model.probe import NOT_CHECKED, Output, Probe, Reading
+from colonnade.model.probe import Output, Probe, Reading, Status
 from colonnade.model.site import Access, Server
 from colonnade.observe.run_probes import PROBE_SECONDS, as_reading, unknown
 from colonnade.remote.agent import open_agent
@@ -32,6 +32,7 @@ WINDOW = 3
 ANSWER_SECONDS = 3.0
 # After attempts to log in that failed: sshd shuts out whom it sees too often.
 PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0)
+NOT_REACHED = "not reached yet"
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +48,11 @@ class Heartbeat:
     """Answers of HAProxy's sockets."""
 
 
+def pending(probes: tuple[Probe, ...]) -> tuple[Reading, ...]:
+    """Return the readings of a server that has not been probed yet."""
+    return tuple(Reading(p.component, p.name, Status.UNKNOWN, NOT_REACHED, is_pending=True) for p in probes)
+
+
 @dataclass
 class LiveServer:
     """One server, for as long as it is watched."""
@@ -56,7 +62,8 @@ class LiveServer:
     sockets: tuple[tuple[str, str], ...]
     last_heartbeat: float | None = None
     """When it was heard last, on the operator's monotonic clock."""
-    problem: str = NOT_CHECKED
+    problem: str = ""
+    """Why it is silent. Empty until its first login has succeeded or failed."""
     _heartbeats: deque[Heartbeat] = field(default_factory=lambda: deque(maxlen=WINDOW + 1))
     last_readings: tuple[Reading, ...] = ()
     """By the last look."""
@@ -71,14 +78,18 @@ class LiveServer:
         """Two full ones, a few seconds apart, from which rates follow."""
         return (self._heartbeats[0], self._heartbeats[-1]) if len(self._heartbeats) > 1 else None
 
+    @property
+    def is_pending(self) -> bool:
+        return not self.problem
+
     def silent(self) -> bool:
         return self.last_heartbeat is None or monotonic() - self.last_heartbeat > SILENT_SECONDS
 
     def readings(self) -> tuple[Reading, ...]:
         """Of the last probes; unknown for a server that is silent or was not probed yet."""
         if self.silent():
-            return unknown(self.probes, self.problem)
-        return self.last_readings or unknown(self.probes, NOT_CHECKED)
+            return pending(self.probes) if self.is_pending else unknown(self.probes, self.problem)
+        return self.last_readings or pending(self.probes)
 
     async def keep_connected(self, access: Access) -> None:
         """Until cancelled: logs in, listens, and begins anew when that ends."""
@@ -156,7 +167,7 @@ def live_fleet(servers: Iterable[LiveServer]) -> Fleet:
         if live._remote and not live.silent():
             remotes[live.server.name] = live._remote
         else:
-            failures[live.server.name] = UserError(live.server.name, live.problem)
+            failures[live.server.name] = UserError(live.server.name, live.problem or NOT_REACHED)
     return Fleet(remotes, failures)
 
 

@@ -14,7 +14,6 @@ from colonnade.components.shared.postgres.psql import psql
 from colonnade.components.statements.api import SAVED_STATEMENTS, STATEMENTS
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
-from colonnade.model.probe import NOT_CHECKED
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe import prometheus
@@ -52,7 +51,7 @@ async def follow_top(layout: Layout, servers: Sequence[LiveServer], pause: float
     """The last minute, again and again, over connections that stay open."""
     # The first view waits for the logins, and no longer than a pause for a lost server.
     for _ in range(round(pause / POLL)):
-        if all(server.problem != NOT_CHECKED for server in servers):
+        if not any(server.is_pending for server in servers):
             break
         await asyncio.sleep(POLL)
     while True:

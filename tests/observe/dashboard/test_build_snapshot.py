@@ -8,6 +8,7 @@ import pytest
 
 from colonnade.model.probe import Reading, Status
 from colonnade.observe.dashboard.build_snapshot import build_snapshot
+from colonnade.observe.dashboard.diagram_tiers import groups
 from colonnade.observe.dashboard.formatting import volume
 from colonnade.observe.dashboard.snapshot import Link, Load
 from colonnade.observe.status import judge
@@ -51,6 +52,16 @@ def test_leaders_holders_and_lag_stand_with_their_servers() -> None:
     assert rows["db1"].marks == ("database primary", "cache primary")
     assert (rows["db1"].lag, rows["db2"].lag) == (None, 10)
     assert rows["app1"].release == "r1"
+
+
+def test_the_diagram_does_not_depend_on_the_wording_of_labels() -> None:
+    drained = Link("lb:lb1", "web:web2", Status.DEGRADED, is_drained=True)
+    snapshot = stories.seen(replace(stories.calm(), links=(drained, Link("lb:lb1", "web:web1", text="not drained"))))
+    snapshot = replace(snapshot, rows=tuple(replace(row, marks=()) for row in snapshot.rows))
+    nodes = {node.id: node for group in groups(snapshot) for node in group.nodes}
+    assert {name for name, node in nodes.items() if node.leader} == {"db:db1", "cache:db1"}
+    words = [nodes[name].word for name in ("lb:lb1", "web:web1", "web:web2")]
+    assert words == ["holds 1 address", "healthy", "drained"]
 
 
 def test_replication_leads_from_each_primary_to_each_replica() -> None:

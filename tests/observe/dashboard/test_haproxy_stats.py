@@ -41,6 +41,7 @@ def test_a_balancer_leads_to_each_web_server_at_its_rate(edge: Counts) -> None:
     found = {link.target: link for link in links("a", ROLES, edge, later(after, "web", "c", 9, "DOWN 1/2"), 3.0)}
     assert (found["web:a"].state, found["web:a"].rate) == (Status.OK, 10.0)
     assert (found["web:b"].state, found["web:b"].text) == (Status.DEGRADED, "drained")
+    assert [target for target, link in found.items() if link.is_drained] == ["web:b"]
     assert (found["web:c"].state, found["web:c"].rate) == (Status.DOWN, 3.0)
     assert {link.source for link in found.values()} == {"lb:a"}
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from colonnade.model.probe import NOT_CHECKED, Status
+from colonnade.model.probe import Probe, Status
 from colonnade.observe.dashboard.snapshot import Observation
 from colonnade.observe.dashboard.status_events import status_events
+from colonnade.observe.heartbeat import pending
 from tests.observe.dashboard import stories
 from tests.readings import spoiled
 
@@ -43,7 +44,9 @@ def test_an_address_moves() -> None:
 
 
 def test_what_is_seen_for_the_first_time_has_not_just_happened() -> None:
-    beginning = stories.without(stories.calm(), "db1", "lb1", why=NOT_CHECKED)
+    calm = stories.calm()
+    unasked = pending((Probe("base", "disk", "true"),))
+    beginning = replace(calm, readings={**calm.readings, "db1": unasked, "lb1": unasked})
     assert between(beginning, stories.calm()) == []
     assert between(stories.without(stories.calm(), "db1", "lb1"), stories.calm()) != []
 

@@ -69,7 +69,7 @@ def interruption(plan: Plan) -> str:
     """What users notice."""
     if plan.fresh:
         return "none, nothing serves yet"
-    effects = {c.effect for c in plan.changes if c.stops and not c.effect.startswith("none")}
+    effects = {change.effect for change in plan.changes if change.is_noticed}
     return "; ".join(sorted(effects)) or "none"
 
 

@@ -37,6 +37,7 @@ class Tier:
     title: str
     names: tuple[str, ...]
     broken: frozenset[str]
+    role: Role | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +74,7 @@ def tiers(site: Site, history: History) -> tuple[Tier, ...]:
     for role, title in TIERS.items():
         names = tuple(server.name for server in site.with_role(role))
         broken = frozenset(injection.server for injection in injections if _affects(injection.component, role))
-        tiers.append(Tier(title, names, broken.intersection(names)))
+        tiers.append(Tier(title, names, broken.intersection(names), role))
     return tuple(tier for tier in tiers if tier.names)
 
 
@@ -87,7 +88,7 @@ def topology(id_: str, site: Site, history: History) -> Markup:
     rows, top, inside = _rows(tiers(site, history)), 0.0, list[Element]()
     for count, row in enumerate(rows):
         # No request goes on to the voters.
-        inside += [moved(top - ARROW, _arrow())] if count and row[0].tier.title != TIERS[Role.ETCD] else []
+        inside += [moved(top - ARROW, _arrow())] if count and row[0].tier.role is not Role.ETCD else []
         inside.append(moved(top, _bands(row)))
         top += max(band.height for band in row) + ARROW
     top -= ARROW

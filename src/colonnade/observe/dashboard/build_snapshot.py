@@ -63,6 +63,7 @@ def _rows(
     for server in outline.servers:
         readings = observation.readings.get(server.name, ())
         state = worst_status(readings)
+        held = tuple(address for address, names in holders.items() if server.name in names)
         yield Row(
             server.name,
             server.address,
@@ -70,7 +71,10 @@ def _rows(
             state,
             # Of a lost server every probe says the same.
             (readings[0].text if readings else "not seen") if state is Status.UNKNOWN else summary(readings),
-            tuple(_marks(outline, clusters, holders, server)),
+            tuple(_marks(outline, clusters, held, server)),
+            frozenset(part.cluster.role for part in clusters if server.name in part.servers),
+            held,
+            any(reading.is_pending for reading in readings),
             next((r.facts.release for r in readings if r.facts.release), ""),
             _load(observation, server.name, readings),
             behind.get(server.name),
@@ -85,14 +89,14 @@ def _load(observation: Observation, name: str, readings: Iterable[Reading]) -> L
 
 
 def _marks(
-    outline: Outline, clusters: Sequence[ClusterPrimaries], holders: Holders, server: OutlineServer
+    outline: Outline, clusters: Sequence[ClusterPrimaries], held: Iterable[str], server: OutlineServer
 ) -> Iterable[str]:
     for cluster in outline.clusters:
         parts = [part for part in clusters if part.cluster == cluster]
         if led := [part.app for part in parts if server.name in part.servers]:
             # Usually the primaries of all apps are on one server.
             yield f"{cluster.title} primary" + ("" if len(led) == len(parts) else f" of {' and '.join(led)}")
-    yield from (f"holds {address}" for address, names in holders.items() if server.name in names)
+    yield from (f"holds {address}" for address in held)
     if server.backup:
         yield "in reserve"
 

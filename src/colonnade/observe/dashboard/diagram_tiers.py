@@ -69,8 +69,7 @@ def _node(snapshot: Snapshot, role: str, row: Row) -> Node:
     ]
     # A role whose own daemons have no probe is as healthy as its server.
     state = worst_status(readings) if readings else row.state
-    titles = [cluster.title for cluster in snapshot.outline.clusters if cluster.role == role]
-    leader = any(mark.startswith(f"{title} primary") for title in titles for mark in row.marks)
+    leader = role in row.primary_roles
     return Node(f"{role}:{row.name}", row.name, state, _word(snapshot, role, row, readings, state, leader), leader)
 
 
@@ -84,10 +83,10 @@ def _word(snapshot: Snapshot, role: str, row: Row, readings: list[Reading], stat
         behind = _behind(snapshot, f"{role}:{row.name}")
         return f"replica, {behind}" if behind else "replica"
     if role == Role.LB:
-        held = [mark.removeprefix("holds ") for mark in row.marks if mark.startswith("holds ")]
+        held = row.held_addresses
         return f"holds {len(held)} address{'es' if len(held) > 1 else ''}" if held else "stands by"
-    if words := {link.text for link in snapshot.links if link.target == f"{role}:{row.name}" and "drain" in link.text}:
-        return words.pop()
+    if any(link.is_drained for link in snapshot.links if link.target == f"{role}:{row.name}"):
+        return "drained"
     return f"release {row.release}" if role == Role.APP and row.release else "healthy"
 
 

@@ -188,7 +188,7 @@ def links(answers: Answers) -> Iterable[Link]:
         if proxy == "web":
             drained = sample.labels.get("state") in ("DRAIN", "MAINT", "NOLB")
             state = Status.OK if up else Status.DEGRADED if drained else Status.DOWN
-            yield Link(f"lb:{source}", f"web:{there}", state, rate, "drained" if drained else "")
+            yield Link(f"lb:{source}", f"web:{there}", state, rate, "drained" if drained else "", is_drained=drained)
         elif proxy.startswith("app-"):
             of_server = workers.setdefault((source, there.rpartition("-")[0]), {})
             of_server.setdefault(worker_name(there), []).append((up, rate))

@@ -24,6 +24,7 @@ class Link:
     """Requests per second."""
     text: str = ""
     replication: bool = False
+    is_drained: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +99,12 @@ class Row:
     state: Status
     remarks: str
     marks: tuple[str, ...]
-    """What it is before its equals: `database primary`, `holds 203.0.113.10`."""
+    """Labels for the page: `database primary`, `holds 203.0.113.10`."""
+    primary_roles: frozenset[str]
+    """The roles in which it is a primary."""
+    held_addresses: tuple[str, ...]
+    is_pending: bool
+    """Its first probes have not answered or failed yet."""
     release: str
     load: Load
     lag: int | None

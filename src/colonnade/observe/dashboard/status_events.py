@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.model.probe import NOT_CHECKED, Status
+from colonnade.model.probe import Status
 from colonnade.observe.dashboard.snapshot import Event, Snapshot
 from colonnade.observe.status import UNKNOWN, address_holders
 
@@ -15,7 +15,7 @@ from colonnade.observe.status import UNKNOWN, address_holders
 def status_events(before: Snapshot, after: Snapshot) -> Iterable[Event]:
     """Nothing while no server is reachable: an operator's link that broke changes no site. Nothing either until every
     server has been asked once: what is seen for the first time may have been so for months."""
-    first = any(row.remarks == NOT_CHECKED for row in before.rows)
+    first = any(row.is_pending for row in before.rows)
     if first or UNKNOWN in (before.status.verdict, after.status.verdict):
         return
     yield from _servers(before, after)

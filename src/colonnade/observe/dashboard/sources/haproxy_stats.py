@@ -65,7 +65,8 @@ def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seco
             continue
         per_second = rate(before, after, key, seconds)
         if count.proxy == "web" and "lb" in roles:
-            yield Link(f"lb:{server}", f"web:{count.name}", _state(count), per_second, _word(count))
+            ends = f"lb:{server}", f"web:{count.name}"
+            yield Link(*ends, _state(count), per_second, _word(count), is_drained=_is_drained(count))
         elif count.proxy.startswith(WORKERS):
             target = f"app:{count.name.rpartition('-')[0]}"
             link = Link("", target, _state(count), per_second, _word(count))
@@ -107,5 +108,11 @@ def _state(count: Count) -> Status:
     return Status.DEGRADED if count.status.startswith(("DRAIN", "MAINT", "NOLB")) else Status.DOWN
 
 
+def _is_drained(count: Count) -> bool:
+    return count.status.startswith(("DRAIN", "NOLB"))
+
+
 def _word(count: Count) -> str:
-    return {"DRAIN": "drained", "MAINT": "in maintenance", "NOLB": "drained"}.get(count.status.split()[0], "")
+    if _is_drained(count):
+        return "drained"
+    return "in maintenance" if count.status.startswith("MAINT") else ""
