@@ -134,7 +134,7 @@ AREAS = {
     "observing": Area(
         _in("lab/observing", "app_metrics slow events forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "
-        "components/patroni/slow_queries */top operations/opening/run_record observe/*/sources/prometheus_events",
+        "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events",
     ),
     "patch": Area(_in("lab/guestbook", "patch"), "operations/patch"),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),

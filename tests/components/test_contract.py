@@ -10,8 +10,7 @@ from graphlib import CycleError
 import pytest
 
 from colonnade.components import discover
-from colonnade.design import design
-from colonnade.design.start_order import phases
+from colonnade.design import design, phases
 from colonnade.model.component import Component
 from colonnade.model.design import ServerDesign
 from colonnade.model.resources import Directory, File, Package, Unit

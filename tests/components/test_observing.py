@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from colonnade.components.forwarding.options import ForwardOptions
-from colonnade.components.patroni.slow_queries import with_slow_queries
+from colonnade.components.patroni.tuning import with_slow_queries
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import UserError
 from colonnade.model.resources import File, Package

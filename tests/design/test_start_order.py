@@ -7,8 +7,7 @@ from graphlib import CycleError
 import pytest
 
 from colonnade.components import discover
-from colonnade.design import KINDS, _sorted
-from colonnade.design.start_order import phases
+from colonnade.design import KINDS, _sorted, phases
 from colonnade.model.component import Component
 from colonnade.model.resources import Directory, File, Package, User
 from tests.sites import NAMES, designed

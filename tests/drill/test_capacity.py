@@ -18,10 +18,10 @@ from colonnade.components.slo.api import SloOptions
 from colonnade.drill.capacity import run
 from colonnade.drill.capacity.answer import Capacity, Ramp
 from colonnade.drill.capacity.bottleneck import Bottleneck, Evidence, find_bottleneck, first_explanation
-from colonnade.drill.capacity.loss import most_important, single_point_of_failure
 from colonnade.drill.capacity.offer import Offer
 from colonnade.drill.capacity.ramp import MOST_STEPS, PRECISION, Limits, Step, highest_held, judge_step, next_rate
 from colonnade.drill.capacity.report import capacity_document, capacity_page
+from colonnade.drill.capacity.run import most_important, single_point_of_failure
 from colonnade.drill.capacity.usage import Usage, usage_between
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.judgement.verdict import Verdict

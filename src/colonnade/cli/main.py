@@ -2,25 +2,46 @@
 
 from __future__ import annotations
 
+import ast
 import atexit
 import gc
 import os
+import re
 import sys
 import warnings
 from importlib import import_module
-from typing import Annotated, NoReturn
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, NoReturn
 
 import typer
+from typer.core import TyperGroup
 
-from colonnade.cli.common.command_list import CommandList, read_help
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
-from colonnade.cli.common.verbs import VERBS
+from colonnade.cli.common.verbs import TOPICS, VERBS
 from colonnade.errors import Exit, UserError
 from colonnade.version import VERSION
 
 # They change nothing, and show what they understand of documents that a newer colonnade wrote.
 READ_ONLY = ("check", "plan", "status", "trace", "logs", "dashboard", "releases")
 newer_documents: list[UserError] = []
+if TYPE_CHECKING:
+    from typer._click import Context, HelpFormatter
+
+
+class CommandList(TyperGroup):
+    """Typer's own list has one heading, and cuts summaries at the end of the line."""
+
+    def format_commands(self, ctx: Context, formatter: HelpFormatter) -> None:
+        topics = {"Commands": self.commands} if ctx.parent else TOPICS
+        width = max(map(len, self.commands))
+        for topic, names in topics.items():
+            rows = [(name.ljust(width), self._summary(name)) for name in names if name in self.commands]
+            if rows:
+                with formatter.section(topic):
+                    formatter.write_dl(rows)
+
+    def _summary(self, name: str) -> str:
+        return re.split(r"(?<=\.)\s", self.commands[name].help or "", maxsplit=1)[0]
 
 
 def warn_about_newer(error: UserError) -> None:
@@ -143,3 +164,15 @@ def _usage(error: Exception) -> int:
         raise error
     show()
     return Exit.USAGE
+
+
+def read_help(module: str, name: str) -> str:
+    """Of a function or a sub-app under colonnade.cli, from its source: to import all commands takes a second."""
+    source = (Path(__file__).parent / f"{module}.py").read_text()
+    for node in ast.parse(source).body:
+        match node:
+            case ast.FunctionDef() if node.name == name:
+                return ast.get_docstring(node) or ""
+            case ast.Assign([ast.Name(target)], ast.Call(keywords=keywords)) if target == name:
+                return next(str(ast.literal_eval(keyword.value)) for keyword in keywords if keyword.arg == "help")
+    raise LookupError(f"colonnade.cli.{module} has no {name}")

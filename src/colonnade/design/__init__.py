@@ -6,21 +6,21 @@ import gc
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
+from graphlib import TopologicalSorter
 from typing import TypeVar
 
 from colonnade.components import discover
 from colonnade.design.monitored_units import monitored_units
 from colonnade.design.plan_notes import plan_notes
 from colonnade.design.ports import with_ports
-from colonnade.design.repeated_resources import without_repeats
-from colonnade.design.start_order import phases
 from colonnade.design.tier_alerts import tier_rules
+from colonnade.errors import UserError
 from colonnade.model.component import Component
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.layout import Certificate, Facts, Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, Unit, User
 from colonnade.model.rules import Rule
-from colonnade.model.site import Site
+from colonnade.model.site import Server, Site
 from colonnade.model.vault import Vault
 
 Kind = TypeVar("Kind", Listener, Certificate, OutboundPort)
@@ -29,6 +29,8 @@ Kind = TypeVar("Kind", Listener, Certificate, OutboundPort)
 # The order in which kinds of resources come on a server.
 KINDS = (Package, User, Directory, Program, File, Unit, Task)
 RANKS: dict[type[Resource], int] = {kind: rank for rank, kind in enumerate(KINDS)}
+Part = tuple[str, tuple[Resource, ...]]
+"""The name of a component, and its resources."""
 
 
 def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
@@ -109,3 +111,49 @@ def _rank(resource: Resource) -> tuple[int, str]:
 
 def _only(kind: type[Kind], offers: Iterable[Offer]) -> tuple[Kind, ...]:
     return tuple(offer for offer in offers if isinstance(offer, kind))
+
+
+def without_repeats(server: Server, parts: Iterable[Part]) -> tuple[Part, ...]:
+    """Keep the first of equal resources. Raises UserError for two different resources with one path or name."""
+    claims: dict[str, Resource] = {}
+
+    def is_first(resource: Resource) -> bool:
+        if (name := _claimed_name(resource)) is None:
+            return True
+        if name not in claims:
+            claims[name] = resource
+            return True
+        if claims[name] != resource:
+            problem = f"two parts of the spec need {name}, each with its own content"
+            raise UserError(server.name, problem, "rename the app, process or job whose name is in it")
+        return False
+
+    return tuple((component, tuple(filter(is_first, resources))) for component, resources in parts)
+
+
+def _claimed_name(resource: Resource) -> str | None:
+    """Return the name that no other resource may have. The plan merges packages, users and folders itself."""
+    match resource:
+        case File() | Program():
+            return f"the file {resource.path}"
+        case Unit():
+            return f"the unit {resource.name}"
+        case Task():
+            return f"the task {resource.name!r}"
+        case _:
+            return None
+
+
+def phases(components: Mapping[str, Component]) -> tuple[tuple[str, ...], ...]:
+    """Components in phases: a phase waits for those before it, its members do not wait for each other.
+
+    Raises graphlib.CycleError when `after` goes in a circle.
+    """
+    sorter = TopologicalSorter({name: component.after for name, component in components.items()})
+    sorter.prepare()
+    phases_so_far: list[tuple[str, ...]] = []
+    while sorter.is_active():
+        ready = tuple(sorted(sorter.get_ready()))
+        phases_so_far.append(ready)
+        sorter.done(*ready)
+    return tuple(phases_so_far)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import json
 
-from colonnade.components.public_certificates.api import CertificateOptions
+from colonnade.components.public_certificates.api import CertificateOptions, ordered_names
 from colonnade.components.tls.api import issue, trusted
-from colonnade.lab import name_server, nspawn
+from colonnade.lab import nspawn
 from colonnade.lab.spec import LabSpec
 from colonnade.model.authority import Authority
 from colonnade.model.layout import Certificate
-from colonnade.model.site import Site
+from colonnade.model.site import Site, is_ipv6
 from colonnade.model.vault import Vault
-from colonnade.spec.lab_site import ACME_PORT
+from colonnade.spec.lab_site import ACME_PORT, DNS_KEY
 
 NAME = "internet"
 PACKAGES = ("bind9", "bind9-dnsutils", "curl", "pebble")
@@ -29,6 +29,25 @@ Restart=always
 [Install]
 WantedBy=multi-user.target
 """
+ZONE_FOLDER = "/var/lib/bind"
+"""BIND's own account may write here."""
+BIND_CONFIG = """options {{ directory "/var/cache/bind"; recursion no; }};
+key {key} {{ algorithm {algorithm}; secret "{secret}"; }};
+{zones}"""
+ZONE = """zone "{name}" {{ type primary; file "{folder}/{name}"; allow-update {{ key {key}; }}; }};
+"""
+RECORDS = """$TTL 1
+@ SOA ns root 1 60 60 60 1
+@ NS ns
+ns A {server}
+@ {kind} {visited}
+* {kind} {visited}
+"""
+# What was changed since its last start is in journals, which do not fit to new files.
+START_NAME_SERVER = (
+    f"chown bind {ZONE_FOLDER}/* && rm -f {ZONE_FOLDER}/*.jnl && "
+    "systemctl enable --quiet named && systemctl restart named"
+)
 
 
 def start(spec: LabSpec, vault: Vault, site: Site) -> str:
@@ -57,13 +76,25 @@ def start(spec: LabSpec, vault: Vault, site: Site) -> str:
         f"{FOLDER}/key.pem": leaf.key,
         f"{FOLDER}/config.json": json.dumps({"pebble": config}),
         "/etc/systemd/system/pebble.service": UNIT.format(command=authority),
-        **name_server.name_server_files(site, machine.address),
+        **name_server_files(site, machine.address),
     }
     written = nspawn.write_files(files)
     root = f"curl -sfk https://127.0.0.1:{MANAGEMENT_PORT}/roots/0"
-    started = [name_server.START, "systemctl daemon-reload", "systemctl enable --quiet --now pebble"]
+    started = [START_NAME_SERVER, "systemctl daemon-reload", "systemctl enable --quiet --now pebble"]
     ready = (
         f"timeout 30 sh -c 'until {root}; do sleep 0.2; done' || {{ journalctl -u pebble -n 5 -o cat >&2; exit 1; }}"
     )
     script = "\n".join(["set -e", f"mkdir -p {FOLDER}", *written, *started, ready])
     return trusted(vault, Authority.SITE) + nspawn.run_script(spec, machine, script)
+
+
+def name_server_files(site: Site, server: str) -> dict[str, str]:
+    """Text by path. Each name is a zone of its own, which leads to the site with everything below it."""
+    algorithm, key, secret = DNS_KEY
+    names = sorted({name.removeprefix("*.") for name in ordered_names(site)})
+    zones = "".join(ZONE.format(name=name, folder=ZONE_FOLDER, key=key) for name in names)
+    # The CA has IPv4 alone.
+    visited = min(site.addresses, key=is_ipv6)
+    records = RECORDS.format(server=server, kind="AAAA" if is_ipv6(visited) else "A", visited=visited)
+    config = BIND_CONFIG.format(key=key, algorithm=algorithm, secret=secret, zones=zones)
+    return {"/etc/bind/named.conf": config, **{f"{ZONE_FOLDER}/{name}": records for name in names}}

@@ -13,8 +13,8 @@ from colonnade.drill.judgement.outcome import Spread
 from colonnade.drill.report.axis import Decades, Time, decades_of, time_of
 from colonnade.drill.report.bins import bins, cells
 from colonnade.drill.report.event_labels import WIDTH, Label, Placed, place
+from colonnade.drill.report.html import strip
 from colonnade.drill.report.lanes import silent, together
-from colonnade.drill.report.strip import strip
 from colonnade.drill.report.timeline import describe, timeline
 from colonnade.drill.report.topology import tiers, topology
 from colonnade.model.site import Role, Server

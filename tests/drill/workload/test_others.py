@@ -9,7 +9,7 @@ from typing import Any
 
 from colonnade.drill.history import Operation, Result
 from colonnade.drill.workload import append, primaries
-from colonnade.drill.workload.keys import AT_ONCE, Keys
+from colonnade.drill.workload.append import AT_ONCE, Keys
 from tests.drill.sql.fakes import FakeConnection, FakeRoute, empty
 from tests.drill.sql.test_classify import GONE, said
 from tests.drill.workload.scene import play, seconds

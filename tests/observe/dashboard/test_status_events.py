@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from colonnade.model.probe import Probe, Status
+from colonnade.observe.dashboard.refresh import status_events
 from colonnade.observe.dashboard.snapshot import Observation
-from colonnade.observe.dashboard.status_events import status_events
 from colonnade.observe.heartbeat import pending
 from tests.observe.dashboard import stories
 from tests.readings import spoiled

@@ -21,8 +21,7 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.model.app import App, Database
 from colonnade.operations.dumps.dump_files import unpacked
-from colonnade.operations.dumps.dump_import import read_command
-from colonnade.operations.dumps.dump_needs import require_extensions, sort_order_warnings
+from colonnade.operations.dumps.dump_import import read_command, require_extensions, sort_order_warnings
 from colonnade.operations.dumps.sources import source_of
 
 WEB = App("web", Path())

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from pathlib import Path
 
 from colonnade.components.base.diagnostics import diagnostics
 from colonnade.components.base.faults import faults
-from colonnade.components.base.nights import update_days
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.shared.cached_resources import cached_resources
@@ -37,6 +37,7 @@ NIGHTS = "/etc/apt/apt.conf.d/53colonnade-nights"
 NEEDRESTART = "/etc/needrestart/conf.d/50-colonnade.conf"
 PROGRAMS = "/etc/colonnade/base"
 UNDRAIN = "/etc/systemd/system/colonnade-undrain.service"
+WEEK = 7
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
@@ -123,6 +124,35 @@ def clock(layout: Layout) -> Iterable[Resource]:
         yield File(SOURCES, text(layout, SOURCES))
     # A container shares its host's clock: chrony rests there by a condition of its own unit.
     yield Unit("chrony.service", restart_on=(SOURCES,) if has_servers else (), conditional=True)
+
+
+def update_days(layout: Layout, server: Server) -> tuple[int, ...]:
+    """Return the nights on which the server installs security updates. Sunday is 0.
+
+    A bad update never reaches two failure domains at once. The fewer there are, the more often each has its turn.
+    """
+    turns = _turns(layout)
+    return tuple(range(turns[server.domain], WEEK, min(WEEK, len(turns))))
+
+
+@lru_cache(maxsize=16)
+def _turns(layout: Layout) -> Mapping[str, int]:
+    """By failure domain. With more than seven, those that share a night have as few roles in common as possible."""
+    domains: dict[str, list[Server]] = {}
+    for server in layout.site.servers:
+        domains.setdefault(server.domain, []).append(server)
+    turns: dict[str, int] = {}
+    nights: list[Counter[frozenset[Role]]] = [Counter() for _ in range(min(WEEK, len(domains)))]
+    for domain, servers in domains.items():
+        turns[domain] = min(range(len(nights)), key=lambda night: _crowding(nights[night], servers))
+        nights[turns[domain]].update(server.roles for server in servers)
+    return turns
+
+
+def _crowding(night: Counter[frozenset[Role]], servers: Iterable[Server]) -> tuple[int, int]:
+    """How many servers of the night share a role with these, and how many it has in all."""
+    roles = frozenset(role for server in servers for role in server.roles)
+    return sum(count for other_roles, count in night.items() if other_roles & roles), night.total()
 
 
 COMPONENT = Component(

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from colonnade.components.base.mirrors import MIRRORS, read_mirrors
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script
@@ -21,6 +20,7 @@ UNTIL_REBOOT = ("dbus", "getty@", "console-getty", "serial-getty@", "systemd-log
 CLOCK = "! systemctl --quiet is-active chrony.service || chronyc -c tracking"
 # etcd complains of clocks that are further apart than 1 s.
 SECONDS = 0.5
+MIRRORS = shell_script("components/base", "unreachable-mirrors")
 
 
 def read_units(server: str, answer: Answer) -> Iterable[Problem]:
@@ -69,3 +69,10 @@ def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     yield Diagnostic("base", "old programs", read_old_programs, OLD_PROGRAMS)
     yield Diagnostic("base", "clock", read_clock, CLOCK)
     yield Diagnostic("base", "mirrors", read_mirrors, MIRRORS)
+
+
+def read_mirrors(answer: Answer) -> Iterable[Problem]:
+    """The command prints what cannot be reached."""
+    hosts = sorted({uri.split("/dists/")[0].rpartition("@")[2] for uri in answer.text.split() if ":/" in uri})
+    if hosts:
+        yield Problem(f"no security fixes: it cannot reach {', '.join(hosts)}", "make `apt-get update` work there")

@@ -6,7 +6,8 @@ import hashlib
 import json
 from functools import lru_cache
 
-from colonnade.components.databases.connections import connections_sql
+from colonnade.components.shared.postgres.clients import GUARD
+from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.extensions import extensions_of
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
@@ -14,6 +15,7 @@ from colonnade.model.layout import Layout
 
 SQL = "/etc/colonnade/databases/roles.sql"
 EXTENSIONS = "/etc/colonnade/databases/extensions.sql"
+CONNECTIONS = "/etc/colonnade/databases/connections.sql"
 
 
 @lru_cache(maxsize=16)
@@ -35,3 +37,10 @@ def roles_sql(layout: Layout) -> str:
 def fingerprint(body: str) -> str:
     """Also of the file that it includes."""
     return hashlib.sha256((body + program("databases", "extensions.sql")).encode()).hexdigest()[:16]
+
+
+def connections_sql(layout: Layout) -> str:
+    apps = [app.name for app in layout.site.apps]
+    return render(
+        "databases", CONNECTIONS, guard=GUARD, budgets=budgets(layout), names=layout.site.databases, apps=apps
+    )

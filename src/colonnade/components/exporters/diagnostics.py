@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
-from colonnade.components.exporters.full_disks import FREE, read_disks
 from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS, PATCHED
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
+
+# Without the range, one failed scrape would hide a server until the next good one.
+FREE = "min by (server, mountpoint) (last_over_time(node_filesystem_avail_bytes[5m]))"
+# Days. From one on there is a trend, and it is good for four times as long as it was measured: a new site fills its
+# disks with logs, metrics and backups until the first of them are deleted.
+SHORTEST, REACH = 1, 4
+# Of a disk that fills steadily. Logs and backups that come and go give less.
+STEADY = -0.8
 
 
 def read_patched(answer: Answer) -> Iterable[Problem]:
@@ -20,3 +27,30 @@ def read_patched(answer: Answer) -> Iterable[Problem]:
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     yield Diagnostic("exporters", "disks", read_disks, promql=FREE)
     yield Diagnostic("exporters", "last patch", read_patched, f"grep ^{METRIC} {PATCHED}")
+
+
+def read_disks(answer: Answer) -> Iterable[Problem]:
+    for disk in answer.history:
+        change = steady_fall(disk.points)
+        if change is None:
+            continue
+        at, free = disk.points[-1]
+        days = free / -change - (answer.now - at) / DAY
+        if days < REACH * (at - disk.points[0][0]) / DAY:
+            text = f"the disk {disk.labels['mountpoint']} is full: {-change / 1e9:.1f} GB more each day"
+            yield Problem(text, "a larger disk, or delete old data", max(0, days))
+
+
+def steady_fall(points: Sequence[tuple[float, float]]) -> float | None:
+    """Change per day by linear regression; None if the number does not fall steadily, or was measured too shortly."""
+    # Here, not above: every command would wait for it.
+    from statistics import StatisticsError, correlation, linear_regression
+
+    if len(points) < 3 or points[-1][0] - points[0][0] < SHORTEST * DAY:
+        return None
+    days, values = [at / DAY for at, _ in points], [value for _, value in points]
+    try:
+        return linear_regression(days, values).slope if correlation(days, values) < STEADY else None
+    except StatisticsError:
+        # It never changed.
+        return None

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from colonnade.components.patroni.slow_queries import with_slow_queries
+from collections.abc import Mapping
+
 from colonnade.components.shared.postgres.connections import database_connections
 from colonnade.components.shared.postgres.disk import checkpoint_distance, reserve
 from colonnade.components.shared.postgres.extensions import with_preloading
 from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.settings import EXPLAIN, Value
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
 
@@ -19,6 +21,13 @@ CLUSTER_WIDE = (
     "max_connections", "max_locks_per_transaction", "max_worker_processes", "max_prepared_transactions",
     "max_wal_senders", "max_replication_slots", "wal_keep_size", "wal_level", "wal_log_hints", "track_commit_timestamp",
 )  # fmt: skip
+# Not shared_preload_libraries: a change of this list needs no restart, and each new session takes it over.
+PRELOAD = "session_preload_libraries"
+DEFAULTS: Mapping[str, Value] = {
+    f"{EXPLAIN}.log_min_duration": "1s",
+    f"{EXPLAIN}.log_parameter_max_length": 0,
+    "log_recovery_conflict_waits": "on",
+}
 
 
 def cluster_parameters(layout: Layout) -> Parameters:
@@ -63,3 +72,14 @@ def server_parameters(layout: Layout, server: Server) -> Parameters:
     }
     own = {key: value for key, value in sorted(options.settings.items()) if key not in CLUSTER_WIDE}
     return tuned | with_preloading(layout.site, with_slow_queries(own))
+
+
+def with_slow_queries(settings: Mapping[str, Value]) -> dict[str, Value]:
+    """Add to `settings` what logs slow queries with their plans. Their values and their libraries stay."""
+    own = {name.lower(): str(value) for name, value in settings.items()}
+    libraries = [library.strip() for library in f"{own.get(PRELOAD, '')},{EXPLAIN}".split(",") if library.strip()]
+    return {
+        PRELOAD: ",".join(dict.fromkeys(libraries)),
+        **{name: value for name, value in DEFAULTS.items() if name not in own},
+        **{name: value for name, value in settings.items() if name.lower() != PRELOAD},
+    }

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import cache
+from pathlib import Path
 from typing import Any
 
-from colonnade.components.prometheus.runbooks import runbook_annotations
 from colonnade.components.shared.lost_server import SITE_WARNINGS
 from colonnade.model.rules import AlertRule, Recording, Rule, Severity
 
@@ -14,6 +16,8 @@ from colonnade.model.rules import AlertRule, Recording, Rule, Severity
 SLOW_MINUTES = 5
 SECONDS = {"s": 1, "m": 60, "h": 3600}
 LOST = 'ALERTS{alertname="ServerDown",alertstate="firing"}'
+# scripts/reference writes it from docs/runbooks, which an installed colonnade does not have.
+STEPS = Path(__file__).with_name("runbook_steps.json")
 
 
 def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
@@ -65,3 +69,17 @@ def _alert(rule: AlertRule, runbooks: str) -> dict[str, Any]:
             **runbook_annotations(rule.name, runbooks),
         },
     }
+
+
+def runbook_annotations(alert: str, runbooks: str) -> dict[str, str]:
+    """The runbook's address. Nobody can open a relative one from a mail, so then the alert has the steps too."""
+    link = {"runbook_url": f"{runbooks}/{alert}.md"}
+    if runbooks.startswith(("https://", "http://")) or alert not in _steps():
+        return link
+    return {**link, "steps": "\n".join(_steps()[alert])}
+
+
+@cache
+def _steps() -> dict[str, list[str]]:
+    steps: dict[str, list[str]] = json.loads(STEPS.read_text(encoding="utf-8"))
+    return steps

@@ -16,13 +16,14 @@ from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import read_drained
 from colonnade.components import discover
 from colonnade.components.slo.api import CAPACITY, CAPACITY_HELP, LOADED_UNTIL, SloOptions
+from colonnade.drill.applicable import keeps_quorum
 from colonnade.drill.campaign import open_drill, record_drill
 from colonnade.drill.capacity.answer import Capacity, Ramp
 from colonnade.drill.capacity.bottleneck import Evidence, first_explanation
-from colonnade.drill.capacity.loss import most_important, single_point_of_failure
 from colonnade.drill.capacity.offer import Offer
 from colonnade.drill.capacity.ramp import LOWEST, Limits, Step, broken_above, highest_held, next_rate
 from colonnade.drill.capacity.report import step_line
+from colonnade.drill.capacity.usage import Usage
 from colonnade.drill.fault.available import power_cuts
 from colonnade.drill.fault.inject import Injector, injected_fault
 from colonnade.drill.fault.lab_power import Power
@@ -33,7 +34,7 @@ from colonnade.drill.status_watch import check_status, fully_redundant
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.model.progress import Progress, server_lines
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, Site
 from colonnade.model.textfile import Sample
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SiteStatus
@@ -52,6 +53,7 @@ PROBE_RATE, PROBE = 10.0, 2.0
 RECOVERY = 60.0
 # Seconds after which the server returns by itself: above the most steps of a ramp.
 LONGEST = 600.0
+SERVING = (Role.LB, Role.WEB, Role.APP, Role.DB)
 
 
 async def measure_capacity(
@@ -195,3 +197,28 @@ async def _write(target: DrillTarget, name: str, samples: Sequence[Sample]) -> N
     """Through new connections: a monitor may have been the lost server."""
     async with open_fleet(target.site.with_role(Role.MONITOR), target.site.access) as fleet:
         await write_metrics(target.site, fleet, name, samples, CAPACITY_HELP)
+
+
+def single_point_of_failure(site: Site) -> str | None:
+    """A server without which nothing is left to measure."""
+    alone = [servers[0].name for role in SERVING if len(servers := site.with_role(role)) == 1]
+    return next(iter(alone or [server.name for server in site.servers if not keeps_quorum(site, [server.name])]), None)
+
+
+def most_important(site: Site, usage: Mapping[str, Usage], tier: str | None) -> Server:
+    """The one whose loss leaves the rest of its tier with the highest load; of equals the busiest.
+
+    `tier` gave out by something other than processors: then it is one of that tier.
+    """
+    roles = [role for role in SERVING if role == tier] or SERVING
+
+    def load_without(server: Server, role: Role) -> float:
+        members = {member.name: usage[member.name] for member in site.with_role(role) if member.name in usage}
+        left = sum(member.cores for name, member in members.items() if name != server.name)
+        return sum(member.processor * member.cores for member in members.values()) / left if left else float("inf")
+
+    def importance(server: Server) -> tuple[float, float]:
+        load = max(load_without(server, role) for role in roles if server.has(role))
+        return round(load, 6), usage[server.name].processor if server.name in usage else 0.0
+
+    return max((server for server in site.servers if any(map(server.has, roles))), key=importance)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
+from xml.etree.ElementTree import Element, tostring
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined, Template
 from markupsafe import Markup
@@ -13,7 +14,7 @@ from markupsafe import Markup
 from colonnade.drill.history import Operation, StatusSample
 from colonnade.drill.judgement.budget import named
 from colonnade.drill.judgement.measure import GET, WRITES, Numbers, numbers
-from colonnade.drill.judgement.outcome import Campaign, Outcome, Series
+from colonnade.drill.judgement.outcome import Campaign, Outcome, Series, Spread
 from colonnade.drill.judgement.timing import injection_times
 from colonnade.drill.judgement.verdict import ORDER, Verdict
 from colonnade.drill.report import formatting as words
@@ -21,11 +22,15 @@ from colonnade.drill.report import measure_names, summary
 from colonnade.drill.report.axis import time_of
 from colonnade.drill.report.bins import Bin, bins, rows
 from colonnade.drill.report.lanes import silent
-from colonnade.drill.report.strip import strip
 from colonnade.drill.report.timeline import timeline
 from colonnade.drill.report.topology import Tier, tiers, topology
 from colonnade.observe.html import FOLDER
+from colonnade.observe.html.svg import tag
 from colonnade.observe.html.text import clean
+
+WIDTH, HEIGHT, EDGE = 120.0, 16.0, 4.0
+# The end of the scale must not be taken for the budget.
+BEYOND = 1.1
 
 
 @dataclass(frozen=True)
@@ -117,3 +122,31 @@ def _changes(samples: Iterable[StatusSample]) -> Iterable[StatusSample]:
     """The first of each stretch of looks that say the same."""
     for _, same in groupby(samples, key=lambda sample: (sample.verdict, sample.reasons)):
         yield next(same)
+
+
+def strip(spread: Spread) -> Markup:
+    """Draw a measure: every run a dot, their spread a line, what is judged a bar, the budget a dashed line.
+
+    The strip is hidden from screen readers, since the numbers are beside it. It is empty where there is no budget.
+    """
+    if not spread.measured or spread.limit is None:
+        return Markup()
+    drawn = _strip_shapes(spread, spread.limit, max(spread.limit, spread.measured[-1]) * BEYOND or 1.0)
+    element = tag("svg", *drawn, class_="strip", viewBox=f"0 0 {WIDTH:g} {HEIGHT:g}", aria_hidden="true")
+    return Markup(tostring(element, encoding="unicode"))  # noqa: S704  escaped by ElementTree
+
+
+def _strip_shapes(spread: Spread, limit: float, full: float) -> Iterable[Element]:
+    middle, bar = HEIGHT / 2, _strip_x(spread.judged or 0.0, full)
+    yield tag("line", class_="scale", x1=f"{EDGE:g}", x2=f"{WIDTH - EDGE:g}", y1=middle, y2=middle)
+    low, high = (f"{_strip_x(value, full):.1f}" for value in (spread.measured[0], spread.measured[-1]))
+    yield tag("line", class_="range", x1=low, x2=high, y1=middle, y2=middle)
+    for value in spread.measured:
+        yield tag("circle", cx=f"{_strip_x(value, full):.1f}", cy=middle, r=2.5)
+    yield tag("line", class_=f"judged {spread.verdict}", x1=f"{bar:.1f}", x2=f"{bar:.1f}", y1=2, y2=HEIGHT - 2)
+    at = f"{_strip_x(limit, full):.1f}"
+    yield tag("line", class_="limit", x1=at, x2=at, y1=0, y2=HEIGHT)
+
+
+def _strip_x(value: float, full: float) -> float:
+    return EDGE + (WIDTH - 2 * EDGE) * value / full

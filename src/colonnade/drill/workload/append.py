@@ -12,7 +12,6 @@ from colonnade.drill.sql.client import Client
 from colonnade.drill.sql.driver import Connection
 from colonnade.drill.waiting import pause
 from colonnade.drill.workload.context import Context
-from colonnade.drill.workload.keys import Keys
 from colonnade.model.scripts import sql_script
 
 TABLES = "CREATE TABLE colonnade_drill.append (key text PRIMARY KEY, list bigint[] NOT NULL);"
@@ -26,6 +25,22 @@ USES = 40
 
 Step = list[Any]
 """`["append", key, element]` or `["r", key, [elements]]`."""
+AT_ONCE = 4
+
+
+class Keys:
+    """`NAME-0`, `NAME-1`, …: after so many uses of all, one retires and a new one comes."""
+
+    def __init__(self, name: str, uses: int) -> None:
+        """`uses`: of each key, on the average."""
+        self._name = name
+        self._uses = uses
+        self._drawn = 0
+
+    def draw(self, random: Random) -> str:
+        oldest = self._drawn // self._uses
+        self._drawn += 1
+        return f"{self._name}-{oldest + random.randrange(AT_ONCE)}"
 
 
 async def run(context: Context, until: asyncio.Event) -> None:

@@ -8,13 +8,13 @@ from time import time
 
 from colonnade.components import discover
 from colonnade.errors import UserError
-from colonnade.model.diagnostic import Diagnostic, Histories
+from colonnade.model.diagnostic import Diagnostic, Histories, Series
 from colonnade.model.finding import Finding, soonest_first
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
-from colonnade.observe.doctor.history import read_histories
+from colonnade.observe.prometheus import curl, query, samples
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -23,6 +23,8 @@ from colonnade.remote.fleet import Fleet
 AT_ONCE = 3
 COMMAND_SECONDS = 15.0
 ANSWER_SECONDS = 60.0
+# As long as Prometheus keeps anything. Sixty points show a trend.
+SPAN, STEP = "15d", "6h"
 
 
 def diagnostics_of(layout: Layout, server: Server) -> tuple[Diagnostic, ...]:
@@ -66,3 +68,30 @@ def _findings(
                 output = outputs.get(server, {}).get(diagnostic.command, Output(0, ""))
                 findings += findings_of(server, diagnostic, output, histories, now)
     return findings
+
+
+async def read_histories(layout: Layout, fleet: Fleet, queries: Sequence[str]) -> Histories | None:
+    """From the first monitor that answers; None if none does."""
+    # The steps of a range are at fixed hours. Until the first has passed, only the second question has an answer.
+    paths = [query(text) for promql in queries for text in (f"({promql})[{SPAN}:{STEP}]", promql)]
+
+    async def run(remote: Remote) -> Histories:
+        _, output, _ = await remote.run(curl(layout, remote.server, paths))
+        return parse_histories(queries, output.decode(errors="replace"))
+
+    for monitor in layout.site.with_role(Role.MONITOR):
+        if monitor.name in fleet.remotes:
+            answers, _ = await fleet.run_on(run, [monitor.name])
+            if histories := answers.get(monitor.name):
+                return histories
+    return None
+
+
+def parse_histories(queries: Sequence[str], text: str) -> dict[str, tuple[Series, ...]]:
+    """From two lines for each question: the last days, and now."""
+    lines = [samples(line) for line in text.split("\n")]
+    return {
+        promql: tuple(Series(sample.labels, sample.values) for sample in (*past, *now))
+        for promql, past, now in zip(queries, lines[::2], lines[1::2], strict=False)
+        if past is not None and now is not None
+    }

@@ -22,23 +22,28 @@ from colonnade.operations.recover.decide import STARTING
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
-from colonnade.operations.recover.transient_unit import UNIT, run_in_unit
 from colonnade.operations.recover.wal import format_position
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
 
 WORK = "/var/lib/postgresql/recover"
 DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
-_PATHS = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT}
+UNIT = "colonnade-recover"
+JOURNAL = f"journalctl --quiet -I -u {UNIT} -o cat --no-pager"
+# Seconds without a line in the journal. A checkpoint after a long replay logs nothing.
+SILENCE = 900.0
 
 
 def hold_script(postgres: Postgres) -> str:
-    paths = {**_PATHS, "DATA": postgres.data, "BIN": postgres.bin}
+    paths = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT, "DATA": postgres.data, "BIN": postgres.bin}
     return shell_script("operations/recover", "hold-patroni", **paths, AS_POSTGRES=AS_POSTGRES)
 
 
 def release_script(postgres: Postgres) -> str:
-    return shell_script("operations/recover", "release-patroni", **_PATHS, DATA=postgres.data, WORK=WORK)
+    return shell_script(
+        "operations/recover", "release-patroni", HOLD=UNFINISHED_RECOVERY, UNIT=UNIT, DATA=postgres.data, WORK=WORK
+    )
 
 
 def replay_script(postgres: Postgres, promotion: Promotion) -> str:
@@ -144,3 +149,20 @@ class Takeover:
         path = f"{patroni.ROOT}/dynamic.json"
         config = await self.fleet.remotes[server.name].require(f"cat {path}", f"{path} cannot be read")
         return keys_script(self.layout.site.name, server, promotion.survivor.system_id, config.decode())
+
+
+async def run_in_unit(remote: Remote, account: str, script: str, problem: str, hint: str, log: Log) -> None:
+    """Runs the script to its end, and logs its progress. Raises UserError if it fails or falls silent."""
+    name = remote.server.name
+    start = shell_script("operations/recover", "start-unit", UNIT=UNIT, ACCOUNT=account)
+    await remote.require(start, problem, stdin=script.encode())
+    wait = Wait(SILENCE, 0.5, server_lines(log))
+    while True:
+        answer = await remote.require(f"systemctl show -P SubState {UNIT}; {JOURNAL} -n 1 || true", problem)
+        state, _, line = answer.decode(errors="replace").strip().partition("\n")
+        if state == "exited":
+            await remote.require(f"systemctl stop {UNIT}", problem)
+            return
+        if state in ("failed", "dead") or not await wait.pause({name: line}):
+            detail = (await remote.run(f"{JOURNAL} -n 15; systemctl stop {UNIT}; systemctl reset-failed {UNIT}")).text
+            raise UserError(name, problem, hint, detail=detail)

@@ -5,18 +5,67 @@ from __future__ import annotations
 import asyncio
 from typing import cast
 
+from h2.config import H2Configuration
+from h2.connection import H2Connection
 from h2.errors import ErrorCodes
 from h2.events import ConnectionTerminated, DataReceived, Event, ResponseReceived, StreamEnded, StreamReset
 from h2.exceptions import ProtocolError
+from h2.settings import SettingCodes, Settings
+from hyperframe.frame import Frame, GoAwayFrame
 
-from colonnade.drill.load.http.answer import Loss
+from colonnade.drill.load.http.answer import Answer, Loss
 from colonnade.drill.load.http.connection import LINGER, Hangup, Owner
 from colonnade.drill.load.http.exchange import Exchange, described
-from colonnade.drill.load.http.goaway import ClientConnection
-from colonnade.drill.load.http.stream import HttpStream
 
 # HAProxy's tune.h2.max-concurrent-streams; a server that allows less says so.
 STREAMS = 100
+# Large enough that no answer waits for a window update to cross the network.
+WINDOW = 1 << 24
+
+
+class HttpStream:
+    """A request, what is left of its body, and as much of its answer as has come."""
+
+    def __init__(self, exchange: Exchange, body: bytes) -> None:
+        self.exchange = exchange
+        self.unsent = memoryview(body)
+        self.status = 0
+        """0 until the answer begins."""
+        self.body = bytearray()
+        self._cookies: tuple[str, ...] = ()
+
+    @property
+    def answer(self) -> Answer:
+        """Once the stream has ended."""
+        return Answer(self.status, self._cookies, bytes(self.body))
+
+    def read_head(self, event: ResponseReceived) -> None:
+        fields = [(str(name), str(value)) for name, value in event.headers]
+        self.status = int(dict(fields)[":status"])
+        self._cookies = tuple(value for name, value in fields if name == "set-cookie")
+
+
+class ClientConnection(H2Connection):
+    """Lets requests finish after GOAWAY, at which h2 calls a connection closed, and every later frame an error.
+
+    HAProxy sends one when it is reloaded and then finishes what it has begun, as RFC 9113 6.8 wants it.
+    """
+
+    def __init__(self) -> None:
+        super().__init__(H2Configuration(client_side=True, header_encoding="latin-1", normalize_outbound_headers=False))
+        # Set as initial values: what is changed later is not in the first SETTINGS frame, but counts as acknowledged.
+        settings = {SettingCodes.ENABLE_PUSH: 0, SettingCodes.INITIAL_WINDOW_SIZE: WINDOW}
+        self.local_settings = Settings(client=True, initial_values=settings)
+
+    def open(self) -> None:
+        self.initiate_connection()
+        self.increment_flow_control_window(WINDOW)
+
+    def _receive_goaway_frame(self, frame: GoAwayFrame) -> tuple[list[Frame], list[Event]]:
+        event = ConnectionTerminated()
+        event.error_code = frame.error_code
+        event.last_stream_id = frame.last_stream_id
+        return [], [event]
 
 
 class Http2(asyncio.Protocol):
