@@ -36,7 +36,7 @@ EDGE = """listen https-{port}
     bind :{port} ssl crt /etc/colonnade/tls/haproxy/server.pem alpn h2,http/1.1
     option forwardfor
 {servers}"""
-ENDPOINTS = """listen app
+LOCAL_PROXY = """listen app
     bind unix@/run/bench/app.sock mode 666
 {servers}"""
 NGINX = """user www-data;
@@ -123,7 +123,7 @@ def reference_chains(session: Session, app: App) -> Iterator[None]:
     get_caddy = GET_CADDY + nspawn.write_files({"/run/bench/caddy.pem": leaf.certificate + leaf.key})[0]
     daemons = (
         (Role.WEB, "caddy", "/opt/bench/usr/bin/caddy run --adapter caddyfile --config", caddy),
-        (Role.WEB, "endpoints", "haproxy -db -f", _endpoints(workers)),
+        (Role.WEB, "endpoints", "haproxy -db -f", _local_proxy(workers)),
         (Role.WEB, "nginx", "nginx -g 'daemon off;' -c", _nginx(app, workers)),
         (Role.LB, "haproxy", "haproxy -db -f", _edge([server.address for server in site.with_role(Role.WEB)])),
     )
@@ -146,8 +146,8 @@ def _edge(web_servers: list[str]) -> str:
     )
 
 
-def _endpoints(workers: list[str]) -> str:
-    return HAPROXY + ENDPOINTS.format(servers=_server_lines([f"{each} check inter 1h fall 1" for each in workers]))
+def _local_proxy(workers: list[str]) -> str:
+    return HAPROXY + LOCAL_PROXY.format(servers=_server_lines([f"{each} check inter 1h fall 1" for each in workers]))
 
 
 def _server_lines(servers: list[str]) -> str:

@@ -94,7 +94,7 @@ AREAS = {
         "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions",
     ),
     "failover": Area(
-        _in("lab/guestbook", "site canary fast_failover former_primary") + _in("lab", "canary_disk"),
+        _in("lab/guestbook", "site hang_detector fast_failover former_primary") + _in("lab", "hang_detector_disk"),
         "components/patroni components/valkey apply/execute apply/steps operations/apply",
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),

@@ -39,7 +39,7 @@ WITHOUT_DEADLINE = {
     "onhost/relay.py:run": "ends after SILENCE",
     "onhost/run_attached.py:main": "ends with the operator's command or connection",
     "patroni/apply-dynamic.sh": "its task has a time limit",
-    "patroni/canary.py:main": DAEMON,
+    "patroni/hang_detector.py:main": DAEMON,
     "patroni/corruption.py:watch": DAEMON,
     "patroni/end-transactions.sh": "statement_timeout",
     "patroni/failover.py:main": DAEMON,

@@ -16,10 +16,10 @@ import pytest
 from colonnade.components.dashboard import LIBRARY, SETTINGS
 from colonnade.components.dashboard.options import DashboardOptions
 from colonnade.components.dashboard.sources import sources
-from colonnade.components.shared.passwords import hashed
 from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.outline import from_json
+from colonnade.model.passwords import hashed
 from colonnade.model.resources import File, Unit
 from colonnade.spec import load
 from tests.observe.dashboard.stories import shape

@@ -13,10 +13,10 @@ import pytest
 
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
+from colonnade.components.base.leases import drain_script, drained_by_operator, lease_unit, undrain_script
 from colonnade.components.keepalived import CHECK
 from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
-from colonnade.components.shared.leases import drain_script, drained_by_operator, lease_unit, undrain_script
 from colonnade.design import design
 from colonnade.model.drain import LEASES, Drain
 from colonnade.model.resources import File

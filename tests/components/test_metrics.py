@@ -7,8 +7,7 @@ from functools import cache
 
 import pytest
 
-from colonnade.components import haproxy
-from colonnade.components import local_proxy as endpoints
+from colonnade.components import haproxy, local_proxy
 from colonnade.components.prometheus.configuration import DROPPED
 from colonnade.components.prometheus.rules import rule_groups
 from colonnade.model.rules import AlertRule, Severity
@@ -38,7 +37,7 @@ def test_haproxy_is_asked_for_each_of_its_metrics_that_is_used() -> None:
     used = {name for name in used_names() if re.match("haproxy_(frontend|backend|server|process)_", name)}
     assert "haproxy_frontend_limit_sessions" in used
     assert used <= set(re.split("[=,]", haproxy.METRICS))
-    assert {name for name in used if name.startswith("haproxy_server_")} <= set(re.split("[=,]", endpoints.METRICS))
+    assert {name for name in used if name.startswith("haproxy_server_")} <= set(re.split("[=,]", local_proxy.METRICS))
 
 
 @pytest.mark.parametrize(

@@ -15,8 +15,8 @@ import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-ENDPOINTS = "/run/colonnade-endpoints"
-PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {ENDPOINTS}
+LOCAL_PROXY = "/run/colonnade-endpoints"
+PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}
 echo 1 | tee /var/lib/colonnade-drained/edge >/var/lib/colonnade-drained/endpoints
 nft -f /etc/nftables.conf
 haproxy -D -f /etc/colonnade/endpoints/haproxy.cfg

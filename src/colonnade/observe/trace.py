@@ -49,7 +49,7 @@ class Trace:
 
 
 async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str, headers: Mapping[str, str]) -> Trace:
-    """Makes one request and follows its id through the logs of balancers, web servers and endpoints."""
+    """Makes one request and follows its id through the logs of balancers, web servers and local proxies."""
     addresses, host, path = _target(site, url)
     started = perf_counter()
     address, status, request_id = await _get(addresses, host, path, ca_cert, headers)

@@ -36,7 +36,7 @@ def test_a_killed_worker_and_a_killed_primary_lose_nothing(guestbook: LabSite, t
 
 
 def test_a_frozen_primary_is_replaced_while_it_is_frozen(guestbook: LabSite, tmp_path: Path) -> None:
-    """Patroni sees nothing wrong: this needs the canary, within the sandbox of its unit."""
+    """Patroni sees nothing wrong: this needs the hang detector, within the sandbox of its unit."""
     run = recovered_run(guestbook, tmp_path, "postgres-frozen")
     (freeze,) = run["injections"]
     promotions = [event["at"] for event in run["events"] if event["text"] == "promoted itself"]

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.local_proxy import GATE_HEADER, gate_password
-from colonnade.components.local_proxy import SOCKET as ENDPOINTS
+from colonnade.components.local_proxy import SOCKET as LOCAL_PROXY
 from colonnade.drill.fault.inject import injected_fault
 from tests.lab.bench import bench, done, in_force
 from tests.lab.browser import Browser
@@ -28,7 +28,7 @@ READINESS = "readiness-web/app1"
 @pytest.mark.parametrize(
     ("where", "socket", "backend"),
     [
-        (("web1", "web2"), ENDPOINTS, "app-web"),
+        (("web1", "web2"), LOCAL_PROXY, "app-web"),
         (("lb1", "lb2"), "/run/haproxy/admin.sock", "web"),
     ],
     ids=["workers", "web servers"],
@@ -82,11 +82,11 @@ def test_stopped_instances_of_workers_are_checked_only_while_they_are_drained(gu
     """A deploy drains an instance before it starts it."""
     guestbook.await_verdict()
     await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
-    tell_each(guestbook, "web1", ENDPOINTS, "app-web", "set server {0} state drain")
+    tell_each(guestbook, "web1", LOCAL_PROXY, "app-web", "set server {0} state drain")
     try:
         await_worker_checks(guestbook, [DOWN_CHECKED] * 4 + [UP_CHECKED] * 4)
     finally:
-        tell_each(guestbook, "web1", ENDPOINTS, "app-web", "set server {0} state ready")
+        tell_each(guestbook, "web1", LOCAL_PROXY, "app-web", "set server {0} state ready")
     await_worker_checks(guestbook, [DOWN_UNCHECKED] * 4 + [UP_CHECKED] * 4)
 
 
@@ -104,7 +104,7 @@ def test_the_health_gate_resumes_the_check_of_the_instance_that_it_names(guestbo
 def test_the_workers_of_an_app_server_that_is_not_ready_are_down_until_it_is(guestbook: LabSite) -> None:
     """They would pass their own checks. So the health gate must not resume these either."""
     guestbook.await_verdict()
-    socket = f"socat stdio {ENDPOINTS}"
+    socket = f"socat stdio {LOCAL_PROXY}"
     on(guestbook, "web1", f"echo 'disable health {READINESS}; set server {READINESS} health down' | {socket}")
     try:
         await_worker_checks(guestbook, [DOWN_UNCHECKED] * 6 + [UP_CHECKED] * 2)
@@ -121,7 +121,7 @@ def test_a_check_of_the_cache_asks_twice_with_a_pause(guestbook: LabSite) -> Non
     line = ("cache-web", guestbook.primary("valkey"))
 
     def has_paused() -> bool:
-        row = stats(guestbook, "app1", ENDPOINTS)[line]
+        row = stats(guestbook, "app1", LOCAL_PROXY)[line]
         return row["check_status"].endswith("L7OK") and int(row["check_duration"]) >= 300
 
     until(has_paused, "a check of the cache should pass after one pause", 10)
@@ -143,11 +143,11 @@ def test_the_primary_is_not_checked_among_the_replicas(guestbook: LabSite) -> No
 def test_an_app_server_is_ready_while_a_database_server_is_not_checked(guestbook: LabSite) -> None:
     """Whichever server has the primary. Requests would not show it: without a healthy worker all are tried."""
     guestbook.await_verdict()
-    tell_each(guestbook, "app1", ENDPOINTS, "primary", "disable health {0}")
+    tell_each(guestbook, "app1", LOCAL_PROXY, "primary", "disable health {0}")
     try:
         status = on(guestbook, "app1", "curl -s -w '%{http_code}' localhost:8445/web")
     finally:
-        tell_each(guestbook, "app1", ENDPOINTS, "primary", "enable health {0}; set server {0} health down")
+        tell_each(guestbook, "app1", LOCAL_PROXY, "primary", "enable health {0}; set server {0} health down")
     assert status.strip() == "200"
     guestbook.await_verdict()
 
@@ -203,7 +203,7 @@ def await_worker_checks(site: LabSite, states: list[tuple[int, int]]) -> None:
 
 
 def check_states(site: LabSite, server: str, backend: str) -> list[tuple[int, int]]:
-    command = f"echo show servers state {backend} | socat stdio {ENDPOINTS}"
+    command = f"echo show servers state {backend} | socat stdio {LOCAL_PROXY}"
     rows = [row.split() for row in on(site, server, command).splitlines() if f" {backend} " in row]
     return sorted((int(row[5]), int(row[13]) & 4) for row in rows)
 

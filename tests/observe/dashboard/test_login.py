@@ -13,7 +13,7 @@ from starlette.responses import PlainTextResponse
 from starlette.routing import Route
 from starlette.types import ASGIApp
 
-from colonnade.components.shared.passwords import hashed
+from colonnade.model.passwords import hashed
 from colonnade.observe.dashboard import login
 from colonnade.observe.dashboard.login import COOKIE, EACH, SECONDS, SESSION_SECONDS, TOGETHER, Attempts, Login, Users
 from colonnade.observe.dashboard.routes import guarded
@@ -140,6 +140,6 @@ def test_logging_out_takes_the_cookie_away() -> None:
 
 
 def test_passwords_are_hashed_with_their_salt(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("colonnade.components.shared.passwords.COST", 2)
+    monkeypatch.setattr("colonnade.model.passwords.COST", 2)
     assert hashed("a", b"1") == hashed("a", b"1") != hashed("a", b"2")
     assert "right" not in repr(USERS)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from colonnade.apply.drain.plan import by_run_on
-from colonnade.components.shared.leases import drain_script, drained_by_operator, undrain_script
+from colonnade.components.base.api import drain_script, drained_by_operator, undrain_script
 from colonnade.model.drain import Drain
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

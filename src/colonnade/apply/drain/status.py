@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Iterable
 
 from colonnade.apply.drain.plan import drains_of
+from colonnade.components.base.api import drained_by_operator
 from colonnade.components.haproxy.api import FILE
-from colonnade.components.shared.leases import drained_by_operator
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.probe import PlannedOutage

@@ -1,7 +1,7 @@
 """Converts a site of release b61844d, whose apps share one Valkey, to a Valkey for each app with the same data. Pure.
 
 The two kinds cannot replicate from each other, so the cache cannot change a server at a time. All servers change
-together, and the endpoints hold new connections until the new primaries answer.
+together, and the local proxies hold new connections until the new primaries answer.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from colonnade.apply.members import known_members
 from colonnade.components.app.api import account
-from colonnade.components.local_proxy import api as endpoints
+from colonnade.components.local_proxy import api as local_proxy
 from colonnade.components.valkey.api import ASK, DATA, memory
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
@@ -118,7 +118,7 @@ def _hold(site: Site) -> str:
     table = "table ip colonnade_cache"
     ruleset = f"{table}\ndelete {table}\n{table} {{\n{chain}\n}}"
     # Not `systemctl reload`: that runs as the user of the new unit file, who may not signal the old process.
-    reload = f"systemctl kill --kill-whom=main --signal=USR2 {endpoints.NAME}"
+    reload = f"systemctl kill --kill-whom=main --signal=USR2 {local_proxy.NAME}"
     return f"{reload} && echo {shlex.quote(ruleset)} | nft -f -"
 
 

@@ -13,7 +13,6 @@ from colonnade.components.dashboard.options import DashboardOptions
 from colonnade.components.dashboard.sources import sources
 from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.passwords import hashed
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority
@@ -21,6 +20,7 @@ from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Certificate, Layout, Listener, Offer
 from colonnade.model.outline import as_json, make_outline
+from colonnade.model.passwords import hashed
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
 from colonnade.model.site import Role, Server, Site, host_port

@@ -14,13 +14,13 @@ from colonnade.components.app.api import (
     process_units,
     unit,
 )
+from colonnade.components.base.api import drain_script, drained_by_operator, leased_drain_script, undrain_script
 from colonnade.components.haproxy.api import deploy_passes
 from colonnade.components.local_proxy.api import gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
-from colonnade.components.shared.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
 from colonnade.model import events
 from colonnade.model.app import App
 from colonnade.model.deploy_key import PROTOCOL, drain_step, terms

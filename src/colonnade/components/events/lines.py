@@ -10,7 +10,7 @@ from colonnade.model.events import CAUSE
 
 # Fields that journald sets itself: no app can write such a line.
 PATRONI = {"_SYSTEMD_UNIT": "patroni.service"}
-CANARY = {"_SYSTEMD_UNIT": "colonnade-canary.service"}
+HANG_DETECTOR = {"_SYSTEMD_UNIT": "colonnade-canary.service"}
 FAILOVER = {"_SYSTEMD_UNIT": "colonnade-failover.service"}
 SENTINEL = {"_SYSTEMD_UNIT": "valkey-sentinel.service"}
 ABOUT_PATRONI = {"_PID": "1", "UNIT": "patroni.service"}
@@ -34,7 +34,7 @@ DATABASE_CAUSES = (
     (PATRONI, PATRONI_SAYS + "Postgresql is not running", "PostgreSQL on {server} was not running"),
     (ABOUT_PATRONI, "^Stopping ", "Patroni on {server} was stopped"),
     (ABOUT_PATRONI, "Main process exited, code=(?:killed|dumped)", "Patroni on {server} crashed"),
-    (CANARY, pattern_of(KILLING), "PostgreSQL on {server} committed nothing for {seconds} s"),
+    (HANG_DETECTOR, pattern_of(KILLING), "PostgreSQL on {server} committed nothing for {seconds} s"),
     (FAILOVER, pattern_of(FENCED), "{primary} did not answer its replicas"),
     (FAILOVER, pattern_of(FENCED_ITSELF).replace("<server>", "<name>"), "{server} was cut off from the others"),
 )

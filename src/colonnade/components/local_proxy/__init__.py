@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from functools import cache, lru_cache
 
 from colonnade.components.local_proxy.alerts import alerts
-from colonnade.components.local_proxy.options import EndpointsOptions
+from colonnade.components.local_proxy.options import LocalProxyOptions
 from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
 from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
@@ -166,7 +166,7 @@ def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number:
         barrier_lua=BARRIER_LUA,
         positions=positions(layout) if app_role else (),
         position_sockets=POSITION_SOCKETS,
-        lag=site.option(EndpointsOptions).replica_lag,
+        lag=site.option(LocalProxyOptions).replica_lag,
         health_user=HEALTH,
         lua=LUA,
         checks_lua=CHECKS_LUA,
@@ -285,7 +285,7 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
 COMPONENT = Component(
     name="endpoints",
     section="endpoints",
-    options=EndpointsOptions,
+    options=LocalProxyOptions,
     roles=frozenset({Role.APP, Role.WEB}),
     after=("nftables",),
     needed_by=("nginx", "app"),

@@ -1,4 +1,4 @@
-"""Alerts of the local endpoints: which workers they use."""
+"""Alerts of the local proxy: which workers it uses."""
 
 from __future__ import annotations
 

@@ -7,5 +7,5 @@ from pydantic import Field
 from colonnade.components.shared.spec_table import Table
 
 
-class EndpointsOptions(Table):
+class LocalProxyOptions(Table):
     replica_lag: str = Field("1MB", pattern=r"^\d+(kB|MB|GB)$", description="a replica further behind serves no reads")

@@ -5,8 +5,8 @@ from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG, POS
 from colonnade.components.patroni.drains import LINK
 from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
 from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
-from colonnade.components.patroni.programs.canary import KILLING
 from colonnade.components.patroni.programs.failover import FENCED, FENCED_ITSELF
+from colonnade.components.patroni.programs.hang_detector import KILLING
 
 __all__ = [
     "COMMIT_ALONE",

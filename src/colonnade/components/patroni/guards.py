@@ -16,20 +16,20 @@ from colonnade.model.resources import File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, host_port
 
 FAILOVER = "/etc/colonnade/patroni/failover"
-CANARY = "/etc/colonnade/patroni/canary"
+HANG_DETECTOR = "/etc/colonnade/patroni/canary"
 HEAL = "/etc/colonnade/patroni/heal"
 COPY_ANEW = "/etc/colonnade/patroni/copy-anew"
 UNITS = "/etc/systemd/system"
-CANARY_SERVICE = "colonnade-canary.service"
+HANG_DETECTOR_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
 HEAL_SERVICE = "colonnade-heal.service"
 BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
 def guards(layout: Layout, server: Server) -> Iterable[Resource]:
-    if CANARY_SERVICE in guard_units(layout):
+    if HANG_DETECTOR_SERVICE in guard_units(layout):
         yield Package("etcd-client")
-        yield from _canary(layout, server)
+        yield from _hang_detector(layout, server)
         yield from _heal(layout, server)
     if FAILOVER_SERVICE in guard_units(layout):
         yield from _failover(layout, server)
@@ -39,7 +39,7 @@ def guard_units(layout: Layout) -> tuple[str, ...]:
     """Units that run on every database server."""
     if len(layout.with_role(Role.DB)) < 2:
         return ()
-    return (CANARY_SERVICE, HEAL_SERVICE, *((FAILOVER_SERVICE,) if has_fast_failover(layout.site) else ()))
+    return (HANG_DETECTOR_SERVICE, HEAL_SERVICE, *((FAILOVER_SERVICE,) if has_fast_failover(layout.site) else ()))
 
 
 def start_command(layout: Layout) -> str:
@@ -80,7 +80,7 @@ def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
     )
 
 
-def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
+def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
     settings = json_settings(
         server=server.name,
         site=layout.site.name,
@@ -89,10 +89,14 @@ def _canary(layout: Layout, server: Server) -> Iterable[Resource]:
         user="postgres",
         frozen_after=layout.site.option(PatroniOptions).frozen_after,
     )
-    yield File(f"{CANARY}.json", settings)
-    yield File(CANARY, program("patroni", "canary.py"), mode=0o755)
-    yield from _unit_files(layout, server, CANARY_SERVICE)
-    yield Unit(CANARY_SERVICE, restart_on=(CANARY, f"{CANARY}.json", f"{UNITS}/{CANARY_SERVICE}"), interrupts=False)
+    yield File(f"{HANG_DETECTOR}.json", settings)
+    yield File(HANG_DETECTOR, program("patroni", "hang_detector.py"), mode=0o755)
+    yield from _unit_files(layout, server, HANG_DETECTOR_SERVICE)
+    yield Unit(
+        HANG_DETECTOR_SERVICE,
+        restart_on=(HANG_DETECTOR, f"{HANG_DETECTOR}.json", f"{UNITS}/{HANG_DETECTOR_SERVICE}"),
+        interrupts=False,
+    )
 
 
 def _heal(layout: Layout, server: Server) -> Iterable[Resource]:

@@ -1,8 +1,8 @@
-"""What Patroni, PostgreSQL, canary, failover and heal log when a primary changes."""
+"""What Patroni, PostgreSQL, the hang detector, failover and heal log when a primary changes."""
 
 from __future__ import annotations
 
-from colonnade.components.patroni.programs import before_promotion, canary, failover, heal
+from colonnade.components.patroni.programs import before_promotion, failover, hang_detector, heal
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
 
@@ -27,7 +27,7 @@ GUARDS = (
     (pattern_of(failover.FENCED), r"fences \g<primary>"),
     (pattern_of(failover.LEASE_DELETED), r"deletes the lease of \g<primary>"),
     (pattern_of(failover.FENCED_ITSELF), "fences itself"),
-    (pattern_of(canary.KILLING), "kills PostgreSQL, which commits no more"),
+    (pattern_of(hang_detector.KILLING), "kills PostgreSQL, which commits no more"),
     (pattern_of(heal.FETCHED), "fetches WAL from the archive"),
     (pattern_of(heal.COPIES), "copies the database anew"),
     (pattern_of(heal.DROPPED), r"drops the invalidated slot \g<slot>"),

@@ -68,7 +68,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         for_="1m",
     )
     behind = f"time() - {each}({metric('archived_timestamp_seconds')}) > 1200"
-    # With replicas the canary commits every 5 min. A single server that is idle has nothing to archive.
+    # With replicas the hang detector commits every 5 min. A single server that is idle has nothing to archive.
     if len(layout.with_role(Role.DB)) == 1:
         behind += f" and on () {metric('wal_waits')} == 1"
     yield AlertRule(

@@ -1,4 +1,4 @@
-"""What other code may import: the socket through which the endpoints make PgBouncer replace its server connections."""
+"""What other code may import: the socket through which the local proxy makes PgBouncer reconnect."""
 
 RECONNECT_SOCKET = "/run/colonnade-reconnect.sock"
 """Takes one line, `replicas` or `all`: the pools whose connections PgBouncer replaces."""

@@ -1,4 +1,4 @@
-"""Replaces PgBouncer's server connections when the endpoints ask for it. They get no access to its console."""
+"""Replaces PgBouncer's server connections when the local proxy asks for it. It gets no access to its console."""
 
 from __future__ import annotations
 

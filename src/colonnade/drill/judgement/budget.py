@@ -44,7 +44,7 @@ class Budget:
 DETECTION_SECONDS = 1.5
 
 # Those before primary-frozen are the project's promises. 26 s is the shortest of Patroni: its lowest ttl of 20 s,
-# 2 s for the REST call to the dead leader, the promotion and the endpoints' checks.
+# 2 s for the REST call to the dead leader, the promotion and the local proxy's checks.
 BUDGETS = (
     Budget("switchover", 2, 2, MayFail.NOTHING),
     Budget("primary-killed", 3, 3, MayFail.ANY),

@@ -16,7 +16,7 @@ from starlette.responses import HTMLResponse, PlainTextResponse, RedirectRespons
 from starlette.routing import BaseRoute, Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from colonnade.components.shared.passwords import hashed
+from colonnade.model.passwords import hashed
 from colonnade.observe.dashboard.page import environment
 
 COOKIE = "__Host-colonnade"

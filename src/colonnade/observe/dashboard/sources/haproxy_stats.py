@@ -11,7 +11,7 @@ from colonnade.components.shared.generations import worker_name
 from colonnade.model.probe import Status
 from colonnade.observe.dashboard.snapshot import Link
 
-# Backends of the endpoints beside the app, by the tier that they lead to. Each app has a cache: `cache-web`.
+# Backends of the local proxy beside the app, by the tier that they lead to. Each app has a cache: `cache-web`.
 TIERS = {"primary": "db", "replicas": "db", "cache": "cache"}
 CACHES = "cache-"
 WORKERS = "app-"
@@ -82,7 +82,7 @@ def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seco
 
 
 def endpoint(proxy: str) -> str:
-    """What a backend of the endpoints leads to, whichever app it is for: a key of TIERS, or any other text."""
+    """What a backend of the local proxy leads to, whichever app it is for: a key of TIERS, or any other text."""
     return "cache" if proxy.startswith(CACHES) else proxy
 
 

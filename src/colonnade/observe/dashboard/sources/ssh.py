@@ -10,7 +10,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 
 from colonnade.components.haproxy.api import own_headers
-from colonnade.components.local_proxy.api import SOCKET as ENDPOINTS
+from colonnade.components.local_proxy.api import SOCKET as LOCAL_PROXY
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Reading
@@ -94,7 +94,7 @@ class SshSource:
 def sockets(server: Server) -> tuple[tuple[str, str], ...]:
     paths = [BALANCER] if server.has(Role.LB) else []
     if server.has(Role.WEB) or server.has(Role.APP):
-        paths.append(ENDPOINTS)
+        paths.append(LOCAL_PROXY)
     return tuple((path, SHOW_STAT) for path in paths)
 
 

@@ -1,4 +1,4 @@
-"""When the canary commits, on a real primary. test_drills.py has the primary that is frozen."""
+"""When the hang detector commits, on a real primary. test_drills.py has the primary that is frozen."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from colonnade.components.patroni.programs.canary import INTERVAL
+from colonnade.components.patroni.programs.hang_detector import INTERVAL
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -42,7 +42,7 @@ def test_commits_while_wal_waits_for_the_disk(guestbook: LabSite) -> None:
 def await_flush_of_new_record(site: LabSite, primary: str) -> None:
     (end,) = psql(site, primary, "SELECT pg_logical_emit_message(false, 'test', repeat('x', 100))")
     query = f"SELECT pg_current_wal_flush_lsn() >= '{end}'"
-    until(lambda: psql(site, primary, query) == ["t"], "the canary should commit", 60)
+    until(lambda: psql(site, primary, query) == ["t"], "the hang detector should commit", 60)
 
 
 def psql(site: LabSite, server: str, *queries: str) -> list[str]:

@@ -24,7 +24,7 @@ def drain_script(drain: Drain, lease: float | None) -> str:
 
 def leased_drain_script(drain: Drain, seconds: str) -> str:
     unit = lease_unit(drain)
-    arm = shell_script("components/shared", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=seconds, UNDRAIN=drain.undrain)
+    arm = shell_script("components/base", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=seconds, UNDRAIN=drain.undrain)
     return f"{_end_lease(drain)}\n{arm} && {drain.drain}"
 
 

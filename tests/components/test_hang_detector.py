@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.patroni.guards import CANARY
+from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.components.patroni.journals import JOURNALS
-from colonnade.components.patroni.programs import canary
+from colonnade.components.patroni.programs import hang_detector
 from colonnade.drill.journal_events import event_text
 from tests.sites import designed, file_of
 
@@ -35,7 +35,7 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
     # The path of a socket has at most 107 bytes.
     monkeypatch.chdir(tmp_path)
     own = {"data": str(tmp_path), "socket": "postgres", "frozen_after": 10}
-    return {**json.loads(file_of(designed("guestbook"), "db1", f"{CANARY}.json")), **own}
+    return {**json.loads(file_of(designed("guestbook"), "db1", f"{HANG_DETECTOR}.json")), **own}
 
 
 @pytest.fixture
@@ -57,7 +57,7 @@ def test_writes_to_the_disk_and_commits_on_a_primary(settings: Settings, postgre
     Path("pg_wal").mkdir()
     os.utime("pg_wal", (0, 0))
     with ThreadPoolExecutor() as pool:
-        checked = pool.submit(canary.check, settings, canary.COMMIT)
+        checked = pool.submit(hang_detector.check, settings, hang_detector.COMMIT)
         with postgres.accept()[0] as connection:
             assert b"pg_logical_emit_message" in connection.recv(4096)
         checked.result()
@@ -67,19 +67,19 @@ def test_writes_to_the_disk_and_commits_on_a_primary(settings: Settings, postgre
 
 def test_does_nothing_on_a_replica(settings: Settings, postgres: socket.socket) -> None:
     Path("standby.signal").touch()
-    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert ran(settings) == ""
 
 
 def test_an_error_is_an_answer(settings: Settings) -> None:
-    canary.check(settings, canary.COMMIT)
+    hang_detector.check(settings, hang_detector.COMMIT)
     assert ran(settings) == ""
 
 
 def test_kills_a_frozen_primary_and_deletes_its_lease(
     settings: Settings, postgres: socket.socket, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert "kill --signal=KILL patroni.service" in ran(settings)
     assert 'value("/service/guestbook/leader") = "db1"\n\ndel /service/guestbook/leader\n\n\n' in ran(settings)
     guards = next(journal for journal in JOURNALS if journal.name == "guards")
@@ -89,7 +89,7 @@ def test_kills_a_frozen_primary_and_deletes_its_lease(
 def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
     # To open a pipe waits for a writer.
     os.mkfifo("pg_wal")
-    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert "kill --signal=KILL patroni.service" in ran(settings)
 
 
@@ -105,5 +105,5 @@ def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
 def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings, other: str) -> None:
     Path("members").write_text(other and f'/members/db1\n{{"state": "running"}}\n/members/db2\n{other}\n')
     os.mkfifo("pg_wal")
-    canary.check({**settings, "frozen_after": 0.2}, canary.COMMIT)
+    hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert ran(settings) == ""

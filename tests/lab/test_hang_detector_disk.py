@@ -1,4 +1,4 @@
-"""The canary as root, with a file system that really hangs."""
+"""The hang detector as root, with a file system that really hangs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
-from colonnade.components.patroni.guards import CANARY
+from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.lab import host
 from tests.lab.waiting import until
 from tests.sites import designed, install_program
@@ -39,7 +39,7 @@ def data(tmp_path: Path) -> Iterator[Path]:
 
 
 def test_kills_a_primary_whose_file_system_is_frozen(data: Path, tmp_path: Path) -> None:
-    program, ran = install_program(designed("guestbook"), "db1", CANARY, tmp_path), tmp_path / "ran"
+    program, ran = install_program(designed("guestbook"), "db1", HANG_DETECTOR, tmp_path), tmp_path / "ran"
     settings = program.with_suffix(".json")
     own = {"data": str(data), "socket": f"{data}/missing", "user": "nobody", "frozen_after": 0.5}
     settings.write_text(json.dumps(json.loads(settings.read_text()) | own))
@@ -47,9 +47,9 @@ def test_kills_a_primary_whose_file_system_is_frozen(data: Path, tmp_path: Path)
         (tmp_path / command).write_text(f"#!/bin/sh\necho {command} $(/usr/bin/id -u) >>{ran}\n{REPLICA}\n")
         (tmp_path / command).chmod(0o755)
     subprocess.run(["fsfreeze", "--freeze", data], check=True)
-    with subprocess.Popen([program], env={"PATH": str(tmp_path)}) as canary:
+    with subprocess.Popen([program], env={"PATH": str(tmp_path)}) as hang_detector:
         try:
             until(lambda: ran.exists() and "systemctl 0\netcdctl 0\n" in ran.read_text(), "it should kill as root", 10)
         finally:
-            canary.kill()
+            hang_detector.kill()
             subprocess.run(["fsfreeze", "--unfreeze", data], check=True)
