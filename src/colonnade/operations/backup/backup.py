@@ -15,17 +15,17 @@ from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
 
 
+async def back_up(session: Session, *, full: bool = False) -> None:
+    """Makes a backup in each repository. Raises UserError unless each has a new one and no page was corrupt."""
+    async with open_fleet(_keepers(session.site), session.site.access) as fleet:
+        await make_backups(session.site, fleet, session.log, full=full)
+
+
 async def list_backups(session: Session) -> tuple[tuple[Backup, ...], datetime | None]:
     """Returns the backups, also the corrupt ones, and since when no WAL is missing."""
     async with open_fleet(_keepers(session.site), session.site.access) as fleet:
         backups = await read_all_backups(session.site, fleet)
         return backups, await read_continuous_since(fleet) if any(not backup.corrupt for backup in backups) else None
-
-
-async def back_up(session: Session, *, full: bool = False) -> None:
-    """Makes a backup in each repository. Raises UserError unless each has a new one and no page was corrupt."""
-    async with open_fleet(_keepers(session.site), session.site.access) as fleet:
-        await make_backups(session.site, fleet, session.log, full=full)
 
 
 async def verify_backup(session: Session) -> str:

@@ -19,7 +19,10 @@ HINTS = {
 
 
 async def bucket_error(site: Site, vault: Vault, remote: Remote) -> UserError | None:
-    """None if all works. Its exit code is UNREACHABLE if the storage gave no answer."""
+    """Try the bucket from a server, and return the error or None.
+
+    Its exit code is UNREACHABLE if the storage gave no answer.
+    """
     options = site.option(BackupOptions)
     failure = await ask(
         remote,

@@ -69,7 +69,7 @@ async def read_all_backups(site: Site, fleet: Fleet) -> tuple[Backup, ...]:
 
 
 async def read_continuous_since(fleet: Fleet) -> datetime | None:
-    """The database can go back to any second since; `fleet` are the servers that keep backups."""
+    """Return since when the database can go back to any second. `fleet` are the servers that keep backups."""
 
     async def read(remote: Remote) -> bytes:
         return await remote.require(f"{AS_POSTGRES} {ROOT}/watch since", "the archive cannot be read")

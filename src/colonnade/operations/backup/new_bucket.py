@@ -17,8 +17,10 @@ from colonnade.remote.fleet import Fleet
 
 
 async def require_bucket(layout: Layout, fleet: Fleet, actual: Mapping[str, Actual], plan: Plan) -> Remote | None:
-    """UserError if a new bucket does not work. Returns the server to try it from afterwards, if only this apply opens
-    the way there."""
+    """Raise UserError if a new bucket does not work.
+
+    Returns the server to try it from afterwards, if only this apply opens the way there.
+    """
     if not await _is_new(layout, fleet, plan):
         return None
     site = layout.site
@@ -35,7 +37,7 @@ async def require_bucket(layout: Layout, fleet: Fleet, actual: Mapping[str, Actu
 
 
 async def _is_new(layout: Layout, fleet: Fleet, plan: Plan) -> bool:
-    """No server has these settings. An outage of a storage that is in use stops no apply."""
+    """Return whether no server has these settings yet. An outage of a storage that is in use stops no apply."""
     options, servers = layout.site.option(BackupOptions), fleet.reached(backup_servers(layout.site))
     if not (options.bucket and servers and any(CONFIG in change.target.split() for change in plan.changes)):
         return False

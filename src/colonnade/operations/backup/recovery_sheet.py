@@ -32,7 +32,7 @@ Without them the backups can still be read, with pgBackRest and these:
 
 
 def recovery_sheet(session: Session) -> str:
-    """Contains secrets."""
+    """Return the text of the recovery sheet, which contains secrets."""
     options, vault, loaded = session.site.option(BackupOptions), session.vault, session.loaded
     return SHEET.format(
         site=session.site.name,
@@ -50,7 +50,7 @@ def recovery_sheet(session: Session) -> str:
 
 
 def _folders(session: Session) -> Iterator[tuple[Path, str]]:
-    """A spec is read together with the files that it names."""
+    """Yield the folders to keep, each with a description: a spec is read together with the files that it names."""
     spec_folder = session.loaded.path.resolve().parent
     yield spec_folder, f"with {session.loaded.path.name}, and the files that it names"
     for app in session.site.apps:
@@ -59,6 +59,6 @@ def _folders(session: Session) -> Iterator[tuple[Path, str]]:
 
 
 async def confirm_sheet(session: Session) -> None:
-    """`status` asks for it no more."""
+    """Record that the sheet is kept, so that `status` stops asking for it."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         await fleet.run_on(lambda remote: remote.run(f"touch {SHEET_KEPT}"))

@@ -43,13 +43,13 @@ class Goal:
 
     @property
     def request(self) -> tuple[str, ...]:
-        """Options for `choose-backup`."""
+        """Return the options for `choose-backup`."""
         ended = (f"--ended={self.ended}",) if self.ended else ()
         return (f"--moment={self.moment.timestamp()}", *ended, *(("--undo",) if self.position else ()))
 
     @property
     def options(self) -> tuple[str, ...]:
-        """Options for `pgbackrest restore`."""
+        """Return the options for `pgbackrest restore`."""
         if self.position:
             return ("--type=lsn", f"--target={self.position}")
         return ("--type=time", f"--target={self.moment.astimezone(UTC):%Y-%m-%d %H:%M:%S.%f+00}")
@@ -91,7 +91,10 @@ def goal_before(restore: PastRestore) -> Goal:
 
 
 def restore_to_undo(site: Site, restores: Iterable[PastRestore]) -> PastRestore:
-    """The last one; of several attempts the first, since the others began with half a database. UserError: none."""
+    """Return the last restore, or raise UserError if there was none.
+
+    Of several attempts that is the first, since the others began with half a database.
+    """
     past = sorted(restores, key=lambda restore: restore.at)
     # An undoing that failed is tried again, not undone.
     while past and past[-1].is_undo and not past[-1].is_finished:

@@ -26,7 +26,10 @@ STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS 
 
 
 async def copy_data(source: Session, target: Session, app: App, mask: Path | None, *, yes: bool = False) -> None:
-    """`app` is the target's. Its database is replaced all at once, and its jobs stay off."""
+    """Copy an app's data from one site to another.
+
+    `app` is the target's. Its database is replaced all at once, and its jobs stay off.
+    """
     original = _original(source.site, target.site, app)
     masking = Mask(str(mask), read_text(mask)) if mask else None
     await _require_stoppable_jobs(target, app)
@@ -54,7 +57,7 @@ async def start_jobs(session: Session, app: App) -> None:
 
 
 def _original(source: Site, target: Site, app: App) -> App:
-    """UserError unless there are two sites, which both have the app."""
+    """Return the app of the source site. Raises UserError unless there are two sites, which both have the app."""
     if shared := {server.address for server in source.servers} & {server.address for server in target.servers}:
         problem = f"{min(shared)} is a server of both sites; nothing was changed"
         raise UserError("--to", problem, "give that environment servers of its own", exit_code=Exit.USAGE)

@@ -24,7 +24,7 @@ CONTENTS = "toc.dat"
 
 @contextmanager
 def _unzstd(path: Path) -> Iterator[IO[bytes]]:
-    """Python has no zstd before 3.14."""
+    """Open a file through the program zstd, since Python has no zstd before 3.14."""
     words = ("zstd", "-dcq", "--", str(path))
     try:
         process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
@@ -47,7 +47,7 @@ OPENERS: dict[bytes, Callable[[Path], AbstractContextManager[Any]]] = {
 
 
 def kind_of(path: Path) -> str:
-    """pg_dump's name for the format of what `unpacked` gives. `directory` is one in a tar archive."""
+    """Return pg_dump's name for the format of what `unpacked` yields. `directory` is a folder in a tar archive."""
     head = next(unpacked(path), b"")
     if head.startswith(b"PGDMP"):
         return "custom"
@@ -64,7 +64,7 @@ def _opener(path: Path) -> Callable[[Path], AbstractContextManager[Any]] | None:
 
 
 def unpacked(path: Path) -> Iterator[bytes]:
-    """The dump, piece by piece; a folder as a tar archive. UserError where the file ends early."""
+    """Yield the dump piece by piece, and a folder as a tar archive. Raises UserError if the file ends early."""
     try:
         yield from _as_tar(path) if path.is_dir() else _without_byte_order_mark(_pieces(path, _opener(path)))
     except PermissionError as error:
@@ -81,7 +81,7 @@ def _pieces(path: Path, opener: Callable[[Path], AbstractContextManager[Any]] | 
 
 
 def _without_byte_order_mark(pieces: Iterator[bytes]) -> Iterator[bytes]:
-    """Windows PowerShell writes UTF-16 for `pg_dump > FILE`."""
+    """Convert a dump with a byte order mark to plain UTF-8. Windows PowerShell writes UTF-16 for `pg_dump > FILE`."""
     first = next(pieces, b"")
     if first.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return (text.encode() for text in codecs.iterdecode(chain((first,), pieces), "utf-16"))
@@ -89,7 +89,7 @@ def _without_byte_order_mark(pieces: Iterator[bytes]) -> Iterator[bytes]:
 
 
 def _as_tar(folder: Path) -> Iterator[bytes]:
-    """CONTENTS comes first: it is all that the check before an import reads."""
+    """Yield the folder as a tar archive. CONTENTS comes first: it is all that the check before an import reads."""
     for path in sorted(filter(Path.is_file, folder.iterdir()), key=lambda path: path.name != CONTENTS):
         member = tarfile.TarInfo(path.name)
         member.size = path.stat().st_size

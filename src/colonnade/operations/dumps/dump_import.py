@@ -127,7 +127,7 @@ async def _require_all_rows(primary: Remote, source: Source) -> None:
 
 
 def subscription(app: str) -> str:
-    """Of `db follow`."""
+    """Return the name of the subscription that `db follow` creates."""
     return f"colonnade_{app}"
 
 
@@ -188,7 +188,7 @@ async def _drop(primary: Remote, database: str) -> Result:
 
 
 def require_extensions(app: App, dump: str, names: Collection[str]) -> None:
-    """UserError unless the site or the app can create each of them."""
+    """Raise UserError unless the site or the app can create each of the extensions."""
     if "timescaledb" in names:
         problem = "has timescaledb, whose dumps only a superuser can load; nothing was changed"
         raise UserError(dump, problem, "create the tables by your migration, and move their rows with \\copy in psql")
@@ -203,7 +203,10 @@ def require_extensions(app: App, dump: str, names: Collection[str]) -> None:
 
 
 def sort_order_warnings(app: App, dump: str, theirs: str | None, ours: str) -> Iterator[str]:
-    """`theirs` is the dump's locale, if it names one. `ours` is ICU's name, or empty for code points."""
+    """Yield a warning if text may be sorted differently after the import.
+
+    `theirs` is the dump's locale, if it names one. `ours` is ICU's name, or empty for code points.
+    """
     here = f"{app.name} will sort by {ours or 'code point (Zoe before adam)'}"
     table = f"[apps.{app.spec_name}.database]"
     if theirs is None and not ours:
@@ -214,7 +217,7 @@ def sort_order_warnings(app: App, dump: str, theirs: str | None, ours: str) -> I
 
 
 def icu_name(locale: str) -> str:
-    """`de-DE` for `de_DE.UTF-8`; empty for an order by code point."""
+    """Return `de-DE` for `de_DE.UTF-8`, and an empty string for an order by code point."""
     if BY_CODE_POINT.fullmatch(locale):
         return ""
     name = re.split(r"[.@]", locale)[0].replace("_", "-")

@@ -66,7 +66,7 @@ async def _check_old_database(session: Session, source: Source) -> str:
 
 
 async def finish_following(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
-    """Once the writes to the old database have stopped. Returns the seconds that it took."""
+    """End `db follow`, once the writes to the old database have stopped. Returns the seconds that it took."""
     started = perf_counter()
     async with open_operation(session, "db follow") as fleet:
         confirm = silent if yes else session.operator.confirm
@@ -83,7 +83,7 @@ async def export_database(session: Session, app: App, target: Path) -> None:
 
 
 async def plan_database_import(session: Session, app: App, source: Source) -> Import:
-    """Changes nothing."""
+    """Check the source, and log warnings. This changes nothing."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         planned = await plan_import(await find_primary(session, fleet), app, source)
     for warning in planned.warnings:
@@ -92,7 +92,7 @@ async def plan_database_import(session: Session, app: App, source: Source) -> Im
 
 
 async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
-    """The data may be older than the live release."""
+    """Run the live release's migration, since the data may be older than the release."""
     servers = AppServers(session.layout(), fleet, app)
     if servers.apps and (await servers.survey()).live:
         await Releases(servers, session.visitor_cas, session.log).migrate()

@@ -95,6 +95,6 @@ async def _catch_up(old: Database, new: Database, name: str, log: Log) -> str:
 
 
 def _quoted(value: str) -> str:
-    """As libpq reads it in a connection string."""
+    """Quote a value for a connection string of libpq."""
     escaped = value.replace("\\", "\\\\").replace("'", "\\'")
     return f"'{escaped}'"

@@ -55,7 +55,10 @@ async def _require_replication(old: Database, replication: Database) -> None:
 
 
 async def _publishable(old: Database, names: str) -> str:
-    """Prefers names: FOR ALL TABLES has the tables of extensions too, whose rows are here already."""
+    """Return the clause of CREATE PUBLICATION that the user may run.
+
+    Names are tried first: FOR ALL TABLES has the tables of extensions too, whose rows are here already.
+    """
     # Providers have roles of their own that may do what only superusers may elsewhere: trying is the only way to know.
     for tables in (f"FOR TABLE {names}" if names else "", "FOR ALL TABLES"):
         try:

@@ -30,16 +30,16 @@ class Source:
 
     @property
     def head(self) -> bytes:
-        """What `with_variables` reads."""
+        """Return the variables as `with_variables` reads them."""
         return "".join(f"{key}={value}\n" for key, value in self.variables).encode() + b"\n"
 
     def of_schema(self) -> Source:
-        """Without any row."""
+        """Return the same source without any row."""
         return replace(self, parts="--schema-only")
 
     @property
     def kind(self) -> str:
-        """As read-dump.sh names it."""
+        """Return the name that read-dump.sh has for the source's format."""
         return kind_of(self.path) if self.path else "url"
 
 
@@ -71,7 +71,10 @@ def source_of(text: str) -> Source:
 
 
 def _require_port(url: SplitResult) -> None:
-    """A password with `/` in it ends where the port is expected. It is in no message."""
+    """Raise UserError if the URL's port is no number, as when the password has a `/`.
+
+    The error does not show the password.
+    """
     try:
         _ = url.port
     except ValueError:

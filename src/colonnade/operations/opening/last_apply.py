@@ -21,7 +21,10 @@ from colonnade.version import VERSION
 
 
 def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
-    """Of all servers together: one that the last apply could not reach still has an older record."""
+    """Compare the servers' records of the last apply with this one.
+
+    A server that the last apply could not reach still has an older record.
+    """
     records = [server.manifest.get("last_apply") for server in actual.values() if server.manifest["units"]]
     present = [record for record in records if record]
     if not present or len(present) < len(records):
@@ -32,21 +35,21 @@ def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
 
 
 def newest_history(records: Iterable[Mapping[str, Any] | None]) -> History:
-    """Of the servers' `last_apply`."""
+    """Return the newest history among the servers' `last_apply` records."""
     histories = [record["history"] for record in records if record and record.get("history")]
     newest: list[dict[str, Any]] = max(histories, key=lambda history: history[-1]["number"], default=[])
     return tuple(from_fields(AppliedSpec, applied) for applied in newest)
 
 
 async def read_history(site: Site, fleet: Fleet) -> History:
-    """For commands that do not read whole manifests. Every apply has reached most etcd servers, for the lock."""
+    """Read the history of applies from the etcd servers, most of which every apply has reached for its lock."""
     voters = fleet.reached(site.with_role(Role.ETCD))
     records, _ = await fleet.run_on(lambda remote: ask(remote, "last_apply"), voters)
     return newest_history(records.values())
 
 
 async def record_apply(fleet: Fleet, servers: Collection[str], spec: str, history: History) -> None:
-    """After a complete apply. A server that cannot be reached any more keeps its older record."""
+    """Record a complete apply on the servers. A server that cannot be reached any more keeps its older record."""
     last = {"colonnade": VERSION, "spec": spec, "history": [asdict(applied) for applied in history]}
     step = {"op": "record-apply", "last_apply": last}
 

@@ -29,14 +29,17 @@ DURING_RESTORE = ("restore", "maintenance", "drain", "undrain")
 
 
 def holder(verb: str) -> str:
-    """Who, what, since when: the text for the next operator in line."""
+    """Describe who takes the lock, for what and when, for the next operator in line."""
     since = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
     return f"{getpass.getuser()}@{socket.gethostname()} (process {os.getpid()}), {verb}, since {since}"
 
 
 @asynccontextmanager
 async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
-    """Another operator may have rotated secrets until now: with older ones nothing is changed."""
+    """Hold the lock, and then check that the site may be changed.
+
+    Until now another operator may have rotated the secrets or begun a restore.
+    """
     async with majority_lock(site, fleet, verb, wait):
         await require_newest(site, vault, fleet)
         await require_supported_postgres(fleet)
@@ -53,7 +56,10 @@ async def require_supported_postgres(fleet: Fleet) -> None:
 
 @asynccontextmanager
 async def majority_lock(site: Site, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
-    """UserError with exit code 5 that names the holder when the lock is taken."""
+    """Hold the lock on a majority of the etcd servers.
+
+    If it is taken, raises UserError with exit code 5 that names the holder.
+    """
     voters = site.with_role(Role.ETCD)
     async with AsyncExitStack() as stack:
         # One whose connection was lost meanwhile has no voice; the majority decides.

@@ -16,7 +16,7 @@ from colonnade.remote.fleet import Fleet, open_fleet
 
 @asynccontextmanager
 async def open_operation(session: Session, verb: str, *, record: str = "", subject: str = "") -> AsyncIterator[Fleet]:
-    """Connections to all servers that answer, under `lock_site`."""
+    """Connect to all servers that answer, and hold `lock_site`."""
     site = session.site
     async with (
         open_fleet(site.servers, site.access) as fleet,
@@ -29,11 +29,13 @@ async def open_operation(session: Session, verb: str, *, record: str = "", subje
 async def lock_site(
     session: Session, fleet: Fleet, verb: str, *, record: str = "", subject: str = ""
 ) -> AsyncIterator[None]:
-    """UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work,
+    """Hold the site's lock, and record the run.
+
+    Raises UserError while another operator has the lock, or a restore is unfinished. Warns of other unfinished work,
     and of a spec that is behind the site.
 
-    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any,
-    and `subject` what its event says beside that.
+    `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any, and
+    `subject` what its event says beside that.
     """
     site = session.site
     async with (

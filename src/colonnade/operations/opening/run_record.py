@@ -34,7 +34,7 @@ class Run:
 def run_samples(
     verb: str, success: bool, seconds: float, labels: Mapping[str, str] | None = None
 ) -> tuple[Sample, ...]:
-    """One run, ended just now."""
+    """Return the metrics of a run that has just ended."""
     pairs = (("verb", verb), *(labels or {}).items())
     names = tuple(HELP)
     values = (round(time(), 3), float(success), round(seconds, 3))

@@ -20,7 +20,7 @@ HINT = "fetch the newer file from version control; if it is lost: colonnade secr
 
 
 async def revision_error(site: Site, vault: Vault, fleet: Fleet) -> UserError | None:
-    """The error to show, or to raise before anything is changed; None when the secrets are the newest."""
+    """Return an error if the secrets file is not the newest, or None."""
     reason = objection(vault, await revisions(fleet))
     return UserError(site.name, reason, HINT) if reason else None
 
@@ -31,7 +31,7 @@ async def require_newest(site: Site, vault: Vault, fleet: Fleet) -> None:
 
 
 async def revisions(fleet: Fleet) -> dict[str, str]:
-    """The secrets revision of each server that answers; none from before the first apply."""
+    """Return the secrets revision of each server that answers. A server has none before its first apply."""
 
     async def read(remote: Remote) -> Any:
         return await ask(remote, "revisions", path=PATH)

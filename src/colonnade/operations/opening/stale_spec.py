@@ -25,7 +25,7 @@ class Undone:
 
 
 def stale_spec_error(loaded: Loaded, history: History) -> UserError | None:
-    """The error to show, or to raise before anything is changed."""
+    """Return an error if the spec lacks changes that were applied to the site, or None."""
     if undone := sorted(undone_changes(loaded, history), key=lambda change: change.applied.number):
         problem = "lacks changes that were applied to the site"
         return UserError(loaded.path.name, problem, HINT, detail="\n".join(_lines(undone)))
@@ -49,7 +49,10 @@ def undone_changes(loaded: Loaded, history: History) -> Iterator[Undone]:
 
 
 def _has_had(checkout: Checkout, history: History, applied: AppliedSpec, key: str) -> bool:
-    """By the commit, or by its content: it may have been rebased or squashed, or committed after the apply."""
+    """Return whether the checkout has ever had the applied value of a key.
+
+    Content counts as well as the commit, which may have been rebased or squashed, or made after the apply.
+    """
     if applied.committed and checkout.contains(applied.commit):
         return True
     # An older commit with that value is from before a change that the apply reverted.

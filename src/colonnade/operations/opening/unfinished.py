@@ -36,7 +36,7 @@ class Unfinished:
 
 
 async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
-    """As far as the servers answer."""
+    """Return the unfinished operations that the answering servers and the secrets file show."""
     results, _ = await fleet.run_on(lambda remote: remote.run(READ))
     marks = ((server, line) for server, result in results.items() for line in result.text.splitlines())
     apps, unfinished = {app.name for app in session.site.apps}, list[Unfinished]()

@@ -11,14 +11,17 @@ READ = f"[ ! -e {UNFINISHED_RESTORE} ] || cat {UNFINISHED_RESTORE}"
 
 
 async def mark_restore(databases: Fleet, command: str | None) -> None:
-    """With the command that finishes it; None once it is finished."""
+    """Mark a restore as unfinished, with the command that finishes it. None removes the mark."""
     change = f"cat >{UNFINISHED_RESTORE} && sync {UNFINISHED_RESTORE}" if command else f"rm -f {UNFINISHED_RESTORE}"
     problem = "the state of the restore cannot be recorded"
     await databases.require(f"{change} && sync /etc/colonnade", problem, stdin=(command or "").encode())
 
 
 async def unfinished_restore(site: Site, fleet: Fleet) -> str | None:
-    """The command that finishes it. UserError if a database server that is connected does not say."""
+    """Return the command that finishes an unfinished restore.
+
+    Raises UserError if a database server that is connected does not say.
+    """
     names = fleet.reached(site.with_role(Role.DB))
     commands = await fleet.require(READ, "does not say whether a restore is unfinished", names)
     return next((command.decode() for command in commands.values() if command), None)

@@ -14,9 +14,9 @@ from colonnade.remote.fleet import Fleet
 
 
 async def critical_alerts(layout: Layout, fleet: Fleet, within: float = math.inf) -> tuple[str, ...]:
-    """Those whose cause began at most so many seconds ago, by the monitor's own clock.
+    """Return the critical alerts whose cause began at most `within` seconds ago, by the monitor's clock.
 
-    If no monitor answers, that counts as one.
+    If no monitor answers, that counts as an alert.
     """
 
     async def read(remote: Remote) -> list[str] | None:

@@ -41,7 +41,7 @@ class ServerDrain:
         return drains_before_stop(self.design.layout, self.server, self.components)
 
     async def begin(self, fleet: Fleet) -> bool:
-        """Whether nothing is in flight any more. UserError when it must not stop."""
+        """Drain the server, and return whether nothing is in flight any more. Raises UserError if it must not stop."""
         layout = self.design.layout
         apps = layout.site.apps if self.server.has(Role.APP) else ()
         outage = OutOfService(layout, self.server, self.components, self.drains, apps, self.progress)
@@ -51,13 +51,13 @@ class ServerDrain:
         await undrain_servers(fleet, self.drains)
 
     async def keep(self, fleet: Fleet) -> None:
-        """Until an operator or the next patch undrains it."""
+        """Keep the server drained until an operator or the next patch undrains it."""
         # If the server itself cannot be reached, the others still stop sending it requests.
         with suppress(UserError):
             await drain_servers(fleet, self.drains)
 
     async def is_needed(self, fleet: Fleet) -> bool:
-        """Whether a tier would not serve without it, since something has happened to another server."""
+        """Return whether a tier would not serve without this server, because another server has failed meanwhile."""
         layout = self.design.layout
         readings, out = await run_probes(layout, fleet), await read_drained(layout, fleet)
         try:

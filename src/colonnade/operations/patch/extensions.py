@@ -16,7 +16,10 @@ SETTINGS = "PGOPTIONS='-c role=none -c search_path=pg_catalog -c statement_timeo
 
 
 async def update_extensions(site: Site, fleet: Fleet, primary: Remote, report: Report) -> None:
-    """Only to a version that every database server has: a replica runs the new functions with its own library."""
+    """Update each extension to its newest version, once every database server has that version.
+
+    A replica runs the new functions with its own library.
+    """
     problem = "does not list its extensions"
     members = [fleet.remotes[server.name] for server in site.with_role(Role.DB)]
     for database in ("postgres", *(app.name for app in site.apps)):

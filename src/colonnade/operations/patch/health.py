@@ -40,7 +40,7 @@ class Health:
         return (await run_probes(self.layout, self.connections.fleet, (server.name,)))[server.name]
 
     async def wait_for_server(self, server: Server, before: Iterable[Reading]) -> None:
-        """While it is drained, as `before` was read."""
+        """Wait until the drained server is as healthy as in `before`, which was also read while it was drained."""
         before, wait = tuple(before), Wait(HEALTHY_SECONDS, POLL_SECONDS, self.report)
         while worse := worse_readings(before, await self.readings(server)):
             lines = "\n".join(f"{reading.name} is {reading.status}: {reading.text}" for reading in worse)
@@ -48,7 +48,7 @@ class Health:
             await wait.pause_or_raise(problem, progress_of({server.name: tuple(worse)}), lines.partition("\n")[0])
 
     async def wait_for_site(self) -> None:
-        """Replicas stream, all voters are there, each virtual address is held once."""
+        """Wait until replicas stream, all voters are there, and each virtual address is held once."""
         wait = Wait(HEALTHY_SECONDS, POLL_SECONDS, self.report)
         while (status := await self.check_status(self.connections.fleet)).verdict != SERVING:
             await wait.pause_or_raise(
@@ -56,7 +56,10 @@ class Health:
             )
 
     async def watch_site(self, seconds: float) -> None:
-        """Monitors also count the errors that only visitors get."""
+        """Raise UserError if the site turns unhealthy within `seconds`.
+
+        Monitors also count the errors that only visitors get.
+        """
         started, previous = monotonic(), SERVING
         while (elapsed := monotonic() - started) < seconds:
             await asyncio.sleep(min(WATCH_EVERY, seconds))
@@ -70,7 +73,10 @@ class Health:
 
 
 def worse_readings(before: Iterable[Reading], after: Iterable[Reading]) -> list[Reading]:
-    """A drained server may be degraded for that reason alone. One that was down before must not stay so."""
+    """Return the readings that are down or unknown, or newly degraded.
+
+    A drained server may be degraded for that reason alone.
+    """
     degraded = {(r.component, r.name) for r in before if r.status is not Status.OK}
     return [
         reading

@@ -17,7 +17,7 @@ async def mark_begun(fleet: Fleet, server: str) -> None:
 
 
 async def unmark_begun(fleet: Fleet, server: str) -> None:
-    """Nothing was changed there."""
+    """Remove the mark from a server on which nothing was changed."""
     await fleet.require(f"rm -f {BEGUN}", PROBLEM, (server,))
 
 

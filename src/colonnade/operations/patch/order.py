@@ -19,14 +19,17 @@ TIERS = (Role.MONITOR, Role.APP, Role.WEB, Role.CACHE, Role.LB, Role.ETCD, Role.
 
 
 def tier_of(server: Server) -> Role:
-    """The latest of its roles."""
+    """Return the server's role that is patched last."""
     return next(role for role in reversed(TIERS) if server.has(role))
 
 
 def selected_servers(
     site: Site, role: Role | None, names: Collection[str], excluded: Collection[str]
 ) -> tuple[Server, ...]:
-    """Those of a role and a name, without those that are excluded by either. UserError for a name that nothing has."""
+    """Return the servers with the role and the names, without the excluded servers and roles.
+
+    Raises UserError for an unknown name.
+    """
     for name in (*names, *excluded):
         if name not in site.by_name and (name in names or name not in TIERS):
             raise UserError(name, "there is no such server", nearest(name, site.by_name), exit_code=Exit.USAGE)
@@ -43,14 +46,16 @@ def selected_servers(
 
 
 def next_server(site: Site, readings: Readings, waiting: Mapping[str, ServerUpdates]) -> Server:
-    """An earlier patch stopped at the first of all. Within a tier those without a primary or a virtual address go
-    first: after one switchover, to a server that is current, nothing has to move again."""
+    """Return the server to patch next: first the server at which an earlier patch stopped, then tier by tier.
+
+    Within a tier, servers without a primary or a virtual address go first, so that one switchover is enough.
+    """
     servers = (server for server in site.servers if server.name in waiting)
     return min(servers, key=lambda server: (not waiting[server.name].begun, *_rank(readings, server)))
 
 
 def primaries_on(readings: Readings, server: Server) -> tuple[Primary, ...]:
-    """What it is the primary of."""
+    """Return the clusters whose primary is on this server."""
     clusters = {name: component.primary for name, component in discover().items() if component.primary}
     return tuple(primary for name, primary in clusters.items() if server.name in primaries(readings, name))
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
 
@@ -65,13 +66,6 @@ class PatchPlan:
         require_healthy_site(self.site.name, self.status, self.alerts, begun)
 
 
-async def plan_patch(session: Session, servers: tuple[Server, ...]) -> PatchPlan:
-    """Changes nothing but the servers' lists of packages."""
-    design = session.known_design()
-    async with open_fleet(session.site.servers, session.site.access) as fleet:
-        return await _read(session, design, fleet, servers, download=False)
-
-
 async def patch(
     session: Session,
     servers: tuple[Server, ...],
@@ -80,30 +74,37 @@ async def patch(
     on_plan: Callable[[Turns], None] = silent,
     on_end: Callable[[Turns, PatchOutcome], None] = silent,
 ) -> PatchOutcome:
-    """UserError if it stops. Either way the receivers of alerts get a report.
+    """Patch the servers, and send a report to the receivers of alerts. Raises UserError if the patch stops.
 
     `watch`: seconds for which the site has to stay healthy after the first server of each tier.
     """
     site, design = session.site, session.known_design()
-    try:
-        # Not `open_operation`: these connections and their lock outlive a reboot.
-        async with Connections(site, session.vault) as connections, recorded_run(site, connections.fleet, "patch"):
-            plan = await _read(session, design, connections.fleet, servers, download=True)
-            plan.require_ready()
-            if turns := plan.turns:
-                on_plan(turns)
-            report = server_lines(session.log, "  ")
-            health = Health(design.layout, connections, partial(read_site_status, session), report)
-            outcome = await take_turns(design, health, plan.updates, watch)
-            on_end(turns, outcome)
-            if outcome.stopped:
-                raise stop_message(outcome)
-            await update_extensions(site, connections.fleet, await find_primary(session, connections.fleet), report)
-    except UserError as error:
-        await _report(session, design, STOPPED, str(error))
-        raise
+    # Not `open_operation`: these connections and their lock outlive a reboot.
+    async with (
+        _reported_failure(session, design),
+        Connections(site, session.vault) as connections,
+        recorded_run(site, connections.fleet, "patch"),
+    ):
+        plan = await _read(session, design, connections.fleet, servers, download=True)
+        plan.require_ready()
+        if turns := plan.turns:
+            on_plan(turns)
+        report = server_lines(session.log, "  ")
+        health = Health(design.layout, connections, partial(read_site_status, session), report)
+        outcome = await take_turns(design, health, plan.updates, watch)
+        on_end(turns, outcome)
+        if outcome.stopped:
+            raise stop_message(outcome)
+        await update_extensions(site, connections.fleet, await find_primary(session, connections.fleet), report)
     await _report(session, design, SUCCEEDED, summary(site, outcome))
     return outcome
+
+
+async def plan_patch(session: Session, servers: tuple[Server, ...]) -> PatchPlan:
+    """Read what a patch would do. This changes nothing but the servers' lists of packages."""
+    design = session.known_design()
+    async with open_fleet(session.site.servers, session.site.access) as fleet:
+        return await _read(session, design, fleet, servers, download=False)
 
 
 async def take_turns(
@@ -138,6 +139,15 @@ async def _read(
     return PatchPlan(session.site, await read_updates(design, fleet, servers, download=download), status, alerts)
 
 
+@asynccontextmanager
+async def _reported_failure(session: Session, design: Design) -> AsyncIterator[None]:
+    try:
+        yield
+    except UserError as error:
+        await _report(session, design, STOPPED, str(error))
+        raise
+
+
 async def _report(session: Session, design: Design, subject: str, text: str) -> None:
     try:
         await send_report(design.layout, subject, text)
@@ -153,7 +163,7 @@ def summary(site: Site, outcome: PatchOutcome) -> str:
 
 
 def stop_message(outcome: PatchOutcome) -> UserError:
-    """Where it stopped, why, and how to go on."""
+    """Return the error that says where the patch stopped, why, and how to go on."""
     stopped = outcome.stopped
     assert stopped is not None  # noqa: S101
     state = "stays drained" if stopped.drained else "is in rotation"

@@ -26,7 +26,7 @@ class PlannedTurn:
 
 
 def plan_turns(site: Site, readings: Readings, updates: Mapping[str, ServerUpdates]) -> tuple[PlannedTurn, ...]:
-    """In the order of the turns, if no primary moves by itself. Servers that are current have none."""
+    """Return the turns in their order, if no primary moves by itself. Servers that are up to date have no turn."""
     waiting = {name: server for name, server in updates.items() if not server.is_current}
     turns, tiers = list[PlannedTurn](), set[Role]()
     while waiting:

@@ -13,8 +13,10 @@ BROKEN = (Status.DOWN, Status.UNKNOWN)
 
 
 def require_healthy_site(name: str, status: SiteStatus, alerts: Collection[str], begun: Collection[str]) -> None:
-    """UserError with everything that is unhealthy, except for servers at which an earlier patch stopped: they are
-    drained, and this one continues with them."""
+    """Raise UserError with everything that is unhealthy.
+
+    Servers at which an earlier patch stopped are left out: they are drained, and this patch continues with them.
+    """
     reasons = list(_others(status, begun) if begun else status.reasons)
     if not begun:
         reasons += [f"critical alert: {alert}" for alert in alerts]
@@ -24,7 +26,10 @@ def require_healthy_site(name: str, status: SiteStatus, alerts: Collection[str],
 
 
 def _others(status: SiteStatus, begun: Collection[str]) -> Iterable[str]:
-    """Others may be degraded because these are drained: a balancer that sees one web server less."""
+    """Yield what is wrong apart from the servers in `begun`.
+
+    Degraded servers are left out: a balancer is degraded while a web server is drained.
+    """
     if status.planned.maintenance:
         yield f"maintenance is on for {', '.join(status.planned.maintenance)}"
     for server in sorted({server for _, server in status.planned.drained} - set(begun)):
@@ -36,7 +41,7 @@ def _others(status: SiteStatus, begun: Collection[str]) -> Iterable[str]:
 
 
 def require_upgradable(updates: Mapping[str, ServerUpdates]) -> None:
-    """UserError that names every server whose packages cannot be upgraded."""
+    """Raise UserError that names every server whose packages cannot be upgraded."""
     errors = [error for name, server in updates.items() if (error := _error(name, server))]
     if errors:
         first, *others = errors

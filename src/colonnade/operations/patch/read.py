@@ -18,7 +18,7 @@ from colonnade.remote.fleet import Fleet
 async def read_updates(
     design: Design, fleet: Fleet, servers: Iterable[Server], *, download: bool
 ) -> dict[str, ServerUpdates]:
-    """Of all at once. UserError when one does not answer."""
+    """Ask all servers at once for their updates. Raises UserError if a server does not answer."""
 
     async def read(remote: Remote) -> Any:
         return await ask(remote, "updates", download=download, begun=BEGUN)
@@ -30,7 +30,7 @@ async def read_updates(
 
 
 async def read_restarts(design: Design, fleet: Fleet, names: Iterable[str]) -> dict[str, Any]:
-    """Whether each needs a reboot, and which of its units run old files and have to restart."""
+    """Ask each server whether it needs a reboot, and which of its units run old files and have to restart."""
 
     async def read(remote: Remote) -> Any:
         answer = await ask(remote, "needs_restart", packages=packages_of_units(design.servers[remote.server.name]))

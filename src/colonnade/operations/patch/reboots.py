@@ -38,11 +38,11 @@ class Connections:
 
     @property
     def fleet(self) -> Fleet:
-        """Those that are open now, also later."""
+        """Return a fleet that always has the connections that are open, also after a reboot."""
         return Fleet(self.remotes, self.failures)
 
     async def open(self, absent: Server | None = None) -> None:
-        """Anew, to all but the absent server, and not through it either."""
+        """Connect and lock anew, without the absent server, and not through it either."""
         await self.close()
         servers = [server for server in self.site.servers if server != absent]
         access = self.site.access
@@ -66,7 +66,7 @@ class Connections:
         self.failures.clear()
 
     async def reboot(self, server: Server) -> None:
-        """The others stay locked meanwhile. UserError when the server does not answer again."""
+        """Reboot the server, while the others stay locked. Raises UserError if the server does not answer again."""
         before = await self._boot_id(server)
         await self.fleet.require(REBOOT, "does not reboot", (server.name,))
         await self.open(absent=server)
@@ -77,7 +77,7 @@ class Connections:
         await self.open()
 
     async def _boot_id(self, server: Server, command: str = BOOT_ID) -> str:
-        """By a connection of its own. Empty while there is no answer."""
+        """Read the server's boot id over a new connection. Returns an empty string while there is no answer."""
         with suppress(UserError, *LOST):
             async with connect(server, self.site.access) as remote:
                 return (await remote.require(command, "has not booted")).decode().strip()

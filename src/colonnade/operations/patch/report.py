@@ -19,7 +19,10 @@ SUCCEEDED, STOPPED = "patch succeeded", "patch stopped"
 
 
 async def send_report(layout: Layout, subject: str, text: str) -> None:
-    """By the first monitor that takes it: the others would send it too. UserError if none does."""
+    """Give the report to the first monitor that takes it, since each monitor would send it.
+
+    Raises UserError if none does.
+    """
     if not layout.site.option(AlertsOptions).has_receivers:
         return
     body = as_alert(layout.site.name, subject, text)
@@ -39,6 +42,9 @@ async def send_report(layout: Layout, subject: str, text: str) -> None:
 
 
 def as_alert(site: str, subject: str, text: str) -> bytes:
-    """For Alertmanager's API. It ends by itself after five minutes, and `run` keeps it apart from the last report."""
+    """Encode the report for Alertmanager's API.
+
+    The alert ends by itself after five minutes, and `run` keeps it apart from the last report.
+    """
     labels = {"alertname": REPORT, "site": site, "severity": "info", "run": f"{time():.0f}"}
     return json.dumps([{"labels": labels, "annotations": {"summary": subject, "description": text}}]).encode()

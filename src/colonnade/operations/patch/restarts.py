@@ -34,18 +34,18 @@ def needs_reboot(package: str) -> bool:
 
 
 def packages_of_units(design: ServerDesign) -> dict[str, tuple[str, ...]]:
-    """For each unit, beginnings of the names of packages that its component does not let be upgraded at night."""
+    """Return for each unit how the names of the packages begin that its component excludes from nightly upgrades."""
     packages = {component: discover()[component].manual_upgrades for component, _ in design.components}
     return {unit.name: packages[component] for component, unit in design.all(Unit) if packages[component]}
 
 
 def units_to_restart(outdated: Iterable[str]) -> tuple[str, ...]:
-    """Of the units that run old files."""
+    """Return the units with old files that a patch may restart."""
     return tuple(name for name in outdated if not name.startswith(LEFT_ALONE))
 
 
 def upgrade_changes(design: ServerDesign, packages: int, reboot: str) -> tuple[Change, ...]:
-    """Installs, then asks the new daemons whether they accept the files that they have."""
+    """Return changes that install the updates, then ask the new daemons whether they accept their files."""
     server = design.server.name
     checks = [[file.path, file.check] for _, file in design.all(File) if file.check]
     return (
@@ -55,7 +55,10 @@ def upgrade_changes(design: ServerDesign, packages: int, reboot: str) -> tuple[C
 
 
 def restart_changes(design: ServerDesign, outdated: Collection[str]) -> tuple[Change, ...]:
-    """The site's own units in the order in which they start, then the others: workers need what starts before them."""
+    """Return restarts of the site's units in their order of start, then of the other units.
+
+    Workers need what starts before them.
+    """
     units: Mapping[str, tuple[str, Unit]] = {unit.name: (component, unit) for component, unit in design.all(Unit)}
     ordered = [*(name for name in units if name in outdated), *sorted(set(outdated) - set(units))]
     return tuple(_restart(design.server.name, *units.get(name, (PREPARE, Unit(name)))) for name in ordered)

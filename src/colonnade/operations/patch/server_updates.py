@@ -43,13 +43,13 @@ class ServerUpdates:
 
     @property
     def reboot_reason(self) -> str:
-        """Why it has to reboot once its updates are installed; empty when restarts are enough."""
+        """Return why the server has to reboot once its updates are installed; empty if restarts are enough."""
         packages = (update.package for update in self.updates if needs_reboot(update.package))
         return self.reboot or next(packages, "")
 
 
 def from_answers(updates: Mapping[str, Any], restarts: Mapping[str, Any]) -> ServerUpdates:
-    """From the agent's `updates` and `restarts`."""
+    """Combine a server's answers about its updates and about its restarts."""
     return ServerUpdates(
         updates=tuple(Update(*update) for update in updates["updates"]),
         removals=tuple(updates["removals"]),

@@ -40,7 +40,11 @@ class Turn:
     """Seconds for which the site has to stay healthy afterwards."""
 
     async def run(self) -> None:
-        """StoppedAt if the server or the site is unhealthy afterwards. The server stays drained unless it is needed."""
+        """Drain, update and undrain the server.
+
+        Raises StoppedAt if the server or the site is unhealthy afterwards. The server then stays drained unless it is
+        needed.
+        """
         drain = ServerDrain(self.design, self.server, Progress(self.log, self.log))
         await self._drain(drain)
         before = await self.health.readings(self.server)
@@ -74,7 +78,7 @@ class Turn:
         self.log(self.server.name, "drained" if is_idle else "drained, with requests in flight")
 
     async def _renew(self) -> None:
-        """Updates, then a reboot or the restarts that are needed."""
+        """Install the updates, then reboot or restart what needs it."""
         design, fleet = self.design.servers[self.server.name], self.connections.fleet
         if self.updates.updates or self.updates.begun:
             count, reason = len(self.updates.updates), self.updates.reboot_reason

@@ -16,13 +16,14 @@ from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
-from colonnade.model.scripts import shell_script, sql_script
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, apps_with_uploads
 from colonnade.operations.recover.decide import STARTING
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
 from colonnade.operations.recover.wal import format_position
+from colonnade.operations.uploads.mounts import SKIP_NUMBERS
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
@@ -137,14 +138,17 @@ class Takeover:
         while not (databases := (await remote.run(psql("postgres"), DATABASES_OF_PRIMARY)).text.split()):
             await wait.pause_or_raise(late)
         # No replica may be left to confirm the commit.
-        statements = f"SET synchronous_commit = local;\n{sql_script('uploads', 'skip-upload-numbers')}".encode()
+        statements = f"SET synchronous_commit = local;\n{SKIP_NUMBERS}".encode()
         for app in apps:
             if app.uploads_database in databases:
                 problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
                 await remote.require(psql(app.uploads_database), problem, statements)
 
     async def _keys_script(self, promotion: Promotion) -> str:
-        """The configuration is that of the survivor's last apply. The copy in etcd may be older, or paused."""
+        """Return the script that writes Patroni's keys.
+
+        The configuration is that of the survivor's last apply. The copy in etcd may be older, or paused.
+        """
         server = self.layout.site.by_name[promotion.survivor.name]
         path = f"{patroni.ROOT}/dynamic.json"
         config = await self.fleet.remotes[server.name].require(f"cat {path}", f"{path} cannot be read")

@@ -60,7 +60,10 @@ async def _compare_etcd(site: Site, fleet: Fleet, names: list[str]) -> etcd.Comp
 
 
 def outvoted(site: Site, serving: Collection[str]) -> list[str]:
-    """A load balancer that reaches no other server gives up its addresses. Sentinel needs a majority."""
+    """Return the servers that stop serving because too few others are left.
+
+    A load balancer that reaches no other server gives up its addresses. Sentinel needs a majority.
+    """
     caches = [server.name for server in site.with_role(Role.CACHE)]
     left = [name for name in caches if name in serving]
     names = left if 2 * len(left) <= len(caches) else []
@@ -70,7 +73,7 @@ def outvoted(site: Site, serving: Collection[str]) -> list[str]:
 
 
 async def still_running(site: Site, fleet: Fleet, names: Iterable[str]) -> list[str]:
-    """Those whose PostgreSQL, Patroni or etcd accepts connections from a server of the fleet."""
+    """Return the servers whose PostgreSQL, Patroni or etcd accepts connections from a server of the fleet."""
     questions = {
         name: "; ".join(
             f"timeout 2 bash -c ': </dev/tcp/{site.by_name[name].address}/{port}' 2>/dev/null && echo {port}; true"
@@ -115,7 +118,10 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
 
 
 def _unit_state(unit: str) -> str:
-    """A unit whose start waits for another unit is inactive too, but has a job."""
+    """Return a command that prints a unit's state and job.
+
+    A unit whose start waits for another unit is inactive too, but has a job.
+    """
     return f"systemctl is-active {unit}; systemctl show -P Job {unit}"
 
 

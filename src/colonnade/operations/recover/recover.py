@@ -11,7 +11,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Status
 from colonnade.model.progress import Log
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.database_servers import server_with_role
 from colonnade.operations.opening.lock import site_lock
@@ -37,7 +37,10 @@ VOTING = (Role.DB, Role.ETCD, Role.CACHE)
 async def recover(
     session: Session, lost: Collection[str] = (), *, yes: bool = False, without_archive: bool = False
 ) -> tuple[str, int]:
-    """Returns the primary, and how many steps it took. `lost`: servers that are given up for good."""
+    """Repair the cluster until the site takes writes.
+
+    Returns the primary, and how many steps it took. `lost` are the servers that are given up for good.
+    """
     site = session.site
     require_lost_servers(site, lost)
 
@@ -63,22 +66,28 @@ class Recovery:
     without_archive: bool = False
 
     async def run(self) -> tuple[str, int]:
-        """The primary, and how many steps it took. UserError if a write does not commit afterwards."""
-        site = self.layout.site
-        # The lock of those that are left: the usual one needs the majority that may be lost.
-        left = replace(site, servers=tuple(server for server in site.servers if server.name in self.fleet.remotes))
-        if not left.with_role(Role.DB) or not left.with_role(Role.ETCD):
-            hint = "bring one back; or put new servers into the spec, and see docs/disasters.md"
-            raise UserError(site.name, "no server of the database or of etcd answers", hint, exit_code=Exit.UNREACHABLE)
-        async with site_lock(left, self.layout.vault, self.fleet, "recover"):
+        """Take steps until none is needed.
+
+        Returns the primary and the number of steps, or raises UserError if a write does not commit afterwards.
+        """
+        async with site_lock(self._servers_left(), self.layout.vault, self.fleet, "recover"):
             done: list[Step] = []
             while step := await self._settled_step(done[-1] if done else None):
                 await (self._promote(step) if step.survivors else self._take(step))
                 done.append(step)
             return await self._committing_primary(), len(done)
 
+    def _servers_left(self) -> Site:
+        """Return the site with only the servers that answer: the majority for the usual lock may be lost."""
+        site = self.layout.site
+        left = replace(site, servers=tuple(server for server in site.servers if server.name in self.fleet.remotes))
+        if not left.with_role(Role.DB) or not left.with_role(Role.ETCD):
+            hint = "bring one back; or put new servers into the spec, and see docs/disasters.md"
+            raise UserError(site.name, "no server of the database or of etcd answers", hint, exit_code=Exit.UNREACHABLE)
+        return left
+
     async def _settled_step(self, last: Step | None) -> Step | None:
-        """The step that is still needed after the site has had its time to heal, and the last step its effect."""
+        """Return the step that is still needed after the site has had time to heal, and the last step to take effect."""
         seen: tuple[object, ...] = ()
         wait = Wait(0, POLL_SECONDS)
         while True:
@@ -154,7 +163,10 @@ class Recovery:
         return state
 
     async def _require_lost(self) -> None:
-        """A server that only this computer cannot reach may be the primary of a site that serves."""
+        """Raise UserError unless each unreachable member is declared lost and is really off.
+
+        A server that only this computer cannot reach may be the primary of a site that serves.
+        """
         site = self.layout.site
         away = [name for name in self.fleet.failures if any(map(site.by_name[name].has, VOTING))]
         if running := await still_running(site, self.fleet, away):

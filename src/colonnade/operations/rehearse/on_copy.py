@@ -50,7 +50,7 @@ class Rehearsed:
 
 
 async def rehearse_migration(layout: Layout, app: App, release: str, server: Remote, copy: Remote) -> Rehearsed:
-    """`server` has the release, and `copy` runs the copy."""
+    """Run a release's migration on `server`, against the copy of the database that runs on `copy`."""
     unit = f"colonnade-{app.name}-rehearsal"
     command = exec_command(unit, _migration(app, release), terminal=False)
     async with _proxy(layout, server, copy), _watched_locks(copy, app) as locks:
@@ -101,7 +101,7 @@ async def _proxy(layout: Layout, server: Remote, copy: Remote) -> AsyncIterator[
 
 @asynccontextmanager
 async def _watched_locks(copy: Remote, app: App) -> AsyncIterator[list[LockedTable]]:
-    """The list is filled when the block has ended."""
+    """Watch which tables get locked during the block. The list is filled when the block has ended."""
     locks = list[LockedTable]()
     async with copy.open_process(f"{ON_COPY} 2>&1") as watcher:
         watcher.write(with_values(sql_script("operations/rehearse", "watch-locks"), app=app.name))

@@ -25,21 +25,10 @@ from colonnade.remote.fleet import Fleet
 REHEARSAL = f"{ROOT}/rehearsal"
 
 
-def require_rehearsable(session: Session, apps: Sequence[App]) -> list[App]:
-    """Those with a migration. UserError if there is none, or nothing to make a copy from."""
-    if not backup_servers(session.site):
-        problem = "a rehearsal restores a backup, and the site makes none"
-        raise UserError("backups.days", problem, "set days = 14 in [backups], and apply", exit_code=Exit.USAGE)
-    if not (migrating := [app for app in apps if app.migrate]):
-        hint = f"set migrate in [apps.{apps[0].spec_name}]"
-        raise UserError("--rehearse", "there is no migration to rehearse", hint, exit_code=Exit.USAGE)
-    return migrating
-
-
 async def rehearse(
     session: Session, built: Sequence[tuple[App, Bundle]], *, reachable: bool = False
 ) -> list[Rehearsed]:
-    """The releases stay on the servers, and serve nothing."""
+    """Run each release's migration on a copy of the database. The releases stay on the servers, and serve nothing."""
     layout, results = session.layout(), []
     async with open_operation(session, "deploy --rehearse") as fleet, _copy(session, fleet) as copy:
         for app, bundle in built:
@@ -52,6 +41,17 @@ async def rehearse(
             session.log(f"{server.server.name} migrates the copy: {app.migrate}")
             results.append(await rehearse_migration(layout, app, bundle.release, server, copy))
     return results
+
+
+def require_rehearsable(session: Session, apps: Sequence[App]) -> list[App]:
+    """Return the apps with a migration. Raises UserError if there is none, or no backup to make a copy from."""
+    if not backup_servers(session.site):
+        problem = "a rehearsal restores a backup, and the site makes none"
+        raise UserError("backups.days", problem, "set days = 14 in [backups], and apply", exit_code=Exit.USAGE)
+    if not (migrating := [app for app in apps if app.migrate]):
+        hint = f"set migrate in [apps.{apps[0].spec_name}]"
+        raise UserError("--rehearse", "there is no migration to rehearse", hint, exit_code=Exit.USAGE)
+    return migrating
 
 
 @asynccontextmanager

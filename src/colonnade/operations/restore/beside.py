@@ -22,7 +22,10 @@ HAS_STOPPED = f"test -x {ROOT}/fetch-wal || journalctl -I -u colonnade-beside -q
 
 
 async def restore_beside(session: Session, moment: datetime) -> str:
-    """When the copy's last commit was made, as PostgreSQL writes it."""
+    """Start a copy of a moment beside the database.
+
+    Returns the time of the copy's last commit, as PostgreSQL writes it.
+    """
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         backups, past = await read_all_backups(session.site, fleet), await read_past_restores(fleet)
         require_within(moment, backups, datetime.now(UTC))
@@ -43,13 +46,13 @@ async def restore_beside(session: Session, moment: datetime) -> str:
 
 
 async def end_beside(session: Session) -> None:
-    """Wherever there is a copy."""
+    """Remove the copy from every server that has one."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         await fleet.run_on(lambda remote: remote.run(f"{ROOT}/beside stop"))
 
 
 async def archive_wal(session: Session, fleet: Fleet) -> None:
-    """The last minute may be missing in the archive."""
+    """Make the primary archive its newest WAL. A failure is a warning."""
     primary = await find_primary(session, fleet)
     status, _, errors = await primary.run(f"{ROOT}/archive")
     if status:

@@ -42,21 +42,36 @@ async def restore_from_bucket(
     on_applied: Callable[[Applied], None] = silent,
     on_live: Callable[[Deployed], None] = silent,
 ) -> None:
-    """Raises UserError where the backups were on the site's own servers."""
-    bucket = session.site.option(BackupOptions).bucket
-    if not bucket:
-        problem = "the site's own servers had the backups"
-        raise UserError("backups.bucket", problem, "bring back one of the first two database servers")
+    """Set up new servers, and give them the newest database and releases that the bucket has."""
+    bucket = _require_bucket(session)
     session.log(
         f"The servers of {session.site.name} get the newest state that {bucket} has. What they have now is lost."
     )
     if not yes:
         session.operator.confirm("Go on?")
-    async with open_operation(session, "restore") as fleet:
-        # The servers begin with an empty database, which the backup then replaces.
-        await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+    await _allow_empty_database(session)
     # A key that can only read must not stop a recovery.
     on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
+    primary = await _restore_database(session, bucket, yes)
+    await _deploy_saved(session, primary, on_live)
+    await _await_backup(session)
+
+
+def _require_bucket(session: Session) -> str:
+    if bucket := session.site.option(BackupOptions).bucket:
+        return bucket
+    problem = "the site's own servers had the backups"
+    raise UserError("backups.bucket", problem, "bring back one of the first two database servers")
+
+
+async def _allow_empty_database(session: Session) -> None:
+    """Let the servers begin with an empty database, which the backup then replaces."""
+    async with open_operation(session, "restore") as fleet:
+        await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+
+
+async def _restore_database(session: Session, bucket: str, yes: bool) -> str:
+    """Restore the last commit in the archive, and return the primary."""
     async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
         layout, databases = session.layout(), database_fleet(session.site, fleet)
         if not await read_all_backups(session.site, databases):
@@ -76,8 +91,7 @@ async def restore_from_bucket(
         # The backup may have an app under a name that this spec lacks. An app of the spec may be empty then.
         for finding in await find_unused_data(session.site, fleet):
             session.log(f"warning: {finding.problem}")
-    await _deploy_saved(session, primary, on_live)
-    await _await_backup(session)
+    return primary
 
 
 def _confirm_target(session: Session, target: RecoveryTarget, yes: bool) -> None:

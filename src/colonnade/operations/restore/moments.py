@@ -9,7 +9,7 @@ from colonnade.operations.backup.listing import Backup
 
 
 def describe_moment(moment: datetime) -> str:
-    """In the operator's zone, and in UTC where that is another."""
+    """Format a moment in the operator's time zone, and also in UTC where that differs."""
     local = moment.astimezone()
     utc = f" ({moment:%H:%M:%S} UTC)" if local.utcoffset() else ""
     return f"{local:%Y-%m-%d %H:%M:%S %Z}{utc}"
@@ -25,7 +25,7 @@ def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime)
 
 
 def describe_length(seconds: float) -> str:
-    """In the largest unit that leaves two digits: `3 h 12 min`."""
+    """Format a duration in the largest unit that leaves two digits: `3 h 12 min`."""
     minutes, days = int(seconds // 60), int(seconds // 86400)
     if minutes == 0:
         return f"{seconds:.0f} s"

@@ -17,7 +17,7 @@ NAME = "restores.jsonl"
 
 
 async def read_past_restores(fleet: Fleet) -> tuple[PastRestore, ...]:
-    """Of all servers of the fleet: a new one has no record of its own."""
+    """Merge the records of all servers of the fleet, since a new server has none."""
 
     async def read(remote: Remote) -> set[PastRestore]:
         output = await remote.require(f"[ ! -e {RESTORES} ] || cat {RESTORES}", f"{RESTORES} cannot be read")
@@ -31,7 +31,7 @@ async def read_past_restores(fleet: Fleet) -> tuple[PastRestore, ...]:
 
 
 async def record_restore(fleet: Fleet, restore: PastRestore) -> None:
-    """Once before it begins, and once when it is finished."""
+    """Append the restore to each server's record: once before it begins, and once when it is finished."""
     fields = {
         "at": restore.at.isoformat(),
         "to": restore.to.isoformat(),

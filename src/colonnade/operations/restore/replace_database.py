@@ -52,7 +52,10 @@ def empty_command(postgres: Postgres) -> str:
 def restore_commands(
     postgres: Postgres, members: Iterable[str], primary: str, target: RecoveryTarget
 ) -> dict[str, str]:
-    """Every member replays to the same position, so that the replicas need no copy of the primary's data."""
+    """Return each member's command to restore a moment.
+
+    Every member replays to the same position, so that the replicas need no copy of the primary's data.
+    """
     words = shlex.join(target.options)
     if target.is_earlier_database:
         # With its former identifier the database would let the lost servers into the bucket again.
@@ -69,7 +72,7 @@ def recover_commands(
 
 
 def _with_new_identity(postgres: Postgres, members: Iterable[str], primary: str, words: str) -> dict[str, str]:
-    """The replicas copy the primary's data afterwards."""
+    """Return commands that restore the primary with a new identifier, and empty the replicas, which then copy it."""
     empty = empty_command(postgres)
     return {name: f"{ROOT}/restore --new-identity {words}" if name == primary else empty for name in members}
 
@@ -105,7 +108,10 @@ class DatabaseReplacement:
         return Archived(int(timeline, 16), position)
 
     async def run(self, commands: Mapping[str, str]) -> None:
-        """Each server's command replaces its data. It may be run again after any failure."""
+        """Replace each server's data with its command, and start the cluster.
+
+        This may be run again after any failure.
+        """
         await self._run(STOP, self.replicas)
         await self._run(STOP, (self.primary,))
         await self._replace(commands)
@@ -125,10 +131,11 @@ class DatabaseReplacement:
             raise UserError(" and ".join(late), problem, "colonnade logs -u patroni")
 
     async def _follow(self) -> None:
-        """If a failover began shortly after the moment, PostgreSQL gives the new timeline a wrong beginning.
+        """Start the replicas, and copy the primary's data to any replica that cannot follow it.
 
-        Replicas then follow the old one to its end. They get a copy of the primary's data. So does a replica that
-        streams and does not replay, because the WAL demands a higher limit than it has.
+        If a failover began shortly after the moment, PostgreSQL gives the new timeline a wrong beginning, and replicas
+        follow the old timeline to its end. A replica also stops replaying if the WAL demands a higher limit than it
+        has.
         """
         primary = await run_probes(self.layout, self.fleet, (self.primary,))
         if astray := await self._start(self.replicas, FOLLOW, _position(primary[self.primary])):
@@ -156,7 +163,7 @@ class DatabaseReplacement:
         return waiting
 
     async def _replace(self, commands: Mapping[str, str]) -> None:
-        """In a unit of its own: it comes to its end even when the operator's connection does not."""
+        """Run each server's command in a unit of its own, which goes on if the operator's connection is lost."""
 
         async def replace(remote: Remote) -> None:
             run = f"systemd-run --quiet --wait --collect --unit={RESTORE_UNIT} {commands[remote.server.name]}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
+from typing import Literal
 
 from colonnade.errors import UserError
 from colonnade.model.progress import server_lines
@@ -53,7 +54,10 @@ class RestoreRequest:
 
     @property
     def command(self) -> str:
-        """The same again: `10min` is another moment by then."""
+        """Return the command that repeats this restore.
+
+        It names the moment, since `10min` is another moment by then.
+        """
         words = [f'--to "{self.moment.isoformat(" ")}"' if self.moment else "--undo"]
         words += [] if self.release is Choice.THEN else [f"--release {self.release}"]
         return " ".join(["colonnade restore", *words, *(f"--lost {name}" for name in self.lost)])
@@ -80,59 +84,119 @@ class Restored:
 
 
 async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bool = False) -> Restored:
-    """Raises UserError on any failure; the maintenance page stays up once the database has been touched."""
-    site, layout = session.site, session.layout()
+    """Restore the database and the releases of a moment.
+
+    Raises UserError on any failure; the maintenance page stays up once the database has been touched.
+    """
+    site = session.site
     async with open_operation(session, "restore", record="restore", subject=request.command) as fleet:
         databases = database_fleet(site, fleet, request.lost)
         plan = await _plan(session, fleet, databases, request)
-        earlier = await unfinished_restore(site, databases)
-        had_primary = await primary_by_files(layout.postgres, databases, 0 if earlier or plan.unfinished else FAILOVER)
-        session.log(_describe(plan, request))
-        if not (had_primary or plan.unfinished):
-            session.log(
+        restore = _Restore(session, request, fleet, databases, plan, await unfinished_restore(site, databases))
+        had_primary = await restore.confirm(yes)
+        started = perf_counter()
+        primary = await restore.require_primary(had_primary)
+        await restore.switch_maintenance("on")
+        # Before the last commits are archived: what an app has just written must be among them.
+        async with unmounted_uploads(site, fleet):
+            begun = await restore.record_begin(primary)
+            # After a failure from here on the page stays: a partly restored database must not serve.
+            await restore.replace_database(primary)
+        await restore.record_database_whole(begun)
+        await restore.update_extensions(primary)
+        await restore.match_releases()
+        await restore.switch_maintenance("off")
+        await restore.record_undone(begun)
+        await restore.start_backup()
+    return Restored(plan.moment, perf_counter() - started)
+
+
+@dataclass(frozen=True)
+class _Restore:
+    """The steps of a restore in place. `primary` is None where the database has no primary."""
+
+    session: Session
+    request: RestoreRequest
+    fleet: Fleet
+    databases: Fleet
+    plan: RestorePlan
+    earlier: str | None
+    """The command of an earlier restore that has left the database partly replaced."""
+
+    async def confirm(self, yes: bool) -> str | None:
+        """Say what the restore loses, and ask. Returns the primary."""
+        primary = await self._find_primary(0 if self.earlier or self.plan.unfinished else FAILOVER)
+        self.session.log(_describe(self.plan, self.request))
+        if not (primary or self.plan.unfinished):
+            self.session.log(
                 "The database has no primary, so this cannot be undone. To keep its data instead: colonnade recover"
             )
         if not yes:
-            session.operator.confirm("Go on?")
-        started = perf_counter()
-        leader = await primary_by_files(layout.postgres, databases, FAILOVER if had_primary else 0)
-        if had_primary and not leader:
+            self.session.operator.confirm("Go on?")
+        return primary
+
+    async def require_primary(self, had_primary: str | None) -> str | None:
+        """Return the primary. Raises UserError if the database has lost its primary since the question."""
+        primary = await self._find_primary(FAILOVER if had_primary else 0)
+        if had_primary and not primary:
             raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
-        replacement = DatabaseReplacement(layout, databases, leader or next(iter(databases.remotes)), session.log)
-        apps = [app.name for app in site.apps]
-        await switch_maintenance(site, fleet, "on", apps)
-        # Before the last commits are archived: what an app has just written must be among them.
-        async with unmounted_uploads(site, fleet):
-            begun = plan.unfinished
-            await mark_restore(databases, request.command)
-            if leader:
-                try:
-                    begun = await _record_last_commit(replacement, plan, request) or begun
-                except UserError:
-                    await mark_restore(databases, earlier)
-                    await replacement.start(replacement.replicas)
-                    await switch_maintenance(site, fleet, "off", apps)
-                    raise
-            # After a failure from here on the page stays: a partly restored database must not serve.
-            await replacement.run(
-                restore_commands(layout.postgres, databases.remotes, replacement.primary, plan.target)
-            )
-        # The database is whole. If its release fails below, a deploy may be what helps.
-        await mark_restore(databases, None)
+        return primary
+
+    async def switch_maintenance(self, state: Literal["on", "off"]) -> None:
+        site = self.session.site
+        await switch_maintenance(site, self.fleet, state, [app.name for app in site.apps])
+
+    async def record_begin(self, primary: str | None) -> PastRestore | None:
+        """Mark the restore as unfinished, and record the last commit. If that fails, the site serves again."""
+        await mark_restore(self.databases, self.request.command)
+        if not primary:
+            return self.plan.unfinished
+        replacement = self._replacement(primary)
+        try:
+            return await _record_last_commit(replacement, self.plan, self.request) or self.plan.unfinished
+        except UserError:
+            await mark_restore(self.databases, self.earlier)
+            await replacement.start(replacement.replicas)
+            await self.switch_maintenance("off")
+            raise
+
+    async def replace_database(self, primary: str | None) -> None:
+        replacement = self._replacement(primary)
+        postgres = replacement.layout.postgres
+        await replacement.run(restore_commands(postgres, self.databases.remotes, replacement.primary, self.plan.target))
+
+    async def record_database_whole(self, begun: PastRestore | None) -> None:
+        """Let other commands run again: if a release fails in a later step, a deploy may be what helps."""
+        await mark_restore(self.databases, None)
         if begun and not begun.is_undo:
-            # The site may go on from here, whatever becomes of its releases. An undoing, run again, would undo itself.
-            await record_restore(databases, replace(begun, is_finished=True))
-        if not request.lost:
-            await update_restored_extensions(session, databases, replacement.primary)
-        await forget_migrations(_app_servers(session, fleet))
-        for releases, change in plan.changes:
-            await match_release(releases, change, request.release)
-        await switch_maintenance(site, fleet, "off", apps)
+            await record_restore(self.databases, replace(begun, is_finished=True))
+
+    async def update_extensions(self, primary: str | None) -> None:
+        if not self.request.lost:
+            await update_restored_extensions(self.session, self.databases, self._next_primary(primary))
+
+    async def match_releases(self) -> None:
+        await forget_migrations(_app_servers(self.session, self.fleet))
+        for releases, change in self.plan.changes:
+            await match_release(releases, change, self.request.release)
+
+    async def record_undone(self, begun: PastRestore | None) -> None:
+        """Record the end of `--undo`. This comes last: once it is recorded, the same command would undo itself."""
         if begun and begun.is_undo:
-            await record_restore(databases, replace(begun, is_finished=True))
-        # From a moment that was left behind no later one can be reached.
-        await databases.run_on(lambda remote: remote.run("systemctl start --no-block colonnade-backup"))
-    return Restored(plan.moment, perf_counter() - started)
+            await record_restore(self.databases, replace(begun, is_finished=True))
+
+    async def start_backup(self) -> None:
+        """Start a backup, since the restore has begun a new timeline."""
+        await self.databases.run_on(lambda remote: remote.run("systemctl start --no-block colonnade-backup"))
+
+    async def _find_primary(self, within: float) -> str | None:
+        return await primary_by_files(self.session.layout().postgres, self.databases, within)
+
+    def _next_primary(self, primary: str | None) -> str:
+        return primary or next(iter(self.databases.remotes))
+
+    def _replacement(self, primary: str | None) -> DatabaseReplacement:
+        return DatabaseReplacement(self.session.layout(), self.databases, self._next_primary(primary), self.session.log)
 
 
 async def update_restored_extensions(session: Session, databases: Fleet, primary: str) -> None:
@@ -176,7 +240,10 @@ def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
 async def _record_last_commit(
     replacement: DatabaseReplacement, plan: RestorePlan, request: RestoreRequest
 ) -> PastRestore | None:
-    """So that `--undo` can return to the last commit. Raises UserError while nothing has changed yet."""
+    """Archive and record the last commit, so that `--undo` can return to it.
+
+    Raises UserError while nothing has changed yet.
+    """
     primary, restore = replacement.fleet.remotes[replacement.primary], None
     try:
         end = await replacement.archive()

@@ -42,7 +42,7 @@ class AppRelease:
 
 
 async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> list[tuple[Releases, AppRelease]]:
-    """Apps that have been deployed since this moment."""
+    """Return the apps that have been deployed since this moment."""
     changed = []
     for releases in all_releases:
         state = await releases.servers.survey()

@@ -28,7 +28,7 @@ async def accept_older(session: Session, *, yes: bool = False) -> None:
 
 
 async def _revisions(session: Session) -> dict[str, str]:
-    """What every server has seen. All of them must answer."""
+    """Return the revision of the secrets on every server. Raises UserError unless all of them answer."""
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         for error in fleet.failures.values():
             raise error

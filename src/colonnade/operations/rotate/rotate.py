@@ -33,7 +33,10 @@ POLL_SECONDS = 5.0
 async def rotate(
     session: Session, secret: Secret, app: str | None = None, *, now: bool = False, yes: bool = False
 ) -> Rotation:
-    """All steps that are left. UserError on any failure; then both the old and the new secrets are valid."""
+    """Carry out all steps of a rotation that are left.
+
+    Raises UserError on any failure; then both the old and the new secrets are valid.
+    """
     rotation = _require_rotation(session, Rotation(secret=secret, app=app, began=datetime.now(UTC)))
     if not yes:
         session.log(effect(session.site, rotation, session.vault, session.ca_path, now))
@@ -48,7 +51,10 @@ async def rotate(
 
 
 def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
-    """The rotation to carry out, with its app; the interrupted one if it is the same. UserError if it cannot begin."""
+    """Return the rotation to carry out, or the interrupted rotation if it is the same.
+
+    Raises UserError if it cannot begin.
+    """
     if rotation.secret not in OF_APPS and rotation.app:
         problem = f"{name(rotation)} cannot be replaced for one app"
         hint = f"leave the app out: {command(rotation.model_copy(update={'app': None}))}"
@@ -63,7 +69,7 @@ def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
 
 
 def _of_app(site: Site, rotation: Rotation) -> Rotation:
-    """The rotation with its app, the only one when none is given."""
+    """Return the rotation with its app, which is the site's only app if none is given."""
     if rotation.app is None and len(site.apps) > 1:
         commands = " or ".join(command(rotation.model_copy(update={"app": app.name})) for app in site.apps)
         raise UserError(site.name, "the site has several apps", commands, exit_code=Exit.USAGE)
@@ -99,7 +105,7 @@ async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -
 
 
 async def _require_nothing_pending(session: Session) -> None:
-    """A rotation changes secrets and nothing else."""
+    """Raise UserError if an apply has other changes to make: a rotation changes secrets and nothing else."""
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back or remove them from the site: they would keep the old secrets")
         if changes := state.plan().changes:
@@ -108,7 +114,7 @@ async def _require_nothing_pending(session: Session) -> None:
 
 
 async def _wait_until_unused(session: Session, contents: Contents, fleet: Fleet) -> None:
-    """Jobs and commands that began before still have the old passwords: they may end first, however late."""
+    """Wait, without a time limit, for jobs and commands that still have the old passwords."""
     passwords = _old_passwords(session, contents)
     last_text, wait = "", Wait(math.inf, POLL_SECONDS)
     while units_on := await units_with_passwords(fleet, session.site, passwords):
@@ -132,7 +138,7 @@ def _old_passwords(session: Session, contents: Contents) -> list[str]:
 
 
 async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[str]) -> dict[str, list[str]]:
-    """Units by server; servers without any are left out. Raises the error of a server that does not answer."""
+    """Return the units that have one of the passwords, by server. Raises the error of a server that does not answer."""
 
     async def find_units(remote: Remote) -> Any:
         return await ask(remote, "processes_with_passwords", passwords=list(passwords))

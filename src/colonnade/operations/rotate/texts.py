@@ -54,13 +54,13 @@ def command(rotation: Rotation) -> str:
 
 
 def step(rotation: Rotation, now: bool) -> str:
-    """What happens in the step that begins."""
+    """Describe the step that begins."""
     texts = {**STEPS, **KEY_STEPS} if rotation.secret is Secret.KEY and not now else STEPS
     return texts[rotation.step]
 
 
 def effect(site: Site, rotation: Rotation, vault: Vault, ca_path: Path, now: bool) -> str:
-    """What to know before it begins."""
+    """Describe what the rotation does to the site, for the confirmation."""
     apps = " and ".join(app.name for app in site.apps) if rotation.secret is Secret.ALL else rotation.app or ""
     lines = [f"This replaces {name(rotation)}. The site serves meanwhile."]
     if rotation.secret is not Secret.CA and apps:

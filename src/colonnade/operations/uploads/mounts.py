@@ -13,18 +13,21 @@ from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
+SKIP_NUMBERS = sql_script("operations/uploads", "skip-upload-numbers")
+
 
 async def skip_numbers(primary: Remote, app: App) -> None:
-    """After a restore, and before the files are mounted."""
+    """Advance JuiceFS's counters. Call this after a restore, and before the files are mounted."""
     problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
-    await primary.require(
-        psql(app.uploads_database), problem, sql_script("operations/uploads", "skip-upload-numbers").encode()
-    )
+    await primary.require(psql(app.uploads_database), problem, SKIP_NUMBERS.encode())
 
 
 @asynccontextmanager
 async def unmounted_uploads(site: Site, fleet: Fleet) -> AsyncIterator[None]:
-    """An app server that does not answer is left out: its mount fails, and systemd starts it again."""
+    """Unmount the uploaded files for the duration of the block.
+
+    An app server that does not answer is left out: its mount fails, and systemd starts it again.
+    """
     if not (apps := apps_with_uploads(site)):
         yield
         return

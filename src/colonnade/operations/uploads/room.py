@@ -33,7 +33,10 @@ class Room:
 
 
 async def require_room_for_uploads(site: Site, fleet: Fleet, actual: Mapping[str, Actual], plan: Plan) -> None:
-    """UserError when a database server has none. Asks servers that are new, and all of them about a new size."""
+    """Raise UserError if a database server has no room for the uploaded files.
+
+    Asks servers that are new, and all of them about a new size.
+    """
     if not (names := servers_to_ask(site, actual, plan)):
         return
     databases = ",".join(app.uploads_database for app in apps_without_bucket(site))

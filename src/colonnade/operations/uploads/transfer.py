@@ -58,7 +58,7 @@ class Transfer:
     log: Log = silent
 
     async def import_files(self) -> int:
-        """The number of files that were sent."""
+        """Send the files that the site lacks, and return their number."""
         source = local_listing(self.folder)
         require_no_sqlite(self.folder, source.files)
         if reserved := [name for name in RESERVED if (self.folder / name).exists()]:
@@ -79,7 +79,7 @@ class Transfer:
         return count_arrived(names, source, local_listing(self.folder), await self._site_listing(), self.app.name)
 
     async def export_files(self) -> int:
-        """The number of files that were fetched."""
+        """Fetch the files that the folder lacks, and return their number."""
         source = await self._site_listing()
         names = self._to_copy(source, local_listing(self.folder), str(self.folder))
 
@@ -174,7 +174,7 @@ def require_no_sqlite(folder: Path, names: Iterable[str]) -> None:
 
 
 def missing(source: Files, target: Files) -> tuple[str, ...]:
-    """What the target lacks, or has in an older version."""
+    """Return the files that the target lacks, or has in an older version."""
     return tuple(name for name, entry in source.items() if name not in target or _is_older(target[name], entry))
 
 
@@ -202,7 +202,7 @@ def pack(folder: Path, names: Iterable[str], archive: Path) -> None:
 
 
 def unpack(archive: Path, names: frozenset[str], folder: Path) -> None:
-    """Only what was asked for, and only below the folder: the app chose the names."""
+    """Unpack only the files that were asked for, and only below the folder: the app chose the names."""
     with tarfile.open(archive) as packed:
         for member in packed:
             path = PurePosixPath(member.name)

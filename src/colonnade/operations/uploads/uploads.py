@@ -16,7 +16,7 @@ from colonnade.remote.fleet import open_fleet
 
 
 async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: bool) -> int:
-    """Returns how many files were copied."""
+    """Copy uploaded files between a folder and the site, and return how many were copied."""
     async with open_fleet(session.site.with_role(Role.APP), session.site.access) as fleet:
         for error in fleet.failures.values():
             session.log(f"warning: {error}")
@@ -27,7 +27,7 @@ async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: boo
 
 
 def app_with_uploads(site: Site, name: str | None) -> App:
-    """The one that is named, or the only one."""
+    """Return the app with this name, or the only app that has uploaded files."""
     apps = [app for app in apps_with_uploads(site) if name in (None, *app.names)]
     if not apps:
         hint = 'add uploads = "media" to the spec, and apply'
@@ -39,7 +39,7 @@ def app_with_uploads(site: Site, name: str | None) -> App:
 
 
 def mounted_server(app: App, readings: Readings) -> str:
-    """An app server that has the files. UserError when there is none."""
+    """Return an app server that has the files. Raises UserError if there is none."""
     for server, server_readings in readings.items():
         if any(reading.name == uploads_unit(app) and reading.status is Status.OK for reading in server_readings):
             return server
