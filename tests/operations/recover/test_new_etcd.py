@@ -101,10 +101,16 @@ class Members:
 
     def new_cluster_script(self, name):
         keys = shell_script(
-            "recover", "write-keys", ASK=ASK, PREFIX="/service/shop", CANDIDATE=name, SYSTEM_ID="7", CONFIG="{}"
+            "operations/recover",
+            "write-keys",
+            ASK=ASK,
+            PREFIX="/service/shop",
+            CANDIDATE=name,
+            SYSTEM_ID="7",
+            CONFIG="{}",
         )
         script = shell_script(
-            "recover",
+            "operations/recover",
             "new-etcd-cluster",
             ASK=ASK,
             DATA=f"/var/lib/etcd/{name}",
