@@ -55,7 +55,10 @@ class Entry:
         self.state, self.detail, self.risk, self.on_yes = "open", question, risk, on_yes
 
     def answer(self, yes: bool) -> None:
-        """It stays open if the operator declines and the spec has no safe alternative."""
+        """Record the operator's answer.
+
+        The entry stays open if the operator declines and the spec has no safe alternative.
+        """
         if yes and self.on_yes:
             self.on_yes()
         elif yes or (self.on_yes and self.risk != Risk.DATA_LOSS):
@@ -67,7 +70,7 @@ class Entry:
 
     @property
     def origin(self) -> str:
-        """What follows the name in a report; empty if the name says where the entry is."""
+        """Return what follows the name in a report; empty if the name says where the entry is."""
         return "" if self.name == self.source or f"{self.source}:" in self.name else f" ({self.source})"
 
     def __str__(self) -> str:
@@ -84,7 +87,7 @@ class Account:
         return self.entries[-1]
 
     def declare_keys(self, keys: Iterable[str], source: str, reasons: Mapping[str, str], prefix: str = "") -> None:
-        """Keys of a file that no rule has read. Those without a reason to leave them out stay open."""
+        """Declare the keys of a file that no rule has read. Keys without a reason to leave them out stay open."""
         for key in keys:
             entry = self.declare("setting", f"{prefix}{key}", source)
             if key in reasons:
@@ -95,7 +98,7 @@ class Account:
 
     @property
     def sources(self) -> dict[str, list[str]]:
-        """The files that each key came from."""
+        """Return the files that each key came from."""
         sources = dict[str, list[str]]()
         for entry in (entry for entry in self.entries if entry.state == "used"):
             sources.setdefault(entry.detail, []).append(entry.source)
@@ -103,12 +106,12 @@ class Account:
 
     @property
     def questions(self) -> list[Entry]:
-        """The worst first."""
+        """Return the open entries, the worst first."""
         return sorted((entry for entry in self.entries if entry.state == "open"), key=lambda entry: entry.risk)
 
     @property
     def grouped_questions(self) -> list[list[Entry]]:
-        """Entries with the same question are asked together. Each dangerous one needs its own answer."""
+        """Group the entries that have the same question. Each dangerous entry needs its own answer."""
         groups = dict[object, list[Entry]]()
         for entry in self.questions:
             groups.setdefault(id(entry) if entry.is_dangerous else (entry.risk, entry.detail), []).append(entry)
@@ -116,7 +119,7 @@ class Account:
 
 
 def question_text(group: Sequence[Entry], most: int | None = None) -> str:
-    """With the names of the first `most` entries, or of all."""
+    """Return a group's question, with the names of the first `most` entries, or of all."""
     if len(group) == 1:
         return str(group[0])
     by_source = dict[str, dict[str, None]]()

@@ -206,7 +206,7 @@ def _question(assumption: Assumption) -> str:
 
 
 def _mentions(pattern: str, passages: Iterable[Passage]) -> dict[str, Passage]:
-    """The first passage with each of the words."""
+    """Return the first passage with each of the words."""
     mentions = dict[str, Passage]()
     for passage in passages:
         for match in re.finditer(rf"(?i)\b({pattern})\b", passage.text):

@@ -44,7 +44,7 @@ DEVELOPMENT_STAGE = re.compile(r"dev(elop(ment)?)?|local|test")
 
 
 def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
-    """The image of the web service; None where no service could be the app."""
+    """Return the app in the image of the web service; None if no service could be the app."""
     web = _web_service(compose.services)
     if web is None:
         return None
@@ -93,7 +93,10 @@ def _add_target(app: FoundApp, root: Path, target: str, source: str) -> None:
 
 
 def _web_service(services: Mapping[str, Service], folder: str | None = None) -> str | None:
-    """`folder` is that of a Python app: its service is built from it or from a folder above."""
+    """Return the service that is most likely the app.
+
+    `folder` is that of a Python app: its service is built from it or from a folder above.
+    """
     built = {as_text(service["image"]) for service in services.values() if "build" in service and "image" in service}
 
     def rank(name: str) -> tuple[bool, ...]:
@@ -118,12 +121,12 @@ def _web_service(services: Mapping[str, Service], folder: str | None = None) -> 
 
 
 def _is_proxy(service: Service) -> bool:
-    """It may have the app's image, for the static files."""
+    """Return whether the service runs a web server. It may have the app's image, for the static files."""
     return bool(re.match(r"(\S*/)?(nginx|openresty|caddy)( |$)", as_command(service.get("command"))))
 
 
 def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) -> None:
-    """For an app that runs in an image, and for a Python app that does not."""
+    """Account for all services of a compose file, whether or not the app runs in an image."""
     services = {name: _with_source(root, service) for name, service in compose.services.items()}
     for path in compose.files:
         app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
@@ -224,7 +227,7 @@ def _add_other_keys(app: FoundApp, name: str, keys: list[str], source: str) -> N
 
 
 def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list[Variable]:
-    """`environment` counts before a file, and a later file before an earlier one."""
+    """Return a service's variables. `environment` counts before a file, and a later file before an earlier one."""
     variables = dict[str, Variable]()
     for file in service.get("env_file", ()):
         entry = app.account.declare("file", file, source)
@@ -252,7 +255,7 @@ def _has_image_of(service: Service, web: Service) -> bool:
 
 
 def _with_source(root: Path, service: Service) -> Service:
-    """A mounted package of Python is the source, whatever its name."""
+    """Mark each mounted package of Python as the source, whatever its name."""
     volumes = dict(service.get("volumes", {}))
     for key, mount in volumes.items():
         origin, _, rest = mount.partition(":")
@@ -262,6 +265,6 @@ def _with_source(root: Path, service: Service) -> Service:
 
 
 def _mounts(service: Service) -> list[str]:
-    """The folder that the image is built from is the source, whatever its name."""
+    """Return a service's mounts. The folder that the image is built from is the source, whatever its name."""
     context = re.escape(service.get("build", {}).get("context", "."))
     return [re.sub(rf"^\./{context}/?:", ".:", mount) for mount in service.get("volumes", {}).values()]

@@ -40,7 +40,9 @@ class ComposeFile:
 
 
 def read_compose(root: Path, path: Path) -> ComposeFile:
-    """colonnade reads it first: compose has no limits, and would download an `include` that is no local file."""
+    """Read a compose file, with the help of compose if it is installed. colonnade reads it first: compose has no
+    limits, and would download an `include` that is no local file.
+    """
     reader = _Reader(root, harmless(assignments(read_text(path.with_name(".env")))))
     services, refusal = reader.services(path), ""
     other_keys = [key for key in reader.document(path) if key not in ("services", "include") and key[:2] != "x-"]
@@ -56,7 +58,7 @@ def read_compose(root: Path, path: Path) -> ComposeFile:
 
 
 def _configs(path: Path) -> Iterator[subprocess.CompletedProcess[str]]:
-    """The answer of each compose that is installed. None gets the variables of the shell or of `.env`."""
+    """Yield the answer of each compose that is installed. They get no variables of the shell or of `.env`."""
     variables = {name: os.environ[name] for name in ("PATH", "HOME", "DOCKER_CONFIG") if name in os.environ}
     for program in (program for program in PROGRAMS if shutil.which(program[0])):
         command = (*program, "--project-name=init", f"--env-file={os.devnull}", f"--file={path}", *CONFIG)
@@ -144,7 +146,7 @@ class _Reader:
         return target, f"{origin}:{target}:{'ro' if is_read_only else ''}"
 
     def _pairs(self, entries: Any) -> dict[str, str]:
-        """From a table, or a list of NAME=VALUE. A name without a value takes that of the environment."""
+        """Read a table, or a list of NAME=VALUE. A name without a value takes that of the environment."""
         pairs = as_table(entries)
         for entry in map(as_text, entries if isinstance(entries, list) else ()):
             name, equals, value = entry.partition("=")
@@ -161,7 +163,7 @@ def _inner_port(port: Any) -> str:
 
 
 def _unquoted(text: str) -> str:
-    """As compose gives a number or a truth value to a program: 1.10 is 1.1, and 010 is 8."""
+    """Convert a number or a truth value as compose does for a program: 1.10 is 1.1, and 010 is 8."""
     if re.fullmatch(r"0[0-7]{1,18}|0x[0-9a-fA-F]{1,15}", text):
         return str(int(text, 16 if "x" in text else 8))
     if re.fullmatch(r"-?\d{1,6}\.\d{1,9}", text):

@@ -41,7 +41,7 @@ DEEPEST = 3
 
 
 def deployment_files(root: Path) -> list[PurePosixPath]:
-    """Nearest to the root first, and those for developers last."""
+    """Find the files that describe a deployment: nearest to the root first, and those for developers last."""
     known = re.compile("|".join((*READERS, OTHERS.pattern)))
     files = list[PurePosixPath]()
     for folder, folders, names in islice(os.walk(root), MOST_FOLDERS):

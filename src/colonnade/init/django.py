@@ -33,7 +33,10 @@ MOST = 1000
 
 
 def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
-    """The project nearest to the root. One that is packaged has no manage.py, and django-admin does the same."""
+    """Return the Django project nearest to the root.
+
+    A packaged project has no manage.py, and django-admin does the same.
+    """
     manage = next((module for module in modules if module.path.name == "manage.py"), None)
     entry = _entry(modules)
     if manage and manage.path.is_symlink():
@@ -81,7 +84,7 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
 
 
 def installed(root: Path, app: FoundApp) -> tuple[str, ...]:
-    """INSTALLED_APPS, as far as they are texts."""
+    """Return the entries of INSTALLED_APPS that are strings."""
     folder = root / app.path
     names = [m.values for m in settings_chain(folder, project_settings(app))]
     lists = ("INSTALLED_APPS", "DJANGO_APPS", "THIRD_PARTY_APPS", "LOCAL_APPS")
@@ -95,7 +98,7 @@ def project_settings(app: FoundApp) -> str:
 
 
 def _entry(modules: Iterable[Module]) -> Module | None:
-    """wsgi.py; asgi.py where it does what WSGI cannot."""
+    """Return wsgi.py, or asgi.py if it does what WSGI cannot."""
     by_name = dict[str, Module]()
     for module in modules:
         if module.path.name in ("wsgi.py", "asgi.py") and "application" in module.values:
@@ -107,7 +110,7 @@ def _entry(modules: Iterable[Module]) -> Module | None:
 
 
 def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, ...], manage: str) -> None:
-    """The project's own settings are written for a developer's computer: the site's are in a file beside manage.py."""
+    """Add the site's settings, in a file beside manage.py: the project's own are written for a developer's computer."""
     values = own.values
     texts = {text for module in own.chain for text in module.texts}
     spatial = any("postgis" in text or "spatialite" in text for text in texts)
@@ -146,7 +149,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
 
 
 def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:
-    """In an object store, by django-storages."""
+    """Return whether django-storages keeps the files in an object store."""
     settings = (values[name] for name in ("STORAGES", "DEFAULT_FILE_STORAGE") if name in values)
     return any(text.startswith("storages.") for value in settings for text in texts_in(value))
 
@@ -161,7 +164,7 @@ def _has_static_elsewhere(values: dict[str, ast.expr]) -> bool:
 
 
 def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[list[str], str | None]:
-    """Pages of the URL configuration, and the admin's login, which needs no database."""
+    """Return the pages of the URL configuration, and the admin's login, which needs no database."""
     root = next((text_of(m.values["ROOT_URLCONF"]) for m in reversed(chain) if "ROOT_URLCONF" in m.values), None)
     by_name = {module.name: module for module in modules}
     with_parameters = {name for module in modules for name in _views_with_parameters(module)}
@@ -183,7 +186,7 @@ def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[lis
 
 
 def _views_with_parameters(module: Module) -> Iterator[str]:
-    """Those that read the query string and can refuse a request."""
+    """Yield the views that read the query string and can refuse a request."""
     for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef)):
         if "GET" in _mentioned(function) and re.search(r"status=4\d\d|BadRequest", ast.unparse(function)):
             yield function.name
@@ -195,7 +198,7 @@ def _mentioned(node: ast.AST) -> set[str]:
 
 
 def _literal(node: ast.expr | None) -> str | None:
-    """A path; what is computed in front of it is empty in most installations."""
+    """Return the literal part of a path. What is computed in front of it is empty in most installations."""
     if isinstance(node, ast.JoinedStr):
         return "".join(text_of(part) or "" for part in node.values)
     return "" if isinstance(node, ast.Name) else text_of(node)

@@ -15,7 +15,10 @@ OWN_ENGINE = re.compile(r"(?!django\.)\w+\.([\w.]+\.)?(postg\w+|psycopg\w*)|psql
 
 
 def review_databases(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
-    """All modules of settings count, since init cannot follow each import."""
+    """Ask about a second database and about another engine.
+
+    All modules of settings count, since init cannot follow each import.
+    """
     others = (module for module in modules if "settings" in module.name and module.path.stem in ("base", "default"))
     chain = (*settings.chain, *others)
     for module in islice(filter(_has_second_database, chain), 1):

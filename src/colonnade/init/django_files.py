@@ -48,7 +48,7 @@ class Settings:
         return module.path.relative_to(self.root).as_posix()
 
     def default(self, name: str) -> str | None:
-        """A literal, or the default of the variable that it is read from."""
+        """Return a setting's literal value, or the default of the variable that it is read from."""
         value = self.values.get(name)
         if isinstance(value, ast.Call) and name_of(value.func) in ("int", "bool", "str") and value.args:
             value = value.args[0]
@@ -101,14 +101,14 @@ def _has_route_below(module: Module, url: str) -> bool:
 
 
 def _has_documents_and_logins(modules: tuple[Module, ...]) -> bool:
-    """In an app with logins, a file may be a contract, and an image a private photo."""
+    """Return whether the app has both files and logins. A file may then be a contract, and an image a private photo."""
     names = (node.name for module in modules for node in module.nodes if isinstance(node, ast.alias))
     has_files = any(_has_file_field(module) or _uses_media_root(module) for module in modules)
     return has_files and any(LOGIN.fullmatch(name) for name in names)
 
 
 def _uses_media_root(module: Module) -> bool:
-    """Routes name it to serve it."""
+    """Return whether a module uses MEDIA_ROOT. Routes do not count: they name it to serve it."""
     nodes = () if module.path.stem == "urls" else module.nodes
     return any(isinstance(node, ast.Attribute) and node.attr == "MEDIA_ROOT" for node in nodes)
 
@@ -118,7 +118,7 @@ def _has_file_field(module: Module) -> bool:
 
 
 def _guards_files(module: Module) -> bool:
-    """Whether it hands out files itself, which a project does to check who asks."""
+    """Return whether the module hands out files itself, which a project does to check who asks."""
     if any(name_of(call.func).endswith("FileResponse") for call in module.calls):
         return True
     names = (name_of(call.func) for call in module.calls)
@@ -161,12 +161,12 @@ def review_settings(app: FoundApp, settings: Settings) -> None:
 
 
 def _is_fixed_host(name: str, value: str) -> bool:
-    """A mail server is another party's on every site."""
+    """Return whether the value names a host of the old deployment. A mail server is another party's on every site."""
     return bool(PLACEHOLDER.search(value) or (HOST_NAME.match(value) and name != "EMAIL_HOST"))
 
 
 def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
-    """The settings for the site allow one host name."""
+    """Ask whether the app needs subdomains, since the settings for the site allow one host name."""
     hosts = _allowed_hosts(settings)
     has_several = "*" in hosts or any(host.endswith(".") for host in hosts)
     if any(map(SUBDOMAINS.fullmatch, hosts)) or (has_several and any(map(_reads_subdomain, modules))):
@@ -184,7 +184,10 @@ def _reads_subdomain(module: Module) -> bool:
 
 
 def _is_off(settings: Settings) -> bool:
-    """DEBUG is off already, or comes from a variable that the spec turns off. Others may have to be set for that."""
+    """Return whether DEBUG is off already, or comes from a variable that the spec turns off.
+
+    Other variables may have to be set for that.
+    """
     value = settings.values.get("DEBUG")
     if value is None:
         return True
@@ -205,14 +208,17 @@ def _review_debug(app: FoundApp, settings: Settings) -> None:
 
 
 def _names_localhost(value: ast.expr) -> bool:
-    """Defaults of variables do not count."""
+    """Return whether a setting names a service on localhost. Defaults of variables do not count."""
     items = [item for node in ast.walk(value) if isinstance(node, ast.Dict) for item in node.values]
     items += [node.elts[0] for node in ast.walk(value) if isinstance(node, ast.Tuple) and node.elts]
     return any(LOCAL.search(text := text_of(item) or "") or re.match(r"redis(://redis\b|$)", text) for item in items)
 
 
 def _missing_imports(module: Module) -> Iterator[str]:
-    """Modules of the project itself. An import below `if` is optional, as is one whose error is ignored."""
+    """Yield the project's own modules that are imported and do not exist.
+
+    An import below `if` is optional, as is an import whose error is ignored.
+    """
     tried = (node for node in module.tree.body if isinstance(node, ast.Try))
     fatal = (inner for node in tried if any(STOPS.search(ast.unparse(h)) for h in node.handlers) for inner in node.body)
     for node in (node for node in (*module.tree.body, *fatal) if isinstance(node, ast.ImportFrom)):

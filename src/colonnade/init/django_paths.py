@@ -24,7 +24,7 @@ def review_static_files(app: FoundApp, settings: Settings, modules: tuple[Module
 
 
 def review_written_paths(app: FoundApp, settings: Settings) -> None:
-    """A package may write where a setting says. What the project has there is only read."""
+    """Ask about paths in settings to which a package may write. What the project has there is only read."""
     for name in (name for name in settings.values if WRITTEN.fullmatch(name) and name not in REPLACED):
         path = _path(settings.values[name], settings, settings.module_of(name))
         if path and not path.exists():
@@ -32,7 +32,7 @@ def review_written_paths(app: FoundApp, settings: Settings) -> None:
 
 
 def _has_static_route(module: Module) -> bool:
-    """Among the patterns that the module always has."""
+    """Return whether the patterns that the module always has include a route for `static/`."""
     nodes = (
         node for statement in module.tree.body if isinstance(statement, ast.Assign) for node in ast.walk(statement)
     )
@@ -51,7 +51,10 @@ def _review_static_folders(app: FoundApp, settings: Settings) -> None:
 
 
 def _review_static_root(app: FoundApp, settings: Settings) -> None:
-    """Some projects commit what collectstatic wrote, and not the files that it was built from."""
+    """Ask about files in STATIC_ROOT.
+
+    Some projects commit what collectstatic wrote, and not the files that it was built from.
+    """
     node = settings.values.get("STATIC_ROOT")
     folder = node and _path(node, settings, settings.module_of("STATIC_ROOT"))
     if folder and folder.name != app.keys["static"] and any(folder.glob("[!.]*")):
@@ -63,7 +66,7 @@ def _review_static_root(app: FoundApp, settings: Settings) -> None:
 
 
 def _path(node: ast.expr, settings: Settings, module: Module, depth: int = 0) -> Path | None:
-    """The value of an expression of pathlib or os.path; None for any other."""
+    """Evaluate an expression of pathlib or os.path. Returns None for any other expression."""
 
     def inner(part: ast.expr, home: Module = module) -> Path | None:
         return _path(part, settings, home, depth + 1) if depth < 20 else None

@@ -59,8 +59,11 @@ WAGTAILADMIN_BASE_URL = "https://" + os.environ["DOMAIN"]
 def site_settings(
     settings: str, spatial: bool, wagtail: bool, uploads: str | None, url: str | None, static_elsewhere: bool
 ) -> str:
-    """The file for a project whose settings are in this module. `spatial`: it stores places on a map. `wagtail`: its
-    pages are in this CMS. `uploads` is its folder for files of visitors. `static_elsewhere`: in an object store."""
+    """Return the site's settings file for a project whose settings are in this module.
+
+    `spatial`: it stores places on a map. `wagtail`: its pages are in this CMS. `uploads` is its folder for files of
+    visitors. `static_elsewhere`: static files are in an object store.
+    """
     media = (UPLOADS if uploads else "") + ('MEDIA_URL = "{url}"\n' if url else "")
     text = TEXT + (OWN_STATIC if static_elsewhere else "") + media + (WAGTAIL if wagtail else "")
     return text.format(

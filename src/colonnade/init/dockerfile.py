@@ -37,7 +37,7 @@ Stage = list[tuple[str, str]]
 
 
 def recognise(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
-    """By the Dockerfile in the root, else the nearest one with a port: others build packages or tools."""
+    """Return the app of the Dockerfile in the root, else of the nearest with a port: others build packages or tools."""
     candidates = (file for file in files if file.name in NAMES and not role_of(file.parent.name))
     file = min(candidates, key=lambda f: bool(f.parent.name) and "EXPOSE" not in read_text(root / f), default=None)
     if file is None:
@@ -53,7 +53,7 @@ def recognise(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
 
 
 def read_dockerfile(app: FoundApp, root: Path) -> None:
-    """Port, health page and folders of the stage that runs."""
+    """Read the port, the health page and the folders of the stage that runs."""
     source = str(PurePosixPath(app.path) / str(app.image["dockerfile"]))
     if not any(entry.name == source for entry in app.account.entries):
         app.account.declare("file", source, source).use("dockerfile")
@@ -85,36 +85,39 @@ def read_dockerfile(app: FoundApp, root: Path) -> None:
 
 
 def _has_source(app: FoundApp, root: Path, stage: Stage) -> bool:
-    """Not if the project's manifest is above the folder that is built, and no other stage or image gives files."""
+    """Return whether the image gets the project's source.
+
+    It does not if the project's manifest is above the folder that is built, and no other stage or image gives files.
+    """
     is_above = any((root / name).is_file() for name in MANIFESTS) and manifest_folder(app, root) != app.path
     return not is_above or any("--from" in argument for name, argument in stage if name == "COPY")
 
 
 def manifest_folder(app: FoundApp, root: Path) -> str:
-    """The folder that is built, or the project's where that has only a Dockerfile and its scripts."""
+    """Return the folder that is built, or the project's if that has only a Dockerfile and its scripts."""
     return app.path if any((root / app.path / name).is_file() for name in MANIFESTS) else "."
 
 
 def image_values(app: FoundApp, root: Path) -> dict[str, str]:
-    """Of ARG and ENV in the stage that runs."""
+    """Return the values of ARG and ENV in the stage that runs."""
     return _values(_stage(app, root))
 
 
 def working_folder(app: FoundApp, root: Path) -> str | None:
-    """The last WORKDIR, if that is a whole path."""
+    """Return the last WORKDIR, if that is an absolute path."""
     stage = _stage(app, root)
     folder = interpolate(dict(stage).get("WORKDIR", ""), _values(stage)).strip("\"' ")
     return folder.rstrip("/") if folder.startswith("/") else None
 
 
 def starts_elsewhere(app: FoundApp, root: Path) -> bool:
-    """Whether the last WORKDIR comes after all that is copied."""
+    """Return whether the last WORKDIR comes after all that is copied."""
     order = [name for name, _ in _stage(app, root, None if "dockerfile" in app.image else "Dockerfile")]
     return order.count("WORKDIR") > 1 and [name for name in order if name in ("COPY", "WORKDIR")][-1] == "WORKDIR"
 
 
 def _values(stage: Stage) -> dict[str, str]:
-    """Of ARG and ENV."""
+    """Return the values of ARG and ENV."""
     values = dict[str, str]()
     for argument in (argument for name, argument in stage if name in ("ARG", "ENV")):
         pairs = re.findall(r"""(\w+)=["']?([^\s"']*)""", argument) or re.findall(r"^(\w+)\s+(.*)", argument)
@@ -123,7 +126,7 @@ def _values(stage: Stage) -> dict[str, str]:
 
 
 def review_start(app: FoundApp, root: Path, source: str) -> None:
-    """What the CMD and the ENTRYPOINT of this Dockerfile run each time a worker starts."""
+    """Ask about what the CMD and the ENTRYPOINT of this Dockerfile run each time a worker starts."""
     stage = _stage(app, root, source)
     instructions = dict(stage)
     command, entry_point = (_words(instructions.get(name, "")) for name in ("CMD", "ENTRYPOINT"))
@@ -147,7 +150,7 @@ def review_start(app: FoundApp, root: Path, source: str) -> None:
 
 
 def _ask_about_prepared(app: FoundApp, stage: Stage, source: str) -> None:
-    """An image makes an empty folder so that the app can write there."""
+    """Ask about empty folders that the image makes, since the app may write there."""
     steps = interpolate("\n".join(argument for name, argument in stage if name == "RUN"), _values(stage))
     known = [entry.name for entry in app.account.entries if entry.kind == "volume"]
     filled = " ".join(argument for name, argument in stage if name in ("COPY", "WORKDIR")).split()
@@ -157,7 +160,7 @@ def _ask_about_prepared(app: FoundApp, stage: Stage, source: str) -> None:
 
 
 def _review_inherited_start(app: FoundApp, root: Path, stage: Stage, source: str) -> None:
-    """The base image starts the app, and runs the scripts that are put in its folder for that."""
+    """Ask about a base image that starts the app, and runs the scripts that are put in its folder for that."""
     question = f"it is that of {stage[0][1]}, which init cannot see. Does it start the app without root, read-only?"
     app.account.declare("process", "start of the image", source).ask(question, Risk.FAILURE)
     copied = (word for name, argument in stage if name == "COPY" for word in argument.split()[:-1])
@@ -167,7 +170,7 @@ def _review_inherited_start(app: FoundApp, root: Path, stage: Stage, source: str
 
 
 def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
-    """The steps of ENTRYPOINT and CMD, for an app that the site starts without them."""
+    """Ask about the steps of ENTRYPOINT and CMD, for an app that the site starts without them."""
     stage = _stage(app, root, source)
     commands = [_words(dict(stage).get(name, "")) for name in ("ENTRYPOINT", "CMD")]
     script = "\n".join(_script(app, root, _origin(stage, command)) or command for command in commands)
@@ -177,13 +180,16 @@ def ask_about_unused_start(app: FoundApp, root: Path, source: str) -> None:
 
 
 def _origin(stage: Stage, command: str) -> str:
-    """A script may get another name in the image."""
+    """Return the project's path of a script, which may get another name in the image."""
     copies = (argument.split()[-2:] for name, argument in stage if name == "COPY")
     return {PurePosixPath(paths[-1]).name: paths[0] for paths in copies}.get(PurePosixPath(command).name, command)
 
 
 def ask_about_unseen_start(app: FoundApp, compose_file: str) -> None:
-    """For a published image. The commands of its compose file are known to start through its entry point."""
+    """Ask about the entry point of a published image.
+
+    The commands of its compose file are known to start through it.
+    """
     used = (entry for entry in app.account.entries if entry.state == "used" and entry.source != compose_file)
     entry = next((entry for entry in used if re.match(r"command|migrate|processes\.|jobs\.", entry.detail)), None)
     if entry and "entrypoint" not in app.image:
@@ -217,7 +223,7 @@ def _stage(app: FoundApp, root: Path, source: str | None = None) -> Stage:
 
 
 def default_command(app: FoundApp, root: Path) -> str:
-    """The words of CMD; empty where the project has no Dockerfile, or that has none."""
+    """Return the words of CMD; empty if the project has no Dockerfile, or that has no CMD."""
     return _words(dict(_stage(app, root, None if "dockerfile" in app.image else "Dockerfile")).get("CMD", ""))
 
 
@@ -245,7 +251,7 @@ def _add_base_image(app: FoundApp, image: str, source: str) -> None:
 
 
 def add_ports(app: FoundApp, ports: Sequence[str], source: str) -> None:
-    """The first one is taken for HTTP."""
+    """Account for the ports. The first port is taken for HTTP."""
     for stated in ports:
         entry, port = app.account.declare("port", stated, source), container_port(stated)
         if not app.image:
@@ -257,13 +263,13 @@ def add_ports(app: FoundApp, ports: Sequence[str], source: str) -> None:
 
 
 def container_port(stated: str) -> int | None:
-    """None where a variable without a default says it."""
+    """Return the port inside the container; None if a variable without a default holds it."""
     match = re.search(r"(?:^|:)(\d{1,5})(?:-\d+)?(?:/\w+)?$", stated)
     return int(match[1]) if match else None
 
 
 def add_health_check(app: FoundApp, check: str, source: str) -> None:
-    """`check` is a command that requests a page, or the page's path."""
+    """Take the health page from `check`, which is a command that requests a page, or the page's path."""
     page = PAGE.search(check) or re.fullmatch(r"(/[\w/.-]*)", check)
     port = re.search(r"://[^/\s]+:(\d+)/", check)
     if page and port and app.image.get("port", int(port[1])) != int(port[1]):
@@ -277,7 +283,7 @@ def add_health_check(app: FoundApp, check: str, source: str) -> None:
 
 
 def read_stages(text: str) -> dict[str, Stage]:
-    """By name, or by number for those without one."""
+    """Split a Dockerfile into stages, by name, or by number for stages without a name."""
     stages, stage = dict[str, Stage](), Stage()
     for line in re.sub(r"\\[ \t]*\n", " ", re.sub(r"(?m)^[ \t]*#.*\n", "", text)).splitlines():
         match = re.fullmatch(r"\s*(\w+)\s+(?:--platform=\S+\s+)?(\S.*)", line)

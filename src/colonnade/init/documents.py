@@ -17,7 +17,7 @@ from colonnade.spec.user_trees import read_json, read_yaml, within_limits
 
 
 def read_text(path: Path) -> str:
-    """Empty for a file that is missing or cannot be read."""
+    """Return a file's text; empty for a file that is missing or cannot be read."""
     try:
         return user_text.read_text(path, errors="replace") if path.is_file() else ""
     except OSError:
@@ -25,7 +25,7 @@ def read_text(path: Path) -> str:
 
 
 def read_document(path: Path, unquoted: Callable[[str], str] = str) -> dict[str, Any]:
-    """JSON, TOML or YAML, by the file's name. Raises UserError."""
+    """Parse JSON, TOML or YAML, by the file's name. Raises UserError."""
     form = {".json": "JSON", ".toml": "TOML"}.get(path.suffix, "YAML")
     text, where = read_text(path), str(path)
     try:
@@ -39,7 +39,7 @@ def read_document(path: Path, unquoted: Callable[[str], str] = str) -> dict[str,
 
 
 def _cause(text: str, error: Exception) -> str:
-    """The line that the parser names last, and a character there or just above that only looks right."""
+    """Describe the line that the parser names last, and a character there or just above that only looks right."""
     numbers = re.findall(r"\bline (\d+)", str(error))
     if not numbers:
         return ""
@@ -69,7 +69,7 @@ def as_text(value: Any) -> str:
 
 
 def as_command(value: Any) -> str:
-    """On one line, unless a script in quotes has several."""
+    """Return a command on one line, unless a script in quotes has several."""
     if isinstance(value, list):
         return shlex.join(map(as_text, value))
     text = as_text(value)

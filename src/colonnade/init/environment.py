@@ -54,7 +54,7 @@ MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(2
 
 
 def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> None:
-    """Those of one file, or of the app's source. A variable that the spec has already keeps its value."""
+    """Add the variables of one file, or of the app's source. A variable that the spec has already keeps its value."""
     variables = [_without_file(app, variable) for variable in variables]
     entry_point = app.keys.get("wsgi") or app.keys.get("asgi") or ""
     project_names = (root.name, re.split(r"[.:]", entry_point)[0])
@@ -81,7 +81,7 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
 
 
 def _without_file(app: FoundApp, variable: Variable) -> Variable:
-    """By convention, NAME_FILE names the file of a secret that NAME can hold as well."""
+    """Turn NAME_FILE into NAME: by convention it names the file of a secret that NAME can hold as well."""
     if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
         return variable
     name = variable.name.removesuffix("_FILE")
@@ -106,7 +106,7 @@ def _keep_value(app: FoundApp, entry: Entry, variable: Variable) -> None:
 
 
 def _role(app: FoundApp, variable: Variable, prefixes: Collection[str]) -> str | None:
-    """Of the service that a variable points to."""
+    """Return the role of the service that a variable points to."""
     value = variable.value or ""
     match = HOST.fullmatch(value)
     if not match or not (match[2] or "://" in value or ADDRESS_NAME.search(variable.name.upper())):
@@ -118,7 +118,7 @@ def _role(app: FoundApp, variable: Variable, prefixes: Collection[str]) -> str |
 
 
 def _connections(app: FoundApp, variables: Sequence[Variable], prefixes: Collection[str]) -> dict[str, str]:
-    """The role of the service that each group of variables, such as `DB_*`, connects to."""
+    """Return the role of the service that each group of variables, such as `DB_*`, connects to."""
     roles = ((part_of(variable.name), _role(app, variable, prefixes)) for variable in variables)
     return {
         prefix.removesuffix("URL"): role
@@ -152,7 +152,10 @@ def _decide(
 
 
 def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
-    """With the site's values, tests or an import would write to the production database."""
+    """Ask about a variable of a second database, or leave it out.
+
+    With the site's values, tests or an import would write to the production database.
+    """
     if variable.required:
         _leave_open(app, entry, variable, "it names another database than the app's own. What is its value?")
     else:
@@ -160,7 +163,7 @@ def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
 
 
 def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
-    """The site has no value for it."""
+    """Account for a variable for which the site has no value."""
     name, value = variable.name, variable.value or ""
     if name in SET or name in ("PORT", "HOME", "PATH"):
         entry.leave_out("the site sets it")
@@ -211,7 +214,7 @@ def _connection_part(role: str | None, part: str, value: str) -> str | None:
 
 
 def _is_left_out(app: FoundApp, variable: Variable, role: str | None, prefixes: Collection[str]) -> bool:
-    """Whether it points to a service that the site does not replace."""
+    """Return whether the variable points to a service that the site does not replace."""
     is_of_database = "DATABASE" in (by_name(variable.name, None, prefixes) or "")
     if is_of_database and app.framework == "Django":
         return False  # Its settings for the site replace DATABASES.
@@ -244,7 +247,7 @@ def _keep_default(entry: Entry, variable: Variable) -> None:
 
 
 def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) -> None:
-    """An empty value shows where the answer goes."""
+    """Ask for a variable's value. An empty value in the spec shows where the answer goes."""
     if is_secret(variable.name, variable.value) and variable.name not in SET:
         entry.ask(f"{question} Add it to secrets", Risk.FAILURE)
     else:
@@ -253,7 +256,10 @@ def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) 
 
 
 def ask_for_missing_parts(app: FoundApp) -> None:
-    """A host alone reaches neither service: their ports are not the usual ones, and Valkey has no default user."""
+    """Ask how the app gets the rest of a connection whose host it has.
+
+    A host alone reaches neither service: their ports are not the usual ones, and Valkey has no default user.
+    """
     values, names = " ".join(app.env.values()), {entry.name for entry in app.account.entries}
     for service, parts in (("DATABASE", ("PORT",)), ("VALKEY", ("PORT", "USER", "PASSWORD"))):
         keys = (f"env.{name}" for name, value in app.env.items() if f"${{{service}_HOST}}" in value)

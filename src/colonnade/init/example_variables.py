@@ -18,12 +18,15 @@ FILE = re.compile(rf"(?i)(?:[\w-]*\.)?env(?:\.prod\w*)?[.-]{EXAMPLE}|\.?{EXAMPLE
 
 
 def has_example(root: Path, file: str) -> bool:
-    """Whether `read_examples` reads one of this file of variables."""
+    """Return whether `read_examples` reads an example of this file of variables."""
     return any(FILE.fullmatch(path.name) and path.stem == os.path.normpath(file) for path in root.iterdir())
 
 
 def read_examples(app: FoundApp, root: Path, texts: Collection[str] = ()) -> None:
-    """Only the site's own values go into the spec. A Python app's source has `texts`, and may read them by a helper."""
+    """Add the variables of files such as `.env.example`.
+
+    Only the site's own values go into the spec. A Python app's source has `texts`, and may read them by a helper.
+    """
     for path in sorted(path for path in root.iterdir() if FILE.fullmatch(path.name)):
         entry = app.account.declare("file", path.name, path.name)
         known = {other.name for other in app.account.entries if other.kind == "variable"}

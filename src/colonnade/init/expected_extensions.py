@@ -21,7 +21,7 @@ FOR_THE_IMAGE = re.compile(r"(?i)docker|initdb")
 
 
 def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
-    """Those that its code creates, that a guide asks for, or whose type a column has."""
+    """Add the extensions that the code creates, that a guide asks for, or whose type a column has."""
     setup = {source: text for source, text in texts.schema.items() if FOR_THE_IMAGE.search(source)}
     own = texts.code | {source: text for source, text in texts.schema.items() if source not in setup}
     created = _sources(CREATED, own)

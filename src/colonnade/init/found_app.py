@@ -53,20 +53,20 @@ class FoundApp:
 
     @property
     def commands(self) -> dict[str, str]:
-        """By their keys."""
+        """Return all commands by their keys."""
         commands = {key: self.keys[key] for key in COMMAND_KEYS if key in self.keys}
         commands |= {f"processes.{name}": command for name, command in self.processes.items()}
         return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
 
     def table_of(self, key: str) -> tuple[dict[str, Any], str]:
-        """Where a key such as `port` or `env.DEBUG` is kept, and its name there."""
+        """Return the table that has a key such as `port` or `env.DEBUG`, and its name there."""
         table, dot, name = key.partition(".")
         if dot:
             return getattr(self, table), name
         return (self.image if key in IMAGE_KEYS else self.keys), key
 
     def put(self, entry: Entry, key: str, value: str | int | list[str]) -> None:
-        """The first value of a key counts. An entry that contradicts it is open."""
+        """Set a key, unless it has a value already. An entry that contradicts that value is open."""
         table, name = self.table_of(key)
         if table.setdefault(name, value) == value:
             entry.use(key)

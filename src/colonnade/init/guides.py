@@ -41,7 +41,7 @@ class Passage:
 
 
 def passages(source: str, text: str) -> Iterator[Passage]:
-    """Paragraphs and blocks of code. reStructuredText is close enough to Markdown once its headings are."""
+    """Yield paragraphs and blocks of code. reStructuredText is close enough to Markdown once its headings are."""
     tokens = BLOCKS.parse(UNDERLINE.sub("----", text) if source.endswith(".rst") else text)
     headings, title = dict[str, str](), None
     for before, token in pairwise((Token("", "", 0), *tokens)):
@@ -61,7 +61,7 @@ def passages(source: str, text: str) -> Iterator[Passage]:
 
 
 def outside_guides(readme: str, name: str) -> Iterator[str]:
-    """Addresses of the project's guides on the web. Its `name` tells them from the guides of its tools."""
+    """Yield the addresses of the project's guides on the web. Its `name` tells them from the guides of its tools."""
     for match in LINK.finditer(readme):
         url = (match[2] or match[4] or match[5]).rstrip(".,").partition("?")[0].partition("#")[0]
         is_own = re.sub(r"[^a-z]", "", name.lower()) in re.sub(r"[^a-z]", "", url.lower())

@@ -27,7 +27,7 @@ NO_PAGE = (
 
 
 def routes(modules: tuple[Module, ...]) -> Iterator[str]:
-    """Paths without parameters that answer GET: decorators of Flask, FastAPI and others, and calls that add routes."""
+    """Yield the paths without parameters that answer GET, from decorators and from calls that add routes."""
     mounts = Mounts(modules)
     for module in modules:
         controllers = _controllers(module)
@@ -44,7 +44,7 @@ def routes(modules: tuple[Module, ...]) -> Iterator[str]:
 
 
 def _controllers(module: Module) -> dict[ast.AST, tuple[str, str]]:
-    """Methods, with their class and the path that one of Litestar's controllers puts before their own."""
+    """Return each method's class, and the path that a controller of Litestar puts before the method's own."""
     methods = dict[ast.AST, tuple[str, str]]()
     for node in (node for node in module.nodes if isinstance(node, ast.ClassDef)):
         path = assigned_values(node.body).get("path")
@@ -62,7 +62,7 @@ def _path(call: ast.Call, answers: bool, prefix: str = "") -> Iterator[str]:
 
 
 def forget_fallback(app: FoundApp) -> None:
-    """For a project that names its health page."""
+    """Drop the guessed health page, for a project that names its own."""
     if remarks := [remark for remark in app.remarks if remark.startswith(("no health page", "no page"))]:
         app.remarks.remove(remarks[0])
         app.keys.pop("health", None)
@@ -71,7 +71,7 @@ def forget_fallback(app: FoundApp) -> None:
 
 
 def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, login: str | None = None) -> None:
-    """The health page; else the front page, an admin's `login`, another page or `fallback`; with what that costs."""
+    """Choose the health page; else the front page, an admin's `login`, another page or `fallback`, with a remark."""
     paths = sorted(set(pages), key=lambda path: (len(path), path))
     if healthy := next((path for path in paths if HEALTH.match(path)), None):
         app.keys["health"] = healthy

@@ -46,7 +46,7 @@ def ask_about_contents(app: FoundApp, root: Path) -> None:
 
 
 def _ask_about_front_ends(app: FoundApp, root: Path) -> None:
-    """The project's CI may build them before the image."""
+    """Ask about front ends that the Dockerfile does not build. The project's CI may build them before the image."""
     for path in (path for depth in ("", "*/") for path in (root / app.path).glob(f"{depth}package.json")):
         if re.search(r'"build"\s*:', read_text(path)) and not path.parent.name.startswith(("doc", "website")):
             question = "the Dockerfile does not run it. Does the app need its files? Then run it before each deploy"
@@ -54,7 +54,7 @@ def _ask_about_front_ends(app: FoundApp, root: Path) -> None:
 
 
 def _copied(text: str) -> list[str]:
-    """What COPY takes from the project."""
+    """Return what COPY takes from the project."""
     arguments = re.findall(r"(?m)^COPY(?!.*(?:--from|<<))(?: +--\S+)* +(.*)", text)
     return list(
         dict.fromkeys(path for words in arguments for path in re.sub(r'^\[|["\],]+(?=\s|$)|"', "", words).split()[:-1])
@@ -62,7 +62,10 @@ def _copied(text: str) -> list[str]:
 
 
 def _ask_about_arguments(app: FoundApp, text: str, source: str) -> None:
-    """Those without a default, which the project's own build may pass. A version also selects what is downloaded."""
+    """Ask about build arguments without a default, which the project's own build may pass.
+
+    A version also selects what is downloaded.
+    """
     known = {entry.name for entry in app.account.entries} | {f"ARG {n}" for n in re.findall(r"ARG\s+(\w+)=", text)}
     names = (name for name in re.findall(r"(?m)^\s*ARG\s+(\w+)\s*$", text) if f"ARG {name}" not in known)
     downloads = re.findall(r"\$\{?(?!TARGET|BUILD)(\w+)", " ".join(re.findall(r"(?m)^RUN .*https?://.*", text)))

@@ -55,7 +55,7 @@ def _value(name: str, operator: str, operand: str, values: Values) -> str | None
 
 
 def assignments(text: str) -> dict[str, str]:
-    """Of a file of variables. A value in single quotes is literal; others can refer to earlier harmless ones."""
+    """Parse a file of variables. A value in single quotes is literal; others can refer to earlier harmless values."""
     assigned, values = dict[str, str](), dict[str, str | None]()
     for binding, quote in _bindings(text):
         if name := binding.key:
@@ -67,20 +67,20 @@ def assignments(text: str) -> dict[str, str]:
 
 
 def malformed_lines(text: str) -> list[int]:
-    """Numbers of the lines of such a file that are no assignment."""
+    """Return the numbers of the lines in a file of variables that are no assignment."""
     originals = (binding.original for binding, _ in _bindings(text) if binding.error)
     return [line + string[: -len(string.lstrip())].count("\n") for string, line in originals]
 
 
 def harmless(assigned: Mapping[str, str]) -> dict[str, str | None]:
-    """Values that may be secret stay unexpanded: they do not belong in a spec."""
+    """Return the values, with None for those that may be secret: they do not belong in a spec."""
     return {
         n: value if HARMLESS.fullmatch(value) and not is_secret(n, value) else None for n, value in assigned.items()
     }
 
 
 def _bindings(text: str) -> Iterator[tuple[Binding, str]]:
-    """Each with the quote of its value."""
+    """Yield each assignment with the quote of its value."""
     for binding in parse_stream(StringIO(text)):
         beginning = BEGINNING.match(binding.original.string)
         if beginning and beginning[1] == ":":

@@ -23,7 +23,10 @@ OTHERS = (*MANIFESTS, "build.gradle*", "*.csproj", "shard.yml")
 
 
 def read_manifests(app: FoundApp, root: Path) -> Texts:
-    """An image may be built from a workspace, whose members are up to two folders deep."""
+    """Return the packages that each manifest names.
+
+    An image may be built from a workspace, whose members are up to two folders deep.
+    """
     names = [f"{depth}{name}" for depth in ("", "*/", "*/*/") for name in (*OTHERS, *OF_PYTHON)]
     folders = (manifest_folder(app, root) if app.image else app.path, ".")
     paths = (path for f in folders for name in (names if app.image else OF_PYTHON) for path in (root / f).glob(name))

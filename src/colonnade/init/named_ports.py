@@ -37,7 +37,10 @@ def ask_about_ports(app: FoundApp, texts: ProjectTexts, manifests: Texts) -> Non
 
 
 def _is_second_port(app: FoundApp, name: str) -> bool:
-    """One with a host beside it belongs to another service."""
+    """Return whether a variable names another port of the app.
+
+    A port with a host beside it belongs to another service.
+    """
     prefix, value = name.removesuffix("PORT"), app.env[name]
     has_host = any(re.fullmatch(rf"{re.escape(prefix)}(HOST|SERVER|ADDR)\w*", other) for other in app.env)
     is_known = has_host or MAIL.fullmatch(name) or value in ("80", "443", str(app.image.get("port")))
@@ -45,7 +48,7 @@ def _is_second_port(app: FoundApp, name: str) -> bool:
 
 
 def _ask_about_inner_proxy(app: FoundApp, deployment: Texts) -> None:
-    """The Dockerfile names the configuration of one that runs in the image."""
+    """Ask about a proxy that runs in the image, whose configuration the Dockerfile names."""
     dockerfiles = "\n".join(text for source, text in deployment.items() if DOCKERFILE.search(source))
     for source, text in deployment.items():
         if source.rpartition("/")[2] in dockerfiles and (port := LOOPBACK.search(text)):

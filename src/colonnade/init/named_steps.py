@@ -94,7 +94,7 @@ def _ask_about_commands(app: FoundApp, instructions: Texts, passages: Iterable[P
 
 
 def _steps(block: str) -> Iterator[str]:
-    """Commands of any program, unless the block is a server's configuration."""
+    """Yield the commands of any program in a block, unless the block is a server's configuration."""
     lines = [] if re.search(r"(?m)[;{][ \t]*$", block) else CONTINUED.sub(" ", block).split("\n")
     # Between lines with a prompt is their output.
     for line in [line for line in lines if re.match(r"\s*(\(\w+\) *)?\$ ", line)] or lines:

@@ -102,7 +102,7 @@ def ask_about_variables(app: FoundApp, texts: ProjectTexts) -> None:
 
 
 def _named(app: FoundApp, texts: ProjectTexts) -> Iterator[tuple[str, str]]:
-    """Each name with the first file that has it."""
+    """Yield each variable's name with the first file that has it."""
     read = {entry.name: entry.source for entry in app.account.entries if entry.detail == NOT_SET}
     for source, text in texts.served.items():
         for name in (*_matches(READ, text), *(LISTED.findall(text) if SETTINGS.fullmatch(source) else ())):

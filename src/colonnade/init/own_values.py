@@ -61,7 +61,7 @@ def ask_about_own_values(app: FoundApp, root: Path, texts: ProjectTexts) -> None
 
 
 def _ask_about_health(app: FoundApp, texts: ProjectTexts) -> None:
-    """A page for monitors also fails for what is outside of the worker."""
+    """Ask about a health page for monitors, which also fails for what is outside of the worker."""
     pages = {source: text for source, text in texts.served.items() if "health" in source.lower()}
     page = app.keys.get("health", "")
     source = first_source(UNHEALTHY, pages) if HEALTH.match(page) else None
@@ -71,7 +71,10 @@ def _ask_about_health(app: FoundApp, texts: ProjectTexts) -> None:
 
 
 def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> None:
-    """The source may have several applications, or a module that prepares the one that was found."""
+    """Ask if the project serves another module than the spec.
+
+    The source may have several applications, or a module that prepares the one that was found.
+    """
     key = next((key for key in ("wsgi", "asgi") if key in app.keys), None)
     if key is None:
         return
@@ -87,7 +90,7 @@ def _ask_about_entry_point(app: FoundApp, root: Path, texts: ProjectTexts) -> No
 
 
 def _ask_about_settings(app: FoundApp, texts: ProjectTexts) -> None:
-    """manage.py names the developer's, and a deployment may name others."""
+    """Ask if the project deploys with other settings than those that manage.py names."""
     stated = {name: source for source, text in texts.deployment.items() for name in STATED_SETTINGS.findall(text)}
     stated = {name: source for name, source in stated.items() if not FOR_DEVELOPERS.search(name)}
     if app.framework == "Django" and stated and (own := project_settings(app)) not in stated:

@@ -107,7 +107,7 @@ def _add_kamal_variables(app: FoundApp, root: Path, env: dict[str, Any], source:
 
 
 def _variables(table: Any, source: str) -> list[Variable]:
-    """Kamal computes values in `<%= … %>`."""
+    """Return the variables of a table. Values that Kamal computes in `<%= … %>` are unresolved."""
     values = {name: as_text(value) for name, value in as_table(table).items()}
     return [Variable(name, source, Unresolved(value) if "<%" in value else value) for name, value in values.items()]
 

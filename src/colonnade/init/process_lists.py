@@ -36,14 +36,14 @@ def read_procfile(app: FoundApp, root: Path, source: str) -> None:
 
 
 def _formation(root: Path) -> dict[str, object]:
-    """The processes that Heroku starts. The reader of app.json reports its errors."""
+    """Return the processes that Heroku starts. The reader of app.json reports its errors."""
     with suppress(UserError):
         return as_table(read_document(root / "app.json").get("formation"))
     return {}
 
 
 def read_uwsgi(app: FoundApp, root: Path, source: str) -> None:
-    """Line by line, since an option can be there several times."""
+    """Read uWSGI's configuration line by line, since an option can be there several times."""
     is_conditional = False
     for option, value in re.findall(r"(?m)^[ \t]*([\w-]+)[ \t]*=[ \t]*(.*)$", read_text(root / source)):
         is_conditional = option != "endif" and (is_conditional or option.startswith("if-"))

@@ -32,7 +32,7 @@ Runs = Literal["always", "once", "unknown"]
 
 
 def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs = "always") -> Entry:
-    """`runs`: as the project's own deployment runs it."""
+    """Account for a process. `runs` says how the project's own deployment runs it."""
     entry = app.account.declare("process", name, source)
     if not app.image and app.path != "." and source in ("Procfile", "app.json"):
         # Commands start in the app's folder, and those of a Procfile in the project's.
@@ -99,7 +99,7 @@ def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None
 
 
 def ask_about_migration(app: FoundApp, name: str, script: str, source: str) -> None:
-    """`script` starts the web server."""
+    """Ask about a migration in `script`, which starts the web server."""
     if MIGRATION.search(script) or re.search(r" --(install|upgrade)\b.*&&", script):
         question = "each worker would migrate when it starts. Can that step move to migrate?"
         app.account.declare("build step", f"migration of {name}", source).ask(question, Risk.FAILURE)
@@ -111,7 +111,10 @@ def _ask_destructive(entry: Entry, key: str, command: str, use: Callable[[], Non
 
 
 def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
-    """A declared command replaces the one that the source suggested: it has the queues and options."""
+    """Put a declared command into the spec.
+
+    It replaces the command that the source suggested, since it has the queues and options.
+    """
     for kind, table in (("processes", app.processes), ("jobs", app.jobs)):
         for name, other in tuple(table.items()):
             if other == command:

@@ -67,12 +67,12 @@ class ProjectTexts:
 
     @property
     def served(self) -> Texts:
-        """The code without tools, which no worker runs."""
+        """Return the code without tools, which no worker runs."""
         return {source: text for source, text in self.code.items() if not TOOL.search(source)}
 
     @property
     def instructions(self) -> Texts:
-        """All that is written for operators."""
+        """Return all that is written for operators."""
         return self.guides | self.templates | self.deployment
 
 
@@ -118,13 +118,13 @@ def _paths(root: Path) -> Iterator[str]:
 
 
 def _is_for_developers(path: str) -> bool:
-    """In code other than settings, `local` is the server's own disk."""
+    """Return whether the path is only for developers. In code other than settings, `local` is the server's own disk."""
     is_code = CODE.fullmatch(path) and not re.search(r"(?i)conf|setting|env", path)
     return bool(FOR_DEVELOPERS.search(path.replace("local", "disk") if is_code else path))
 
 
 def _text(path: Path) -> str:
-    """Without long lines, which programs write. A file that is too large or no text is empty."""
+    """Read a file without its long lines, which programs write. A file that is too large or no text is empty."""
     try:
         return "\n".join(line if len(line) <= LONGEST_LINE else "" for line in read_text(path).split("\n"))
     except UserError:

@@ -71,14 +71,14 @@ def add_needs(app: FoundApp, root: Path) -> None:
 
 
 def add_sqlite(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
-    """For an app that reads no variable of the site's database."""
+    """Ask about SQLite, for an app that reads no variable of the site's database."""
     urls = ((module, text) for module in modules for text in module.texts if SQLITE.match(text))
     for module, url in islice(urls, 1):
         ask_about_sqlite(app.account.declare("database", url, module.path.relative_to(root).as_posix()))
 
 
 def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
-    """What makes an app fall back to its settings for development."""
+    """Ask about providers' variables, without which an app falls back to its settings for development."""
     for module in modules:
         source = module.path.relative_to(root).as_posix()
         for name in platform_switches(module):
@@ -87,7 +87,7 @@ def add_outside_settings(app: FoundApp, root: Path, modules: Iterable[Module]) -
 
 
 def ask_about_unparsed(app: FoundApp, root: Path, modules: Collection[Module]) -> None:
-    """The Python that runs init may be older than the project's."""
+    """Ask about files that cannot be parsed. The Python that runs init may be older than the project's."""
     parsed = {module.path for module in modules}
     for path in (path for path in nearest_files(root) if path not in parsed and path.is_relative_to(root / app.path)):
         source = path.relative_to(root).as_posix()
@@ -99,7 +99,7 @@ def ask_about_unparsed(app: FoundApp, root: Path, modules: Collection[Module]) -
 
 
 def ask_about_migrations(app: FoundApp, root: Path) -> None:
-    """For scripts of a tool that init does not know, or in a place where it does not look."""
+    """Ask about migrations of a tool that init does not know, or in a place where it does not look."""
     paths = list(python_files(root / app.path, SKIPPED - {"migrations"}))
     scripts = (path.parent for path in paths if path.parent.name in ("migrations", "alembic"))
     if "migrate" not in app.keys and (folder := next(scripts, None)):
@@ -114,7 +114,7 @@ def ask_about_migrations(app: FoundApp, root: Path) -> None:
 
 
 def ask_about_writes(app: FoundApp, root: Path, modules: Iterable[Module]) -> None:
-    """Folders and log files that the app makes among its source, in the modules that set it up."""
+    """Ask about folders and log files that the app makes among its source, in the modules that set it up."""
     known = {entry.name for entry in app.account.questions} | {(app.uploads or "").partition("/")[0]}
     for module in modules:
         source = module.path.relative_to(root).as_posix()
@@ -137,7 +137,7 @@ def _written(module: Module) -> Iterator[ast.expr | None]:
 
 
 def _document(app: FoundApp, root: Path, path: Path) -> dict[str, Any]:
-    """A file with an error is empty, and open."""
+    """Parse a file. A file with an error is empty, and becomes a question."""
     try:
         return read_document(path) if path.is_file() else {}
     except UserError as error:

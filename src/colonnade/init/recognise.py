@@ -55,7 +55,7 @@ POSTGRES = re.compile(r"image:.*(postgres|postgis|pgvector)")
 
 
 def recognise(root: Path) -> FoundApp | None:
-    """The Python application in `root`, else one with a compose file or a Dockerfile; None where there is none."""
+    """Return the Python app in `root`, else an app with a compose file or a Dockerfile; None if there is none."""
     files = deployment_files(root)
     app = _python_app(root, files)
     if app is None or _is_tool(app, root):
@@ -71,7 +71,7 @@ def recognise(root: Path) -> FoundApp | None:
 
 
 def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> None:
-    """The spec is complete. What the project names beyond it is asked, and so is what it has without evidence."""
+    """Ask about what the project names beyond the finished spec, and about what the spec has without evidence."""
     texts = read_project(root, list(map(str, files)))
     for entry in (entry for entry in app.account.used_for("apps.web") if re.search(COMPOSE, entry.source)):
         # Its services are accounted for. Its comments suggest more.
@@ -100,7 +100,10 @@ def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -
 
 
 def _refuse_garbled(app: FoundApp, root: Path) -> None:
-    """Another code page is harmless in a comment. In a value of the spec, the file's reader names the position."""
+    """Raise UserError if a value of the spec comes from a file in another code page.
+
+    That is harmless in a comment. The file's reader names the position.
+    """
     if "\ufffd" in json.dumps(app_table(app), ensure_ascii=False):
         for path in (root / entry.source for entry in app.account.entries if entry.state == "used"):
             if path.is_file():
@@ -108,13 +111,16 @@ def _refuse_garbled(app: FoundApp, root: Path) -> None:
 
 
 def _is_tool(app: FoundApp, root: Path) -> bool:
-    """Whether a Python app is in a subfolder of a project in another language. package.json is no sign of that."""
+    """Return whether a Python app is in a subfolder of a project in another language.
+
+    A package.json is no sign of that.
+    """
     manifests = (name for name in dockerfile.MANIFESTS if name != "package.json")
     return app.path != "." and (root / "Dockerfile").is_file() and any((root / name).is_file() for name in manifests)
 
 
 def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
-    """One for production or PostgreSQL that stands alone; else compose's default; else the nearest of the others."""
+    """Choose a complete compose file for production or PostgreSQL, else the default, else the nearest."""
     names = [str(file) for file in files if re.fullmatch(COMPOSE, file.name)]
     default = next((name for name in compose.FILES if name in names), None)
     # A file without the database only overrides parts of another.
@@ -170,7 +176,7 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
 
 
 def _declare_suggested(app: FoundApp) -> None:
-    """Commands and folders that only the source tells of."""
+    """Declare the commands and folders that only the source shows."""
     keys: dict[str, Kind] = {key: "build step" for key in ("collect", "migrate") if key in app.keys}
     keys |= {f"{table}.{name}": "process" for table in ("processes", "jobs") for name in getattr(app, table)}
     if app.uploads:

@@ -44,7 +44,10 @@ FILE_SESSIONS = re.compile(r"(?m)^[ \t]+handler_id: *(null|~|\S*native_file\S*) 
 
 
 def ask_about_state(app: FoundApp, root: Path, texts: ProjectTexts, manifests: Texts) -> None:
-    """Whether state matters cannot be read off the code. A project that runs several processes has answered that."""
+    """Ask about state that one worker keeps to itself.
+
+    Whether state matters cannot be read off the code. A project that runs several processes has answered that.
+    """
     signs = {
         name: source
         for name, packages in LIBRARIES.items()

@@ -54,7 +54,7 @@ def own_prefixes(project_names: Iterable[str], variable_names: Iterable[str]) ->
 
 
 def other_databases(names: Iterable[str], prefixes: Collection[str]) -> set[str]:
-    """URLs with a prefix that tells nothing, beside one with the app's own."""
+    """Return the database URLs with an unknown prefix, if there is also a URL with the app's own prefix."""
     urls = {name: match[1] or "" for name in names if (match := re.fullmatch(rf"(\w+?_)??{DATABASE}_UR[LI]", name))}
     foreign = {name for name, prefix in urls.items() if prefix not in (*prefixes, "SQLALCHEMY_")}
     return {name for name in foreign if not SECOND_DATABASE.match(name)} if len(foreign) < len(urls) else set()
@@ -78,14 +78,17 @@ def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | No
 
 
 def _is_link(name: str, value: str | None, prefixes: Collection[str]) -> bool:
-    """Pages may show a variable such as TELEGRAM_CHANNEL_URL, and the site's URLs have passwords."""
+    """Return whether the variable may be a public link.
+
+    Pages may show a variable such as TELEGRAM_CHANNEL_URL, and the site's URLs have passwords.
+    """
     vague = re.fullmatch(r"(\w+?_)??(CACHE|BROKER|RESULT|CHANNEL)_?UR[LI]", name)
     is_foreign = vague and (vague[1] or "") not in prefixes and not re.search(r"CELERY|DRAMATIQ|REDIS|VALKEY", name)
     return bool(is_foreign or re.match(r"https?://", value or ""))
 
 
 def _shaped(reference: str, stated: str | None) -> str | None:
-    """The site's address in the form of the project's: a name does not tell a URL from a host or a path."""
+    """Return the site's address in the form of the project's: a name does not tell a URL from a host or a path."""
     if not stated or "$" in stated or not reference.startswith("https://"):
         return reference
     if match := re.fullmatch(r"(https?://)?[\w.-]+(?::\d+)?(/[\w/-]*)?", stated):
@@ -94,7 +97,7 @@ def _shaped(reference: str, stated: str | None) -> str | None:
 
 
 def is_external(name: str, host: str, prefixes: Collection[str]) -> bool:
-    """Whether it names another party's service, as ANALYTICS_DB_HOST=warehouse.example.net does."""
+    """Return whether a variable names another party's service, as ANALYTICS_DB_HOST=warehouse.example.net does."""
     match = re.match(rf"(\w+_)??(?:{DATABASE}|{CACHE}|SQLALCHEMY)", name.upper())
     is_own = match is not None and (match[1] or "") in (*prefixes, "SPRING_")
     return "." in host and not LOCAL.search(host) and not is_own
@@ -105,7 +108,10 @@ def _is_foreign_url(value: str) -> bool:
 
 
 def by_url(value: str) -> str | None:
-    """With the driver and the options of the project's URL. PgBouncer is on the app's server and offers no TLS."""
+    """Return the site's URL with the driver and the options of the project's URL.
+
+    PgBouncer is on the app's server and offers no TLS.
+    """
     if re.match(r"(?:redis|valkey)s?://.", value):
         return "${REDIS_URL}"
     if value.startswith("jdbc:postgresql://"):
@@ -120,20 +126,20 @@ def by_url(value: str) -> str | None:
 
 
 def _by_keywords(value: str) -> str:
-    """`host=db user=shop` of libpq, and `Host=db;Username=shop` of Npgsql."""
+    """Return the site's database in the form `host=db user=shop` of libpq, or `Host=db;Username=shop` of Npgsql."""
     parts = ("HOST", "PORT", "USER", "PASSWORD", "NAME")
     names = ("Host", "Port", "Username", "Password", "Database") if ";" in value else LIBPQ
     return (";" if ";" in value else " ").join(f"{n}=${{DATABASE_{p}}}" for n, p in zip(names, parts, strict=True))
 
 
 def database_url(texts: Iterable[str]) -> str | None:
-    """With the driver that the first of these URLs names, as `postgresql+asyncpg://`; None where none does."""
+    """Return the site's URL with the first driver that the texts name, as `postgresql+asyncpg://`, or None."""
     dialect = next((match[0] for text in texts if (match := DIALECT.match(text))), None)
     return f"{dialect}://{AFTER_SCHEME}" if dialect else None
 
 
 def part_of(name: str) -> tuple[str, str]:
-    """`REDIS_PAGES_` and `HOST` of REDIS_PAGES_HOSTNAME; no part for other names."""
+    """Split REDIS_PAGES_HOSTNAME into `REDIS_PAGES_` and `HOST`. Other names have an empty part."""
     for part, names in PARTS.items():
         if match := re.fullmatch(rf"(.*?)(?:{names})", name.upper()):
             return match[1], part

@@ -47,7 +47,10 @@ class Module:
 
     @property
     def imports_own_folder(self) -> bool:
-        """Then `folder` is a package without `__init__.py`, and Python imports this module from the folder above."""
+        """Return whether the module imports from its own folder by name.
+
+        Then `folder` is a package without `__init__.py`, and Python imports this module from the folder above.
+        """
         for node in self.tree.body:
             if isinstance(node, ast.ImportFrom) and not node.level:
                 first, _, rest = (node.module or "").partition(".")
@@ -59,7 +62,7 @@ class Module:
 
     @property
     def imported_neighbour(self) -> str | None:
-        """A module of its package that it imports as if Python ran in that package's folder."""
+        """Return a module of its package that it imports as if Python ran in that package's folder."""
         plain = (alias.name for node in self.tree.body if isinstance(node, ast.Import) for alias in node.names)
         named = (node.module or "" for node in self.tree.body if isinstance(node, ast.ImportFrom) and not node.level)
         for name in (*plain, *named):
@@ -71,13 +74,13 @@ class Module:
 
     @property
     def configures_alembic(self) -> bool:
-        """Its env.py, which runs migrations and may make the application for that."""
+        """Return whether this is Alembic's env.py, which runs migrations and may make the application for that."""
         imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")
         return any(alias.name == "context" for node in imports for alias in node.names)
 
     @property
     def is_command(self) -> bool:
-        """One of Django's manage.py, which no worker imports."""
+        """Return whether this is a command of Django's manage.py, which no worker imports."""
         return self.path.parts[-3:-1] == ("management", "commands") and not self.path.name.startswith("_")
 
     def _is_beside(self, name: str) -> bool:
@@ -89,7 +92,10 @@ class Module:
 
 
 def read_modules(root: Path) -> tuple[Module, ...]:
-    """Those of a project, without tests, virtual environments and packages of others; nearest to the root first."""
+    """Parse a project's modules, nearest to the root first.
+
+    Tests, virtual environments and packages of others are left out.
+    """
     modules = tuple(module for path in nearest_files(root) if (module := read_module(root, path)))
     packages = {module.folder for module in modules if module.folder != root and module.imports_own_folder}
     return tuple(named_from(m.folder.parent, m) if m.folder in packages else m for m in modules)
@@ -100,7 +106,7 @@ def nearest_files(root: Path) -> list[Path]:
 
 
 def read_module(root: Path, path: Path) -> Module | None:
-    """None for a file that is no Python of today, or nested too deeply for Python's parser."""
+    """Parse a module. Returns None for a file that is no Python of today, or nested too deeply for the parser."""
     folder = import_root(root, path)
     try:
         with warnings.catch_warnings(action="ignore"):
@@ -110,7 +116,7 @@ def read_module(root: Path, path: Path) -> Module | None:
 
 
 def named_from(folder: Path, module: Module) -> Module:
-    """The module as Python imports it from this folder."""
+    """Return the module with the name by which Python imports it from this folder."""
     return replace(module, name=_name(folder, module.path), folder=folder)
 
 
@@ -120,7 +126,7 @@ def _name(folder: Path, path: Path) -> str:
 
 
 def import_root(root: Path, path: Path) -> Path:
-    """The folder from which Python imports the file: above the topmost package, as far as the project goes."""
+    """Return the folder from which Python imports the file: above the topmost package, as far as the project goes."""
     folder = path.parent
     while folder != root and (folder / "__init__.py").is_file():
         folder = folder.parent
@@ -137,7 +143,7 @@ def python_files(root: Path, skipped: frozenset[str] = SKIPPED) -> Iterator[Path
 
 
 def read_file(path: Path) -> bytes:
-    """Empty for what cannot be read: an editor's lock, another user's file."""
+    """Return a file's bytes; empty for what cannot be read, such as an editor's lock or another user's file."""
     try:
         return path.read_bytes()
     except OSError:
@@ -145,7 +151,7 @@ def read_file(path: Path) -> bytes:
 
 
 def assigned_values(body: list[ast.stmt]) -> dict[str, ast.expr]:
-    """What the names of a module or a class are given last, also inside `if` and `try`."""
+    """Return the last value of each name in a module or a class, also inside `if` and `try`."""
     values = dict[str, ast.expr]()
     for statement in _outer(body):
         if isinstance(statement, ast.Assign):
@@ -164,7 +170,7 @@ def _outer(body: list[ast.stmt]) -> Iterator[ast.stmt]:
 
 
 def name_of(node: ast.expr | None) -> str:
-    """`os.environ.get` of such an expression; empty for what has no name."""
+    """Return an expression's dotted name, such as `os.environ.get`; empty for what has no name."""
     if isinstance(node, ast.Name):
         return node.id
     if isinstance(node, ast.Attribute):
@@ -177,11 +183,11 @@ def text_of(node: ast.expr | None) -> str | None:
 
 
 def texts_in(node: ast.AST) -> tuple[str, ...]:
-    """Every text in an expression."""
+    """Return every string in an expression."""
     return tuple(n.value for n in ast.walk(node) if isinstance(n, ast.Constant) and isinstance(n.value, str))
 
 
 def argument(call: ast.Call, position: int, name: str) -> ast.expr | None:
-    """One that is given by its position or its name."""
+    """Return the argument that is given by this position or this name."""
     named = next((keyword.value for keyword in call.keywords if keyword.arg == name), None)
     return named or (call.args[position] if len(call.args) > position else None)

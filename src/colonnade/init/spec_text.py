@@ -36,7 +36,7 @@ DEFAULTS = {
 
 
 def spec_text(starter: str, folder: str, app: FoundApp) -> str:
-    """`folder` is the project's, after which the site is named."""
+    """Return the text of the spec. The site is named after `folder`, which is the project's."""
     head, _, rest = starter.partition(f"{TABLE}\n")
     name = re.sub(r"[^a-z0-9]+", "-", folder.lower()).strip("-") or "shop"
     name = (name if name[0].isalpha() else f"site-{name}")[:32].strip("-")
@@ -47,7 +47,7 @@ def spec_text(starter: str, folder: str, app: FoundApp) -> str:
 
 
 def app_table(app: FoundApp) -> dict[str, Any]:
-    """`[apps.web]` as plain data."""
+    """Return `[apps.web]` as plain data."""
     url = {"url": app.uploads_url} if app.uploads_url else {}
     optional = {
         "uploads": app.uploads and {"path": app.uploads, **url},

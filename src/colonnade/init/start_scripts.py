@@ -23,7 +23,7 @@ SHELL = re.compile(
 
 
 def script_of(command: str, folders: Sequence[Path]) -> str:
-    """The text of all that the command starts, without comments and messages."""
+    """Return the text of all scripts that the command starts, without comments and messages."""
     texts, seen = [command], set[str]()
     for text in texts:
         for name, script in _scripts(text, folders, seen):
@@ -34,12 +34,12 @@ def script_of(command: str, folders: Sequence[Path]) -> str:
 
 
 def start_script(root: Path, source: str, text: str) -> str:
-    """What the Dockerfile or Procfile with this text runs to start the app."""
+    """Return what the Dockerfile or Procfile with this text runs to start the app."""
     return script_of(" ".join(START.findall(text)), [(root / source).parent, root])
 
 
 def steps_in(script: str) -> list[str]:
-    """The first words of each command."""
+    """Return the first words of each command."""
     functions = set(re.findall(r"(?m)^[ \t]*(?:function )?([\w-]+) *\(\)", script))
     parts = re.split(r"&&|\|\||[;\n]", re.sub(r"\\\n", " ", script))
     commands = (
@@ -51,7 +51,7 @@ def steps_in(script: str) -> list[str]:
 
 
 def first_words(command: str) -> str:
-    """Enough to find it again, and none that may hold a password."""
+    """Return enough words to find the command again, and none that may hold a password."""
     return " ".join(takewhile(lambda word: not re.search(r"=|://|^-p.|^--pass|^[|&>]", word), command.split()[:5]))
 
 
@@ -75,7 +75,7 @@ def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tup
 
 
 def _is_script(path: Path) -> bool:
-    """A command may also name a program that was built in the project's folder."""
+    """Return whether the file is a script. A command may also name a program that was built in the project's folder."""
     if "node_modules" in path.parts or not path.is_file():
         return False
     if re.search(r"\.sh$|entrypoint", path.name):

@@ -21,7 +21,7 @@ PLACEHOLDER = "unknown"
 
 
 def drop_invalid(app: FoundApp, folder: Path) -> None:
-    """`folder` is the spec's."""
+    """Drop the keys that the spec would refuse. `folder` is the spec's."""
     while problem := _first_problem(app, folder):
         keys, text = problem
         before = app_table(app)

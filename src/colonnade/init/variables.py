@@ -40,14 +40,14 @@ class Variable:
 
 
 def is_secret(name: str, value: str | None) -> bool:
-    """A switch such as USE_TOKENS=true is none."""
+    """Return whether a variable holds a secret. A switch such as USE_TOKENS=true does not."""
     if (value or "").lower() in ("true", "false"):
         return False
     return bool(SECRET.search(name.upper()) or WITH_PASSWORD.search(value or ""))
 
 
 def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
-    """Each once; required when one place needs it."""
+    """Return each variable that the modules read, once. It is required if one place needs it."""
     by_name = dict[str, Variable]()
     for module in modules:
         source, switches = module.path.relative_to(root).as_posix(), _switches(module)
@@ -64,20 +64,20 @@ def _need(variable: Variable) -> tuple[bool, bool]:
 
 
 def platform_switches(module: Module) -> list[str]:
-    """Variables by which it finds out whether it runs at a provider."""
+    """Return the variables by which a module finds out whether it runs at a provider."""
     names = (*_looked_for(module), *(variable.name for _, variable in _of_module(module)))
     return [name for name in dict.fromkeys(names) if name and OF_PLATFORM.fullmatch(name)]
 
 
 def dialects(module: Module) -> Iterator[str]:
-    """URLs that name a driver for SQLAlchemy; its asynchronous engines take no other ones."""
+    """Yield texts that may name a driver for SQLAlchemy, and asyncpg's URL for an asynchronous engine."""
     yield from module.texts
     if any(name_of(call.func).endswith("create_async_engine") for call in module.calls):
         yield "postgresql+asyncpg://"
 
 
 def _switches(module: Module) -> dict[ast.AST, str]:
-    """Nodes below `if env.bool("NAME", False):`, also where a name holds that value."""
+    """Return the switch of each node below `if env.bool("NAME", False):`, also if a name holds that value."""
     switches = dict[ast.AST, str]()
     for node in (node for node in module.nodes if isinstance(node, ast.If)):
         test = module.values.get(name_of(node.test), node.test)
@@ -109,13 +109,13 @@ def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
 
 
 def _defaults(module: Module) -> dict[ast.AST, ast.expr]:
-    """`os.getenv("NAME") or "default"`."""
+    """Return the default of each expression like `os.getenv("NAME") or "default"`."""
     choices = (node for node in module.nodes if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
     return {value: choice.values[-1] for choice in choices for value in choice.values[:-1]}
 
 
 def _needed(module: Module) -> Iterator[ast.AST]:
-    """Expressions that fail for None, as in `os.getenv("NAME").split()`, unless a condition guards them."""
+    """Yield the expressions that fail for None, as in `os.getenv("NAME").split()`, unless a condition guards them."""
     tested = set[str]()
     for node in module.nodes:
         match node:
@@ -129,12 +129,12 @@ def _needed(module: Module) -> Iterator[ast.AST]:
 
 
 def literal(node: ast.expr | None) -> str | None:
-    """A text, a number or a truth value, as a variable would hold it."""
+    """Return a string, a number or a truth value as a variable would hold it."""
     return str(node.value) if isinstance(node, ast.Constant) and node.value is not None else None
 
 
 def _looked_for(module: Module) -> Iterator[str | None]:
-    """`if "NAME" in os.environ`."""
+    """Yield the names in tests like `if "NAME" in os.environ`."""
     for node in module.nodes:
         if isinstance(node, ast.Compare) and name_of(node.comparators[0]) == "os.environ":
             yield text_of(node.left)
@@ -154,7 +154,7 @@ def _of_call(call: ast.Call) -> Iterator[Variable]:
 
 
 def _of_settings(definition: ast.ClassDef) -> Iterator[Variable]:
-    """Fields of pydantic's settings: variables in capitals, behind a prefix."""
+    """Yield the variables of a class of pydantic's settings: its fields in capitals, behind a prefix."""
     named = [(node.arg, node.value) for node in ast.walk(definition) if isinstance(node, ast.keyword)]
     named += [(name_of(node.targets[0]), node.value) for node in ast.walk(definition) if isinstance(node, ast.Assign)]
     prefix = next((text_of(value) for name, value in named if name == "env_prefix"), None) or ""

@@ -19,7 +19,10 @@ IN_FILE = "a database in a file loses changes on several servers. Does the app u
 
 
 def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Collection[str] = ()) -> None:
-    """`mounts` are `origin:folder:options` as docker takes them, or folders alone. A proxy mounts those in `served`."""
+    """Account for mounted folders.
+
+    `mounts` are `origin:folder:options` as docker takes them, or folders alone. A proxy mounts those in `served`.
+    """
     for mount in sorted(mounts, key=lambda mount: not UPLOADS.search(mount)):
         origin, folder, *options = mount.split(":") if ":" in mount else ("", mount)
         if any((asked.kind, asked.name) == ("volume", folder) and asked.is_dangerous for asked in app.account.entries):
@@ -46,7 +49,7 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
 
 
 def is_source(mount: str) -> bool:
-    """Whether it puts the project's own code into the container."""
+    """Return whether the mount puts the project's own code into the container."""
     origin = mount.partition(":")[0]
     return bool(
         re.fullmatch(r"(\.\.?|\$\{PWD\})(/(src|app|lib|backend|frontend|server|api|web|migrations))*/?", origin)

@@ -60,7 +60,7 @@ class Entry:
 
 
 def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
-    """The most likely application of the project."""
+    """Return the most likely application of the project."""
     modules = tuple(module for module in modules if not module.configures_alembic)
     subclasses = subclasses_in(modules)
     factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: not entry.parameters)}
@@ -96,14 +96,17 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
 
 
 def _destroys(module: Module) -> str | None:
-    """A call that runs whenever the module is imported."""
+    """Return a call that destroys data whenever the module is imported."""
     statements = (node for node in module.tree.body if isinstance(node, ast.Expr | ast.With | ast.Try))
     names = (name_of(node.func) for top in statements for node in ast.walk(top) if isinstance(node, ast.Call))
     return next((name for name in names if DESTROYS.search(name)), None)
 
 
 def _with_routes(entry: Entry, modules: Iterable[Module]) -> Entry:
-    """A module outside of the application's package may import it, and only then add its routes."""
+    """Return the entry that has the routes.
+
+    A module outside of the application's package may import it, and only then add its routes.
+    """
     methods = {name_of(call.func).rpartition(".")[2] for call in entry.home.calls}
     if methods & {*MOUNTING, "route"} or any(health.routes((entry.home,))):
         return entry
@@ -116,7 +119,7 @@ def _with_routes(entry: Entry, modules: Iterable[Module]) -> Entry:
 
 
 def _importable(app: FoundApp, root: Path, entry: Entry, source: str) -> tuple[str, str]:
-    """A module and a name in it. A function with parameters gets a module that calls it."""
+    """Return a module and the application's name in it. A function with parameters gets a module that calls it."""
     if not entry.parameters:
         return entry.module.name, entry.name
     function = entry.name.removesuffix("()")
@@ -135,7 +138,7 @@ def _importable(app: FoundApp, root: Path, entry: Entry, source: str) -> tuple[s
 
 
 def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasses: dict[str, str]) -> Iterator[Entry]:
-    """`app = Flask(__name__)`, and `app = create_app()`."""
+    """Yield the applications in assignments like `app = Flask(__name__)` and `app = create_app()`."""
     for module in modules:
         for name, value in module.values.items():
             if isinstance(value, ast.Call):
@@ -146,7 +149,7 @@ def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasse
 
 
 def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterator[Entry]:
-    """Functions that make an application; aiohttp's may be coroutines."""
+    """Yield the functions that make an application; aiohttp's may be coroutines."""
     for module in modules:
         for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
             calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
@@ -167,7 +170,7 @@ def _required(parameters: ast.arguments) -> tuple[str, ...]:
 
 
 def _path(root: Path, module: Module) -> str:
-    """Modules below src/ of an installed project are found from the project's folder too."""
+    """Return the app's folder. Modules below src/ of an installed project are found from the project's folder too."""
     folder = module.folder
     if folder.name == "src" and (folder.parent / "pyproject.toml").is_file():
         folder = folder.parent
@@ -175,7 +178,7 @@ def _path(root: Path, module: Module) -> str:
 
 
 def _static(app: FoundApp, root: Path, entry: Entry, modules: Iterable[Module]) -> None:
-    """Where the framework itself would serve them at /static."""
+    """Set `static` to the folder that the framework itself would serve at /static."""
     stated = argument(entry.call, 9, "static_folder")
     if isinstance(stated, ast.Constant) and stated.value is None:
         return

@@ -22,7 +22,7 @@ BY_MANAGE = {
 
 
 def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[str] = ()) -> None:
-    """`installed` are Django's INSTALLED_APPS."""
+    """Add the processes of task queues. `installed` are Django's INSTALLED_APPS."""
     names = {name.partition(".")[0] for name in installed}
     if app.framework == "Django":
         names |= _imports(modules) & {"django_rq"}
@@ -36,14 +36,17 @@ def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[
 
 
 def _queues(modules: Iterable[Module]) -> str:
-    """Those of django-rq. Its worker takes only the ones that are named."""
+    """Return the queues of django-rq, whose worker takes only the queues that are named."""
     tables = (module.values.get("RQ_QUEUES") for module in modules)
     names = (text_of(key) for table in tables if isinstance(table, ast.Dict) for key in table.keys)
     return " ".join(dict.fromkeys(filter(None, names))) or "default"
 
 
 def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
-    """A provider's scheduler or a crontab runs them, and neither is among the project's files."""
+    """Ask about the project's commands of manage.py.
+
+    A provider's scheduler or a crontab runs them, and neither is among the project's files.
+    """
     words = " ".join(app.commands.values()).split()
     for name in sorted({module.path.stem for module in modules if module.is_command} - set(words)):
         app.account.declare("process", name, "commands of manage.py").ask(shared_questions.TASK)
@@ -77,7 +80,7 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
 
 
 def _is_celery(function: ast.expr) -> bool:
-    """`Celery(…)`, also with a type: `Celery[Task](…)`."""
+    """Return whether the call is `Celery(…)`, also with a type: `Celery[Task](…)`."""
     named = function.value if isinstance(function, ast.Subscript) else function
     return name_of(named).rpartition(".")[2] == "Celery"
 
@@ -115,7 +118,7 @@ def _decorated(node: ast.AST, name: str) -> bool:
 
 
 def _imports(modules: Iterable[Module]) -> frozenset[str]:
-    """Top packages that the project imports."""
+    """Return the top-level packages that the project imports."""
     nodes = [node for module in modules for node in module.nodes]
     plain = {alias.name.partition(".")[0] for node in nodes if isinstance(node, ast.Import) for alias in node.names}
     named = {
@@ -125,5 +128,5 @@ def _imports(modules: Iterable[Module]) -> frozenset[str]:
 
 
 def installed_apps(values: Iterable[ast.expr]) -> tuple[str, ...]:
-    """Texts of the lists that make up INSTALLED_APPS."""
+    """Return the strings of the lists that make up INSTALLED_APPS."""
     return tuple(text for value in values for text in texts_in(value))

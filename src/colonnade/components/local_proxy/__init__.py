@@ -82,7 +82,7 @@ METRICS = metrics_path()
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    """These listeners are local to the server; only the metrics are open to others."""
+    """Yield the ports that other servers may reach, and the certificates. The proxy's other ports are local."""
     yield Listener(
         "endpoints", "metrics", server.name, METRICS_PORT, allow=(Role.MONITOR,), metrics=METRICS, clients=MONITORS
     )
@@ -105,28 +105,34 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def is_ready_checked(site: Site) -> bool:
-    """Whether an app server may be unable to serve while its workers are healthy, and another one can."""
+    """Return whether an app server may be unable to serve while its workers are healthy, and another can serve."""
     return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
 
 
 def has_regular_probes(layout: Layout) -> bool:
-    """Whether app servers probe the replicas between health checks. A single replica stays in rotation in any case."""
+    """Return whether app servers probe the replicas between health checks.
+
+    A single replica stays in rotation in any case.
+    """
     return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
 
 
 def positions(layout: Layout) -> tuple[Listener, ...]:
-    """Where the read barrier asks the database servers; none on a site without it."""
+    """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
     return layout.listeners_of("positions", "position")
 
 
 def gate_password(layout: Layout) -> str:
-    """With it a request may choose its worker, also one that gets no others."""
+    """Return the password with which a request may choose its worker, also a worker that gets no other requests."""
     return layout.vault.password("gate")
 
 
 @lru_cache(maxsize=64)
 def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0) -> str:
-    """The same on all servers that agree in these two roles, their threads, and the subset of app servers they use."""
+    """Render HAProxy's configuration.
+
+    It is the same on all servers that agree in these two roles, their threads, and the subset of app servers they use.
+    """
     site = layout.site
     return render(
         "local_proxy",
@@ -258,7 +264,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
 
 
 def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[int, ...] = (0, 1)) -> Iterable[Drain]:
-    """An app's workers on a server, at every web server."""
+    """Yield the drains of an app's workers on a server, one at every web server."""
     members = tuple(
         member
         for member, app_server, _ in worker_members(layout, app)
@@ -271,7 +277,7 @@ def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[i
 
 
 def drains(layout: Layout, server: Server) -> Iterable[Drain]:
-    """The workers of an app server, at every web server; a replica or a web server, at every app server."""
+    """Yield the drains of workers at every web server, and of a replica or a web server at every app server."""
     yield from web_server_drains(layout, server, SOCKET, DRAINED)
     for app in layout.site.apps:
         yield from worker_drains(layout, server, app)

@@ -33,7 +33,7 @@ def private_sections(layout: Layout, ca: str) -> str:
 
 
 def web_server_drains(layout: Layout, server: Server, socket: str, file: str) -> Iterator[Drain]:
-    """A web server, at every app server."""
+    """Yield the drains of a web server, one at every app server."""
     for web in layout.listeners_of("nginx", "web"):
         if layout.site.private_apps and web.server == server.name:
             backend = Backend(BACKEND, (Member(server.name, web.port, server.weight, tls=True),), socket, file)

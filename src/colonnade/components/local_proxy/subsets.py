@@ -11,7 +11,7 @@ WEB_SERVERS = 5
 
 
 def subset_count(site: Site) -> int:
-    """1 below ten web servers or forty app servers: there every web server uses every app server."""
+    """Return into how many subsets the app servers are split: 1 below ten web servers or forty app servers."""
     webs, apps = len(site.with_role(Role.WEB)), len(site.with_role(Role.APP))
     return max(1, min(webs // WEB_SERVERS, apps // APP_SERVERS))
 
@@ -26,5 +26,7 @@ def subset(site: Site, number: int) -> frozenset[str]:
 
 
 def _in_order(site: Site, role: Role) -> list[Server]:
-    """Every n-th server of this order is a fair share: of each zone, of the backup servers and of the strong ones."""
+    """Sort the servers so that every n-th is a fair share of each zone, of the backup servers and of the strong
+    servers.
+    """
     return sorted(site.with_role(role), key=lambda server: (server.zone or "", server.backup, server.weight))

@@ -14,10 +14,10 @@ from colonnade.model.site import Server, host_port
 
 @cache
 def worker_members(layout: Layout, app: App) -> tuple[tuple[Member, Server, str], ...]:
-    """(server line, app server, address with port) of both instances of every worker.
+    """Return (server line, app server, address with port) for both instances of every worker.
 
-    Lines are named after the server and the instance there: `app1-2`, `app1-2b`; without TLS `app1-2.http`.
-    While workers that speak TLS give way to others that do not, or the other way round, each has both lines.
+    Lines are named after the server and the instance there: `app1-2`, `app1-2b`; without TLS `app1-2.http`. While
+    workers that speak TLS give way to others that do not, or the other way round, each has both lines.
     """
     counted: Counter[str] = Counter()
     members, variants = [], layout.tls_variants(app)
@@ -33,7 +33,7 @@ def worker_members(layout: Layout, app: App) -> tuple[tuple[Member, Server, str]
 
 @cache
 def worker_rows(layout: Layout, app: App) -> tuple[tuple[str, str, int, bool, bool], ...]:
-    """("NAME ADDRESS:PORT", app server, weight, has TLS, is a backup) of the same.
+    """Return `worker_members` as ("NAME ADDRESS:PORT", app server, weight, has TLS, is a backup).
 
     For the template: a large site has 150,000 such lines, and Jinja2 looks up attributes slowly.
     """

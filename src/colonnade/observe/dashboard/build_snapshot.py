@@ -82,7 +82,7 @@ def _rows(
 
 
 def _load(observation: Observation, name: str, readings: Iterable[Reading]) -> Load:
-    """The disk as its probe read it, where no other source knows."""
+    """Return a server's load. The disk comes from its probe if no other source has it."""
     load = observation.loads.get(name, Load())
     disk = next((float(r.facts.disk) for r in readings if r.facts.disk is not None), None)
     return Load(load.cpu, disk if load.disk is None else load.disk)
@@ -102,7 +102,7 @@ def _marks(
 
 
 def _address_holders(observation: Observation, holders: Holders) -> Iterable[Link]:
-    """From each virtual address to its holder."""
+    """Yield a link from each virtual address to its holder."""
     outside = {answer.name: answer for answer in observation.outside}
     for address, names in holders.items():
         reading = outside.get(address)

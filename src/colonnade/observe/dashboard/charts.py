@@ -84,7 +84,7 @@ def _chart(
 
 
 def ceiling(value: float) -> float:
-    """The next of 1, 2, 5, 10, …: a scale that does not jump with every request."""
+    """Round up to the next of 1, 2, 5, 10, …, so that a scale does not jump with every request."""
     if value <= 0:
         return 1.0
     power = 1e-9

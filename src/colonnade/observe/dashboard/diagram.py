@@ -61,7 +61,7 @@ def wide(snapshot: Snapshot) -> Markup:
 
 
 def narrow(snapshot: Snapshot) -> Markup:
-    """Tiers below each other; between them, how much goes on."""
+    """Draw the tiers below each other, with the rate of requests between them."""
     top, inside, before = 0.0, list[Element](), ""
     for group in groups(snapshot):
         if before and group.key not in BESIDE:
@@ -87,7 +87,7 @@ def _height(column: Sequence[Group]) -> float:
 
 
 def _columns(columns: Sequence[Sequence[Group]], left: float, tall: float) -> tuple[list[PlacedNode], list[Element]]:
-    """Each in the middle of its height; over the gap before a tier, how much goes into it."""
+    """Place the columns, each centred in its height, with a tier's rate of requests over the gap before it."""
     spots, heads = list[PlacedNode](), list[Element]()
     for number, column in enumerate(columns):
         x, y = left + number * (BOX + GAP), (tall - _height(column)) / 2
@@ -102,7 +102,7 @@ def _columns(columns: Sequence[Sequence[Group]], left: float, tall: float) -> tu
 
 
 def _strip(beside: Sequence[Group], top: float) -> tuple[list[PlacedNode], list[Element]]:
-    """What no request passes: one row below the columns."""
+    """Place the tiers that no request passes in one row below the columns."""
     spots, titles, x = list[PlacedNode](), list[Element](), 0.0
     for group in beside:
         titles.append(text(group.title, f"{x:g}", f"{top + 15:g}", "tier"))
@@ -154,7 +154,7 @@ def _link(link: Link, source: PlacedNode, target: PlacedNode, most: float) -> El
 
 
 def link_title(link: Link) -> str:
-    """`lb1 to web1: 34 requests/s`."""
+    """Describe a link: `lb1 to web1: 34 requests/s`."""
     ends = f"{link.source.partition(':')[2]} to {link.target.partition(':')[2]}"
     rate = "" if link.rate is None else per_second(link.rate)
     state = "" if link.state is Status.OK else WORDS[link.state]

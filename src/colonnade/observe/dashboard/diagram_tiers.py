@@ -43,7 +43,7 @@ class Group:
 
 
 def groups(snapshot: Snapshot) -> tuple[Group, ...]:
-    """From the visitors inwards. Empty tiers are left out."""
+    """Return the tiers from the visitors inwards. Empty tiers are left out."""
     rows = {row.name: row for row in snapshot.rows}
     title = "Addresses" if any(server.addresses for server in snapshot.outline.servers) else "Virtual addresses"
     groups = [Group("vip", title, tuple(_addresses(snapshot)), None)]
@@ -100,5 +100,5 @@ def _arriving(links: Iterable[Link], role: str) -> float | None:
 
 
 def worst_first(nodes: Iterable[Node]) -> list[Node]:
-    """For a picture that cannot show all."""
+    """Sort nodes by their state, for a picture that cannot show all of them."""
     return sorted(nodes, key=lambda node: -ORDER.index(node.state))

@@ -23,7 +23,7 @@ def per_second(rate: float) -> str:
 
 
 def number(value: float) -> str:
-    """Two or three digits."""
+    """Format a number with one decimal below 10, and with none above."""
     return f"{value:,.0f}" if value >= 10 or value == int(value) else f"{value:.1f}"
 
 
@@ -46,7 +46,7 @@ def share(row: Mapping[str, float], key: str) -> str:
 
 
 def clock(at: float) -> str:
-    """`06:40:12`, UTC."""
+    """Format a time of day in UTC: `06:40:12`."""
     return datetime.fromtimestamp(at, UTC).strftime("%H:%M:%S")
 
 
@@ -55,12 +55,12 @@ def day_and_clock(at: float) -> str:
 
 
 def stamp(at: float) -> str:
-    """For `datetime` of a `time` element."""
+    """Format a time for the attribute `datetime` of a `time` element."""
     return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def volume(count: float) -> str:
-    """`0 B`, `3.4 MB`."""
+    """Format bytes: `0 B`, `3.4 MB`."""
     for unit in ("B", "kB", "MB", "GB"):
         if count < 1000 or unit == "GB":
             break

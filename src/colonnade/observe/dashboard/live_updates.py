@@ -38,7 +38,7 @@ class LiveUpdates:
         self._news = asyncio.Event()
 
     async def events(self) -> AsyncIterator[bytes]:
-        """Everything at first, then what changed; never more than a heartbeat apart."""
+        """Yield all parts at first, then the parts that changed, never more than a heartbeat apart."""
         changed: Parts = {}
         while not self._ended:
             now, news = self._parts, self._news

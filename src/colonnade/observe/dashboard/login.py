@@ -45,7 +45,7 @@ class Users:
         return f"{claim}.{self._signature(claim)}"
 
     def user(self, session: str, now: float) -> str | None:
-        """Whose session it is; None where it ended, was not signed here, or the user is no longer named."""
+        """Return the user of a session; None if it has expired, was not signed here, or the user was removed."""
         claim, _, signature = session.rpartition(".")
         name, _, until = claim.partition(".")
         if not hmac.compare_digest(self._signature(claim).encode(), signature.encode()) or int(until) < now:
@@ -135,7 +135,7 @@ class Login:
 
 
 def refusal(path: str) -> Response:
-    """A page leads to the form; what a script asks for is refused."""
+    """Answer a request without a login: the page leads to the form, and a script's request is refused."""
     return RedirectResponse("/login", 303) if path == "/" else PlainTextResponse("Log in first.\n", 401)
 
 
@@ -144,7 +144,10 @@ def keep(answer: Response, session: str, seconds: int) -> None:
 
 
 def visitor(request: Request) -> str:
-    """The balancers say who asks; they alone reach this port, and they overwrite what a visitor claims."""
+    """Return the visitor's address, as the balancers give it.
+
+    They alone reach this port, and they overwrite what a visitor claims.
+    """
     client = request.client.host if request.client else ""
     return request.headers.get("x-forwarded-for", client)
 

@@ -54,8 +54,11 @@ class _Server:
 
 
 def readings(outline: Outline, units: Mapping[str, Mapping[str, str]], answers: Answers, why: str) -> Readings:
-    """Of every server. `units` holds, by server, those that should run there and their components; `why` is the text
-    of a reading where no monitor could be asked."""
+    """Make the readings of every server from metrics.
+
+    `units` holds, by server, the units that should run there and their components; `why` is the text of a reading where
+    no monitor could be asked.
+    """
     if answers.get("up") is None:
         return {place.name: _missing_servers({}, why) for place in outline.servers}
     readings = {}
@@ -72,7 +75,7 @@ def _missing_servers(units: Mapping[str, str], why: str) -> tuple[Reading, ...]:
 
 
 def _server_answers(answers: Answers, question: str, server: str) -> list[Sample]:
-    """The samples of one server."""
+    """Return the samples of one server."""
     return [sample for sample in answers.get(question) or () if sample.labels.get("server") == server]
 
 
@@ -121,7 +124,7 @@ def _public_certificates(name: str, answers: Answers) -> Iterable[Reading]:
 
 
 def _facts(unit: str, component: str, name: str, outline: Outline, answers: Answers) -> tuple[ProbeFacts, str]:
-    """Facts, and the word for them."""
+    """Return the facts of a unit, and their text."""
     if component == "patroni":
         return _patroni(name, answers)
     if unit.startswith(CACHE):
@@ -178,7 +181,7 @@ def loads(answers: Answers) -> dict[str, Load]:
 
 
 def links(answers: Answers) -> Iterable[Link]:
-    """As HAProxies count them: a series for the state that each server of theirs is in."""
+    """Yield the links as HAProxy's metrics show them, which have a series for the state of each backend server."""
     rates = {_key(s): s.value for s in answers.get("rates") or ()}
     workers: dict[tuple[str, str], dict[str, list[tuple[bool, float | None]]]] = {}
     endpoints: dict[Link, None] = {}

@@ -59,7 +59,7 @@ class Settings:
 
 
 def observe(settings: Settings, history: History) -> Observation:
-    """From the latest answer of any monitor."""
+    """Build an observation from the latest answer of any monitor."""
     now = time.time()
     answer = history.fresh(now)
     why = "no Prometheus can be queried"
@@ -79,13 +79,13 @@ def observe(settings: Settings, history: History) -> Observation:
 
 
 def _top(answer: PrometheusAnswer) -> Top:
-    """Paths, queries and locks are on servers on which a monitor does not log in."""
+    """Return `top` with the load only. Paths, queries and locks are on servers on which a monitor does not log in."""
     load = load_tables({key: answer.answers.get(" ".join(key)) or () for key in LOAD})
     return Top(answer.at - LIVE_SECONDS, (), (), (), (), load, (), is_whole=False)
 
 
 def prometheus_client(name: str, address: str, port: int, context: ssl.SSLContext) -> Ask:
-    """Pages of one Prometheus, this monitor's or another's."""
+    """Return a function that fetches pages of one Prometheus, this monitor's or another's."""
 
     async def ask(paths: Sequence[str]) -> Sequence[str | None]:
         return await asyncio.gather(*(_page(path) for path in paths))
@@ -100,7 +100,7 @@ def prometheus_client(name: str, address: str, port: int, context: ssl.SSLContex
 
 
 async def fetch(name: str, address: str, port: int, path: str, context: ssl.SSLContext) -> str | None:
-    """HTTP/1.0: the answer ends with the connection."""
+    """Fetch a page with HTTP/1.0, whose answer ends with the connection. Returns None unless the status is 200."""
     reader, writer = await asyncio.open_connection(address, port, ssl=context, server_hostname=name)
     try:
         writer.write(f"GET {path} HTTP/1.0\r\nHost: {name}\r\n\r\n".encode())

@@ -48,14 +48,14 @@ def environment() -> Environment:
 
 
 def parts(snapshot: Snapshot) -> Parts:
-    """HTML by the id of the element that it fills."""
+    """Render each part's HTML, by the id of the element that it fills."""
     template = environment().get_template("panels.html.j2")
     module: Any = template.make_module({"snap": snapshot, "view": _view(snapshot)})
     return {name: clean(str(getattr(module, name)())) for name in PARTS}
 
 
 def render_page(snapshot: Snapshot | None, name: str, user: str = "") -> str:
-    """The document, filled already: it can be read before the first event, and without any script."""
+    """Render the document with its parts filled in, so that it can be read without any script."""
     filled = parts(snapshot) if snapshot else {}
     return clean(environment().get_template("frame.html.j2").render(name=name, parts=filled, ids=PARTS, user=user))
 
@@ -86,7 +86,7 @@ def _view(snapshot: Snapshot) -> dict[str, Any]:
 
 
 def grouped(alerts: tuple[Alert, ...]) -> list[tuple[Alert, tuple[Alert, ...]]]:
-    """Alerts of one name together, the worst and oldest name first: (the first of them, all of them)."""
+    """Group alerts by name, in their order. Each group is a pair: its first alert, and all its alerts."""
     order = list(dict.fromkeys(alert.name for alert in alerts))
     by_name = sorted(alerts, key=lambda alert: order.index(alert.name))
     groups = [tuple(same) for _, same in groupby(by_name, key=lambda alert: alert.name)]

@@ -22,7 +22,7 @@ KEPT = 100
 
 
 async def keep_refreshing(hub: LiveUpdates, outline: Outline, observe: Callable[[], Observation]) -> None:
-    """Until cancelled."""
+    """Observe the site and publish snapshots, until cancelled."""
     events: deque[Event] = deque(maxlen=KEPT)
     before: Snapshot | None = None
     last_render = 0.0

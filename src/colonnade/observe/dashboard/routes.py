@@ -30,7 +30,7 @@ HEADERS = {
 
 
 def application(hub: LiveUpdates, token: str, hosts: Collection[str]) -> ASGIApp:
-    """For the operator's own computer: everything is under an unguessable path."""
+    """Return the application for the operator's own computer, with everything under an unguessable path."""
     return guarded(Starlette(routes=[Mount(f"/{token}", routes=routes(hub))]), hosts)
 
 

@@ -15,7 +15,7 @@ from colonnade.observe.dashboard.live_updates import LiveUpdates
 
 @contextmanager
 def open_socket(address: str, port: int) -> Iterator[socket.socket]:
-    """The socket before the server: the port is known, and a port that is taken is a plain error."""
+    """Listen before the server starts, so that the port is known, and a port that is taken is a plain error."""
     opened = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET)
     with opened:
         opened.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -32,7 +32,10 @@ def diagnostics_of(layout: Layout, server: Server) -> tuple[Diagnostic, ...]:
 
 
 async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
-    """The soonest first. One round trip to each server, and one to a monitor."""
+    """Run all diagnostics, and return their findings, the soonest first.
+
+    This takes one round trip to each server, and one to a monitor.
+    """
     diagnostics = {server.name: diagnostics_of(layout, server) for server in layout.site.servers}
     queries = sorted({d.promql for server_diagnostics in diagnostics.values() for d in server_diagnostics if d.promql})
 
@@ -45,7 +48,7 @@ async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
 
 
 async def run_commands(remote: Remote, commands: Sequence[str]) -> dict[str, Output]:
-    """By command. UserError if the server takes too long."""
+    """Run the commands, and return the output of each. Raises UserError if the server takes too long."""
     question = ask(remote, "probe", commands=commands, timeout=COMMAND_SECONDS, at_once=AT_ONCE)
     try:
         outputs = await asyncio.wait_for(question, ANSWER_SECONDS)
@@ -71,7 +74,7 @@ def _findings(
 
 
 async def read_histories(layout: Layout, fleet: Fleet, queries: Sequence[str]) -> Histories | None:
-    """From the first monitor that answers; None if none does."""
+    """Query the first monitor that answers for the last days. Returns None if no monitor answers."""
     # The steps of a range are at fixed hours. Until the first has passed, only the second question has an answer.
     paths = [query(text) for promql in queries for text in (f"({promql})[{SPAN}:{STEP}]", promql)]
 
@@ -88,7 +91,7 @@ async def read_histories(layout: Layout, fleet: Fleet, queries: Sequence[str]) -
 
 
 def parse_histories(queries: Sequence[str], text: str) -> dict[str, tuple[Series, ...]]:
-    """From two lines for each question: the last days, and now."""
+    """Parse two lines for each query: the last days, and now."""
     lines = [samples(line) for line in text.split("\n")]
     return {
         promql: tuple(Series(sample.labels, sample.values) for sample in (*past, *now))

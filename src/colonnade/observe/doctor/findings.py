@@ -15,8 +15,11 @@ SOON = 14
 def findings_of(
     server: str, diagnostic: Diagnostic, output: Output, histories: Histories | None, now: float
 ) -> list[Finding]:
-    """An error is what breaks within two weeks. A question without an answer is a finding too. `histories` is None
-    where no monitor answers, which is one finding for all servers."""
+    """Turn a diagnostic's answer into findings.
+
+    An error is what breaks within two weeks. A question without an answer is a finding too. `histories` is None where
+    no monitor answers, which is one finding for all servers.
+    """
     if output.code:
         return [unchecked(server, diagnostic.name, _why(output))]
     series = (histories or {}).get(diagnostic.promql, ())

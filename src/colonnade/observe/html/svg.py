@@ -18,7 +18,7 @@ ACROSS = 1000
 
 
 def tag(name: str, *inside: Element | str, **attributes: object) -> Element:
-    """`class_`, `stroke_width` for `class`, `stroke-width`; what is None is left out."""
+    """Make an element. `class_` and `stroke_width` become `class` and `stroke-width`; None leaves an attribute out."""
     named = {key.rstrip("_").replace("_", "-"): value for key, value in attributes.items() if value is not None}
     element = Element(name, {key: clean(str(value)) for key, value in named.items()})
     for child in inside:
@@ -38,7 +38,7 @@ def moved(down: float, inside: Iterable[Element]) -> Element:
 
 
 def sheet(top: float, height: float, *inside: Element) -> Element:
-    """A part as wide as the figure, `ACROSS` by `height` units, stretched across."""
+    """Make a part of `ACROSS` by `height` units that is stretched to the width of the figure."""
     return tag(
         "svg", *inside, x=0, y=f"{top:g}", width="100%", height=f"{height:g}",
         viewBox=f"0 0 {ACROSS} {height:g}", preserveAspectRatio="none",
@@ -48,7 +48,7 @@ def sheet(top: float, height: float, *inside: Element) -> Element:
 def picture(
     id_: str, title: str, words: str, inside: Iterable[Element], role: str = "img", **attributes: object
 ) -> Markup:
-    """An image with a name and a description for those who cannot see it; a group where parts of it are links."""
+    """Make an image with a name and a description for screen readers. Use the role `group` if it has links."""
     named = tag("title", title, id=f"{id_}-title"), tag("desc", words, id=f"{id_}-desc")
     element = tag(
         "svg", *named, *inside, id=id_, role=role, aria_labelledby=f"{id_}-title", aria_describedby=f"{id_}-desc",

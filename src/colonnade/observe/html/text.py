@@ -9,5 +9,5 @@ CONTROLS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 
 
 def clean(text: str) -> str:
-    """Without control characters."""
+    """Replace control characters."""
     return CONTROLS.sub("\ufffd", text)

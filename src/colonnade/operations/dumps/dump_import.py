@@ -51,7 +51,7 @@ class Import:
     mask: Mask | None = None
 
     async def run(self, primary: Remote, log: Log) -> None:
-        """Raises UserError with what PostgreSQL says, and whether the app has its old data."""
+        """Load the dump. Raises UserError with what PostgreSQL says, and whether the app has its old data."""
         try:
             await self._sql(primary, PREPARE, f"has no database for the dump; {UNCHANGED}")
             loaded = await _read(primary, self.app, self.source, "load")

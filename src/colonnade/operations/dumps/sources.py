@@ -44,7 +44,10 @@ class Source:
 
 
 def source_of(text: str) -> Source:
-    """Raises UserError for what is neither a file nor the URL of a PostgreSQL."""
+    """Return the source that the operator names.
+
+    Raises UserError for what is neither a file nor the URL of a PostgreSQL.
+    """
     url = urlsplit(text)
     if url.scheme in PORTS and url.hostname:
         _require_port(url)

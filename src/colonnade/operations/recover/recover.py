@@ -87,7 +87,7 @@ class Recovery:
         return left
 
     async def _settled_step(self, last: Step | None) -> Step | None:
-        """Return the step that is still needed after the site has had time to heal, and the last step to take effect."""
+        """Return the step that is still needed after the site has had time to heal, and the last step to act."""
         seen: tuple[object, ...] = ()
         wait = Wait(0, POLL_SECONDS)
         while True:

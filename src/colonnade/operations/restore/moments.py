@@ -16,7 +16,7 @@ def describe_moment(moment: datetime) -> str:
 
 
 def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime) -> None:
-    """Raises UserError with the span that there is."""
+    """Raise UserError unless the backups cover the moment. The error names the span that they cover."""
     if not backups:
         raise UserError("--to", "there is no backup yet", "colonnade backup now")
     if not backups[0].end <= moment <= now:

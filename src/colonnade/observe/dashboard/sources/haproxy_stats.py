@@ -33,7 +33,7 @@ class Count:
 
 
 def counts(text: str) -> dict[tuple[str, str], Count]:
-    """By proxy and name. ValueError, KeyError or TypeError for what is no answer to `show stat`."""
+    """Parse `show stat`, by proxy and name. Raises ValueError, KeyError or TypeError for any other text."""
     lines = csv.DictReader(text.removeprefix("# ").splitlines())
     counts = [_count(line) for line in lines if line["svname"] != "BACKEND"]
     return {(count.proxy, count.name): count for count in counts}
@@ -49,7 +49,7 @@ Counts = Mapping[tuple[str, str], Count]
 
 
 def rate(before: Counts, after: Counts, key: tuple[str, str], seconds: float, errors: bool = False) -> float | None:
-    """Per second. A counter that went back was begun anew: what it shows came since."""
+    """Return requests or errors per second. A counter that went back was reset, and counts since then."""
     if key not in after or key not in before or seconds <= 0:
         return None
     old, new = ((c.errors if errors else c.total) for c in (before[key], after[key]))
@@ -57,7 +57,7 @@ def rate(before: Counts, after: Counts, key: tuple[str, str], seconds: float, er
 
 
 def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seconds: float) -> Iterable[Link]:
-    """From this server onwards, as its own HAProxies see them."""
+    """Yield the links that leave this server, as its own HAProxies see them."""
     workers: dict[str, dict[str, Link]] = {}
     connections: Counter[tuple[str, str]] = Counter()
     for key, count in after.items():
@@ -82,12 +82,12 @@ def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seco
 
 
 def endpoint(proxy: str) -> str:
-    """What a backend of the local proxy leads to, whichever app it is for: a key of TIERS, or any other text."""
+    """Return what a backend of the local proxy leads to, without its app: a key of TIERS, or any other text."""
     return "cache" if proxy.startswith(CACHES) else proxy
 
 
 def _either(first: Link | None, second: Link) -> Link:
-    """The two instances of a worker: one of them is enough, and while releases change both have requests."""
+    """Combine the two instances of a worker: one of them is enough, and while releases change both have requests."""
     if first is None:
         return second
     rates = [link.rate for link in (first, second) if link.rate is not None]
@@ -95,7 +95,7 @@ def _either(first: Link | None, second: Link) -> Link:
 
 
 def _sum(source: str, target: str, several: Sequence[Link]) -> Link:
-    """All workers of one app server as one way."""
+    """Combine all workers of one app server into one link."""
     up = sum(link.state is Status.OK for link in several)
     state = Status.DOWN if not up else Status.OK if up == len(several) else Status.DEGRADED
     rates = [link.rate for link in several if link.rate is not None]

@@ -29,7 +29,7 @@ def over_time(promql: str) -> str:
 
 
 def flow(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Point, ...]:
-    """The curves of FLOW put together; where one is missing, its points lack just that."""
+    """Combine the curves of FLOW into points. If a curve is missing, the points lack only that value."""
     curves = {name: dict(series[0].values) if (series := answers.get(name)) else {} for name in FLOW}
     # Errors are counted from the first one on: before it there is no series, and there were none.
     nothing = 0.0 if answers.get("errors") is not None else None
@@ -47,7 +47,7 @@ def flow(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Point, ...]:
 
 
 def merge_alerts(points: Sequence[Point], sorted_points: Sequence[Point]) -> tuple[Point, ...]:
-    """The page's own points are fresher and finer; Prometheus has latencies, and the time before."""
+    """Merge the page's own points, which are fresher and finer, with Prometheus' latencies and earlier points."""
     if not sorted_points:
         return tuple(points)
     begin = points[0].at if points else math.inf

@@ -17,7 +17,7 @@ SKEW = 1.0
 
 
 def events(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Event, ...]:
-    """The newest first. A cause belongs to the next event about the same subject."""
+    """Return the events, the newest first. A cause belongs to the next event about the same subject."""
     causes: dict[str, list[Sample]] = {}
     timeline = []
     for sample in sorted(answers.get("events") or (), key=_order):

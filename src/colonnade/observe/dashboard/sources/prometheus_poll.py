@@ -42,7 +42,7 @@ class PrometheusAnswer:
 
     @property
     def missing(self) -> tuple[str, ...]:
-        """Questions without an answer that makes sense."""
+        """Return the queries without a usable answer."""
         unknown = tuple(name for name, samples in self.answers.items() if samples is None)
         return unknown if self.alerts is not None else (*unknown, "alerts")
 
@@ -56,7 +56,7 @@ class History:
     answer: PrometheusAnswer | None = None
 
     async def keep(self) -> None:
-        """Until cancelled."""
+        """Poll the monitors until cancelled."""
         while True:
             for name, ask in self.monitors:
                 if now := await ask_all(name, ask, self.questions):
@@ -79,7 +79,7 @@ class History:
 
 
 async def ask_all(name: str, ask: Ask, questions: Mapping[str, str]) -> PrometheusAnswer | None:
-    """None when nothing that was asked has an answer."""
+    """Send all queries to one monitor. Returns None if no query has an answer."""
     *results, firing = await ask([*questions.values(), ALERTS])
     answers = {key: samples(text) for key, text in zip(questions, results, strict=True)}
     firing_alerts, now = alerts(firing), time.time()

@@ -51,7 +51,7 @@ class SshSource:
     _counted_at: float = 0.0
 
     def observation(self) -> Observation:
-        """Built from the latest data received; sends no query."""
+        """Build an observation from the latest data received, without sending a query."""
         now = time.time()
         told_before = self.history.fresh(now)
         readings = {server.server.name: server.readings() for server in self.servers}
@@ -74,7 +74,7 @@ class SshSource:
         )
 
     def _count(self, now: float, counts: dict[str, list[tuple[Counts, Counts]]]) -> None:
-        """One more point of the charts, when it is time."""
+        """Add a point to the charts, if one is due."""
         if now - self._counted_at < POINT_EVERY:
             return
         totals = {name: edge for name, pairs in counts.items() for _, after in pairs if (edge := _edge(after))}
@@ -118,7 +118,9 @@ async def ssh_source(layout: Layout) -> AsyncIterator[SshSource]:
 
 
 def prometheus_client(layout: Layout, monitor: LiveServer) -> Ask:
-    """Queries Prometheus on the monitor itself: sshd forwards no ports, and other hosts have no access."""
+    """Return a function that queries Prometheus on the monitor itself. sshd forwards no ports, and other hosts have no
+    access.
+    """
 
     async def ask(paths: Sequence[str]) -> Sequence[str | None]:
         output = await monitor.run(curl(layout, monitor.server, paths), CURL_SECONDS)
@@ -137,7 +139,7 @@ async def _ask_outside(source: SshSource) -> None:
 
 
 def load(server: LiveServer) -> Load:
-    """Of all its processors together, since a few seconds."""
+    """Return the use of all the server's processors together, over the last few seconds."""
     before, after = server.heartbeats or (None, None)
     if not before or not after or before.cpu is None or after.cpu is None or after.remote <= before.remote:
         return Load()
@@ -145,7 +147,7 @@ def load(server: LiveServer) -> Load:
 
 
 def _counts(server: LiveServer) -> list[tuple[Counts, Counts]]:
-    """Of each HAProxy on the server, as of two beats. One that cannot be understood is left out."""
+    """Return the counts of each HAProxy on the server at two heartbeats. Unreadable answers are left out."""
     pairs: list[tuple[Counts, Counts]] = []
     for before, after in zip(*(heartbeat.stats for heartbeat in server.heartbeats or ()), strict=True):
         with suppress(ValueError, KeyError, TypeError, AttributeError):
@@ -162,7 +164,7 @@ def _links(servers: Iterable[LiveServer], counts: dict[str, list[tuple[Counts, C
 
 
 def _edge(counts: Counts) -> tuple[int, int] | None:
-    """Requests and errors that a balancer has answered so far."""
+    """Return how many requests and errors a balancer has answered so far."""
     count = counts.get((EDGE, "FRONTEND"))
     return (count.total, count.errors) if count else None
 
