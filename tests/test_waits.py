@@ -34,7 +34,7 @@ WITHOUT_DEADLINE = {
     "nftables/nat_route.py:main": "a daemon; with `once`, apply ends it after CHECK_SECONDS",
     "nginx/sync_access_log.py:main": DAEMON,
     "onhost/collect.py:wait": "the unit has TimeoutStartSec",
-    "onhost/migrate.py:wait": "the unit has TimeoutStartSec",
+    "onhost/migrate.py:run_migration": "the unit has TimeoutStartSec",
     "onhost/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/relay.py:run": "ends after SILENCE",
     "onhost/run_attached.py:main": "ends with the operator's command or connection",

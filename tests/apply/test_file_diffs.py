@@ -30,7 +30,7 @@ class Servers:
     texts: dict[str, str | None] = field(default_factory=dict)
     asked: dict[str, list[str]] = field(default_factory=dict)
 
-    async def ask(self, remote: Any, verb: str, *, paths: list[str]) -> Mapping[str, str | None]:
+    async def ask(self, remote: Any, step: Any, *, paths: list[str]) -> Mapping[str, str | None]:
         self.asked[remote.server.name] = paths
         return {path: self.texts.get(path, "127.0.0.1 localhost\n") for path in paths}
 

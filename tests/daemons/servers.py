@@ -13,6 +13,7 @@ from pathlib import Path
 from colonnade.apply.plan import make_plan
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine
@@ -111,5 +112,5 @@ def _install(container: Container, design: Design) -> None:
     steps = [step for step in steps if step["op"] != "files" or step["component"] in COMPONENTS]
     for file in (file for step in steps for file in step.get("files", ())):
         file["check"] = None
-    answers = container.run(COMMAND, payload("apply", {"steps": steps}))
+    answers = container.run(COMMAND, payload(carry_out, steps))
     assert all(json.loads(answer)["ok"] for answer in answers.splitlines()), answers

@@ -10,6 +10,7 @@ import pytest
 from colonnade.apply.plan import make_plan
 from colonnade.lab.host import environment
 from colonnade.model.resources import File, Program, Unit
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec.tables.lookup import bare_schema
 from tests.apply.machine import Machine
@@ -73,7 +74,7 @@ def refusals(root, design, server, folder):
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
     for step in steps:
         step["files"] = [for_container(file) for file in step.get("files", ())]
-    (folder / "steps").write_bytes(payload("apply", {"steps": steps}))
+    (folder / "steps").write_bytes(payload(carry_out, steps))
     units = " ".join(unit.name for _, unit in server.all(Unit) if unit.running)
     services = " ".join(file.path for _, file in server.all(File) if OWN_SERVICE.fullmatch(file.path))
     script = f"""{BEFORE.format(address=server.server.address)} || exit

@@ -16,6 +16,7 @@ from colonnade.apply.plan import make_plan
 from colonnade.components.app.workers import port
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine
@@ -93,7 +94,7 @@ def running(root: Path, folder: Path, spec: str, secrets: Mapping[str, str]) -> 
     design = design_of(site, replace(VAULT, values=tuple(secrets.items())))
     changes = make_plan(design, {"a": Machine().actual()}).changes
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
-    (folder / "steps").write_bytes(payload("apply", {"steps": steps}))
+    (folder / "steps").write_bytes(payload(carry_out, steps))
     shutil.copy(Path(__file__).with_name("inside_server.py"), folder)
     workers = " ".join(f"{app.name}={port(app, 1)}" for app in site.apps)
     script = f"""set -e; {BEFORE.format(address=ADDRESS)}; ip link set lo up; ip addr add {ADDRESS6} dev lo nodad

@@ -22,6 +22,7 @@ from colonnade.cli.lab import packages
 from colonnade.lab import image
 from colonnade.lab.host import environment
 from colonnade.model.resources import Unit
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine
@@ -65,7 +66,7 @@ def test_files_are_accepted_and_broken_ones_are_not(
     good = [dict(step) for step in steps(name, server)]
     broken = [breakage for step in good for breakage in breakages(step, refused)]
     for rank, each in enumerate([good, *([one] for one in broken)]):
-        (tmp_path / f"{rank:03}").write_bytes(payload("apply", {"steps": each}))
+        (tmp_path / f"{rank:03}").write_bytes(payload(carry_out, each))
     answers = in_container(root, tmp_path, designed(name).servers[server].server.address)
     assert [a for a in answers["000"] if not a["ok"]] == []
     assert len(answers["000"]) == len(good)

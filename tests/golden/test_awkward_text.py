@@ -23,6 +23,7 @@ from colonnade.apply.plan import make_plan
 from colonnade.errors import UserError
 from colonnade.lab.host import environment
 from colonnade.model.site import Site
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from colonnade.spec.tables.lookup import Node, bare_schema, example, forms
@@ -186,7 +187,7 @@ def test_what_check_accepts_the_daemons_accept(root: Path, tmp_path: Path) -> No
         changed = list(changes(steps, present))
         paths = (file["path"] for step in changed for file in step.get("files", ()))
         units = (path.replace("@.", "@1.") for path in paths if path.endswith((".service", ".timer", ".socket")))
-        (payloads / f"{len(names):04}.in").write_bytes(payload("apply", {"steps": changed}))
+        (payloads / f"{len(names):04}.in").write_bytes(payload(carry_out, changed))
         (payloads / f"{len(names):04}.units").write_text("".join(f"{unit}\n" for unit in units))
         names.append(name)
     script = f"{BEFORE.format(address=ADDRESS)} && {RUN}"

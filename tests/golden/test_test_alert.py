@@ -44,9 +44,10 @@ def send(root: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
         (tmp_path / "messages").write_text(file_of(design, "a", TEMPLATES))
         files = (f"--bind-ro={tmp_path}/messages:{TEMPLATES}", f"--bind-ro={tmp_path}/storage.pem:/ca.pem")
 
-        async def ask(remote: Any, verb: str, **request: Any) -> Any:
+        async def ask(remote: Any, step: Any, **request: Any) -> Any:
             words = [*CONTAINER, *files, "--setenv=SSL_CERT_FILE=/ca.pem", "-D", str(root), "sh", "-c", COMMAND]
-            return json.loads(await asyncio.to_thread(subprocess.check_output, words, input=payload(verb, request)))
+            output = await asyncio.to_thread(subprocess.check_output, words, input=payload(step, **request))
+            return json.loads(output)["answer"]
 
         monkeypatch.setattr(try_alerts, "ask", ask)
         return [(it.receiver, it.error) for it in asyncio.run(try_alerts.send_test_alert(design.layout, None))]

@@ -16,8 +16,8 @@ from tests.sites import example
 def test_a_longer_ssh_timeout_gives_probes_more_time(monkeypatch):
     site, asked = example("guestbook"), []
 
-    def open_agent(remote, program, **request):
-        asked.append(request["timeout"])
+    def open_agent(remote, step, commands, sockets, timeout):
+        asked.append(timeout)
         raise asyncio.CancelledError
 
     monkeypatch.setattr(heartbeat, "connect", lambda *_: nullcontext())

@@ -43,7 +43,7 @@ class Agent:
     states: dict[str, list[str]] = field(default_factory=dict)
 
     def act(self, *steps: dict[str, Any]) -> Answers:
-        act.main({"steps": list(steps)})
+        host.answer(lambda: act.carry_out(steps))
         return [json.loads(line) for line in self.said().splitlines()]
 
     @property

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import multiprocessing
 import os
 from pathlib import Path
@@ -119,8 +118,7 @@ def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytes
     monkeypatch.setattr(read, "facts", lambda address, public: {"memory": 1, "cpus": 1})
     monkeypatch.setattr(read, "unit_states", agent.unit_states)
     monkeypatch.setattr(read, "RELEASES", str(agent.path("srv")))
-    read.main({"address": "10.0.0.1", "public": []})
-    seen = json.loads(agent.said())
+    seen = read.read_server("10.0.0.1", [])
     assert seen["files"] == {str(path): host.describe(str(path))}
     assert seen["units"] == {"web.service": ["active", "enabled", ""]}
     assert seen["manifest"] == agent.manifest

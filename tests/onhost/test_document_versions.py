@@ -14,7 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model import document_versions
 from colonnade.model.actual import from_answer
 from colonnade.model.site import Role
-from colonnade.onhost import manifest, revisions
+from colonnade.onhost import manifest
 from colonnade.onhost.document_versions import MIGRATIONS, migrate
 from colonnade.operations.opening import secrets_revision
 from colonnade.version import VERSION
@@ -31,9 +31,8 @@ SERVER = {"name": "a", "address": "10.0.0.1", "roles": ["db"]}
 def revise(agent: Agent, monkeypatch: pytest.MonkeyPatch) -> Callable[[], dict[str, str]]:
     """What commands do before they change something; every server has the agent's manifest."""
 
-    async def ask(remote: Any, verb: str, path: str) -> Any:
-        revisions.main({"path": str(agent.path("secrets-revision"))})
-        return json.loads(agent.said())
+    async def ask(remote: Any, step: Any, path: str) -> Any:
+        return step(str(agent.path("secrets-revision")))
 
     monkeypatch.setattr(secrets_revision, "ask", ask)
     return lambda: asyncio.run(secrets_revision.revisions(fleet_of(designed("guestbook"))))

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import json
 import time
-from collections.abc import Callable
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -24,7 +23,6 @@ class Host:
 
     folder: Path
     systemd: Systemd
-    said: Callable[[], str]
 
     @property
     def broken(self) -> Path:
@@ -37,26 +35,26 @@ class Host:
         return len(log.read_text()) if log.exists() else 0
 
     def inject(self, **changes: Any) -> dict[str, Any]:
-        request = {"needs": "true", "inject": f"touch {self.broken}", "within": 9.5, "delay": 0, **changes}
-        return self.ask(do="inject", id="one", undo=self.undoing, **request)
+        request = {"needs": "true", "inject": f"touch {self.broken}", "undo": self.undoing, "within": 9.5, "delay": 0}
+        return last(fault.inject_fault("one", **request | changes))
 
     @property
     def undoing(self) -> str:
         return f"rm -f {self.broken}; printf x >>{self.folder}/reverted"
 
     def undo(self) -> dict[str, Any]:
-        return self.ask(do="undo", id="one", undo=self.undoing)
+        return last(fault.undo_fault("one", self.undoing))
 
-    def ask(self, **request: Any) -> dict[str, Any]:
-        fault.main(request)
-        answers = [json.loads(line) for line in self.said().splitlines()]
-        assert all(abs(time.monotonic() - answer["now"]) < 60 for answer in answers)
-        return dict(answers[-1])
+
+def last(answers: Iterator[Any]) -> dict[str, Any]:
+    (_, nothing), (now, result) = answers
+    assert nothing is None
+    return {"now": now, **result}
 
 
 @pytest.fixture
-def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Host:
-    host = Host(tmp_path, Systemd(), lambda: capfd.readouterr().out)
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+    host = Host(tmp_path, Systemd())
     for module in (fault, undoing):
         monkeypatch.setattr(module, "FOLDER", str(tmp_path / "faults"))
     monkeypatch.setattr(undoing, "run", host.systemd.run)
@@ -99,7 +97,7 @@ def test_a_fault_that_fails_halfway_is_undone_at_once(host: Host) -> None:
 
 
 def test_what_fails_and_cannot_be_undone_stays_armed(host: Host) -> None:
-    host.ask(do="inject", id="one", undo="false", needs="true", inject="false", within=9, delay=0)
+    host.inject(undo="false", inject="false")
     assert host.systemd.timers
 
 
@@ -139,7 +137,7 @@ def test_undoing_twice_or_what_nobody_knows_of_is_fine(host: Host) -> None:
 
 
 def test_an_undoing_that_fails_is_said_and_stays_armed(host: Host) -> None:
-    host.ask(do="inject", id="one", undo="false", needs="true", inject="true", within=9, delay=0)
+    host.inject(undo="false", inject="true")
     answer = host.undo()
     assert (answer["undone"], answer["reason"]) == (False, f"Job for {SERVICE} failed")
     assert host.systemd.timers
@@ -147,7 +145,6 @@ def test_an_undoing_that_fails_is_said_and_stays_armed(host: Host) -> None:
 
 def test_what_a_killed_drill_left_is_found_and_undone(host: Host) -> None:
     host.inject()
-    answer = host.ask(do="leftovers")
-    assert answer["found"]["one"]["undone"]
+    assert fault.undo_all_faults()["one"]["undone"]
     assert (host.broken.exists(), left(host)) == (False, [])
-    assert host.ask(do="leftovers")["found"] == {}
+    assert fault.undo_all_faults() == {}

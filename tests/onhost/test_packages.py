@@ -100,7 +100,7 @@ def test_a_restart_changes_nothing_in_the_manifest(agent: Agent) -> None:
 
 def test_updates_and_removals_are_read_from_a_simulation() -> None:
     assert updates.read_simulation(SIMULATION) == {
-        "updates": [["linux-image-6.12.57+deb13-amd64", "", "6.12.57-1"], ["openssl", "3.5.1-1", "3.5.4-1~deb13u1"]],
+        "updates": [("linux-image-6.12.57+deb13-amd64", "", "6.12.57-1"), ("openssl", "3.5.1-1", "3.5.4-1~deb13u1")],
         "removals": ["patroni"],
     }
 
@@ -116,7 +116,7 @@ def test_a_mirror_that_does_not_answer_is_a_problem(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failing: str, problem: str
 ) -> None:
     monkeypatch.setattr(packages, "run", Dpkg(tmp_path, **{failing: (100, "E: no route to host")}))
-    found = updates.updates(download=True)
+    found = updates.find_updates(download=True, begun=str(tmp_path / "begun"))
     assert (found["problem"], found["detail"]) == (problem, "E: no route to host")
 
 

@@ -18,7 +18,7 @@ import pytest
 from colonnade.onhost import connect as client
 from colonnade.onhost import preflight
 from colonnade.onhost import shared as host
-from colonnade.onhost.listen import MARK
+from colonnade.onhost.listen import MARK, listen
 from colonnade.remote.agent import COMMAND, payload
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")
@@ -30,19 +30,19 @@ LOCAL = "127.0.0.1"
 @contextmanager
 def listening(folder: Path, *listeners: tuple[str, str, int]) -> Iterator[list[str]]:
     """Afterwards the list has the senders of VRRP packets."""
-    program = payload("listen", {"listeners": listeners})
+    program = payload(listen, listeners)
     program = program.replace(host.LOCK.encode(), bytes(folder / "lock"))
     agent = subprocess.Popen(["sh", "-c", f"exec {COMMAND}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert agent.stdin and agent.stdout
     agent.stdin.write(program)
     agent.stdin.flush()
-    assert json.loads(agent.stdout.readline()) == {}
+    assert json.loads(agent.stdout.readline()) == []
     senders: list[str] = []
     try:
         yield senders
     finally:
         output, _ = agent.communicate(timeout=20)
-        senders += json.loads(output)["vrrp"]
+        senders += json.loads(output)
         assert agent.returncode == 0
 
 
@@ -52,9 +52,9 @@ def free_port() -> int:
 
 
 def connected(*targets: tuple[Any, ...]) -> list[list[str]]:
-    program = payload("connect", {"targets": targets})
+    program = payload(client.try_targets, targets)
     done = subprocess.run(["sh", "-c", COMMAND], input=program, capture_output=True, timeout=60, check=True)
-    answer: list[list[str]] = json.loads(done.stdout)
+    answer: list[list[str]] = json.loads(done.stdout)["answer"]
     return answer
 
 

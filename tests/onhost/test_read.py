@@ -53,7 +53,7 @@ def test_ports_are_told_with_their_unit_or_program(monkeypatch: pytest.MonkeyPat
     """Those of the server itself alone disturb nobody."""
     says(monkeypatch, SS)
     monkeypatch.setattr(read, "unit_of", {812: "nginx.service", 400: ""}.__getitem__)
-    assert read.listening() == {80: ["nginx.service", 812], 22: ["sshd", 400]}
+    assert read.listening() == {"80": ("nginx.service", 812), "22": ("sshd", 400)}
 
 
 def test_units_are_told_in_the_order_in_which_they_were_asked_for(monkeypatch: pytest.MonkeyPatch) -> None:

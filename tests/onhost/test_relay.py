@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.onhost.relay import CLOSE, DATA, HEADER, OPEN, READY, frame, frames
+from colonnade.onhost.relay import relay as relay_step
 from colonnade.remote.agent import COMMAND, payload
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")
@@ -22,7 +23,7 @@ class Process:
     def __init__(self, target: str | tuple[str, int]) -> None:
         pipe = subprocess.PIPE
         self.process = subprocess.Popen(["sh", "-c", f"exec {COMMAND}"], stdin=pipe, stdout=pipe, stderr=pipe)
-        self.send(payload("relay", {"target": target}))
+        self.send(payload(relay_step, target))
         assert self.next() == (READY, 0, b"")
 
     def send(self, data: bytes) -> None:

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.onhost import uploads
+from colonnade.onhost.shared import Failed
 
 
 def test_what_the_app_deletes_meanwhile_is_left_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -23,9 +24,17 @@ def test_what_the_app_deletes_meanwhile_is_left_out(tmp_path: Path, monkeypatch:
         return lstat(path)
 
     monkeypatch.setattr(os, "lstat", lstat_after_deletion)
-    assert [*uploads.files(str(tmp_path))["files"]] == ["a.txt"]
+    assert [*uploads.list_folder(str(tmp_path))["files"]] == ["a.txt"]
 
 
 def test_a_folder_that_is_missing_is_said(tmp_path: Path) -> None:
     with pytest.raises(FileNotFoundError):
-        uploads.files(str(tmp_path / "media"))
+        uploads.list_folder(str(tmp_path / "media"))
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another user")
+def test_files_are_listed_as_the_app_and_the_next_request_is_roots_again(tmp_path: Path) -> None:
+    tmp_path.chmod(0o700)
+    with pytest.raises(Failed, match="Permission denied"):
+        uploads.list_uploads(str(tmp_path), "nobody")
+    assert uploads.list_uploads(str(tmp_path), "root")["files"] == {}

@@ -168,10 +168,10 @@ def test_backups_are_made_one_after_the_other(steps):
 
 
 def test_a_rollback_has_the_lock(steps):
-    steps.note(rollback.Releases, "rollback", "r1")
+    steps.note(rollback, "return_to", "r1")
     steps.around(rollback, "recorded_run", run := SimpleNamespace())
     assert steps.run("rollback").startswith("web: release r1 is live, ")
-    assert steps.events == ["site_lock", "recorded_run", "rollback", "end recorded_run", "end site_lock"]
+    assert steps.events == ["site_lock", "recorded_run", "return_to", "end recorded_run", "end site_lock"]
     assert run.subject == "release r1"
 
 

@@ -13,6 +13,7 @@ import asyncssh
 import pytest
 
 from colonnade.errors import UserError
+from colonnade.onhost.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from tests.remote.server import SERVER, served
@@ -47,7 +48,7 @@ async def connected() -> AsyncIterator[Remote]:
 
 async def agent(remote: Remote, command: str = "echo $PPID") -> str:
     """What a command printed that the agent has started."""
-    answer = await ask(remote, "probe", commands=[command], timeout=20)
+    answer = await ask(remote, run_commands, commands=[command], timeout=20)
     return str(answer[0][1]).strip()
 
 
@@ -62,7 +63,7 @@ def test_one_process_answers_all_requests_of_a_connection() -> None:
 def exit_codes(*commands: str, **limit: int) -> list[int]:
     async def asked() -> list[int]:
         async with connected() as remote:
-            return [code for code, _ in await ask(remote, "probe", commands=commands, timeout=20, **limit)]
+            return [code for code, _ in await ask(remote, run_commands, commands=commands, timeout=20, **limit)]
 
     return asyncio.run(asked())
 
@@ -100,7 +101,7 @@ def test_an_agent_that_ends_is_told_with_what_it_wrote_and_the_next_request_has_
     async def asked() -> str:
         async with connected() as remote:
             with pytest.raises(UserError, match="failed on the server") as caught:
-                await ask(remote, "probe", commands=7, timeout=1)
+                await ask(remote, run_commands, commands=7, timeout=1)
             assert "Traceback" in caught.value.detail
             return await agent(remote, "echo here")
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 from difflib import unified_diff
-from typing import Any
 
 from colonnade.model.plan import Change, Plan
+from colonnade.onhost.content import read_texts
+from colonnade.onhost.plan_steps import NewFile
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -16,25 +17,29 @@ async def with_diffs(plan: Plan, fleet: Fleet) -> Plan:
     """The plan with a unified diff in each change of files that are there. One more round trip where there are any."""
     paths_on = {name: paths for name in fleet.remotes if (paths := _paths(plan, name))}
 
-    async def read_contents(remote: Remote) -> Any:
-        return await ask(remote, "content", paths=paths_on[remote.server.name])
+    async def read_contents(remote: Remote) -> dict[str, str | None]:
+        return await ask(remote, read_texts, paths=paths_on[remote.server.name])
 
     texts, _ = await fleet.run_on(read_contents, paths_on)
     return replace(plan, changes=tuple(_with_diff(c, texts.get(c.server, {})) for c in plan.changes))
 
 
 def _paths(plan: Plan, server: str) -> list[str]:
-    changed = (c for c in plan.changes if c.server == server and c.step.get("op") == "files" and c.action == "change")
-    return [file["path"] for change in changed for file in change.step["files"] if not file["secret"]]
+    files = (file for change in plan.changes if change.server == server for file in _changed_files(change))
+    return [file["path"] for file in files if not file["secret"]]
 
 
 def _with_diff(change: Change, texts: dict[str, str | None]) -> Change:
-    if change.step.get("op") != "files" or change.action != "change":
-        return change
-    return replace(change, diff="\n".join(_file(file, texts) for file in change.step["files"]))
+    files = _changed_files(change)
+    return replace(change, diff="\n".join(_file(file, texts) for file in files)) if files else change
 
 
-def _file(file: dict[str, Any], texts: dict[str, str | None]) -> str:
+def _changed_files(change: Change) -> list[NewFile]:
+    step = change.step
+    return step["files"] if step["op"] == "files" and change.action == "change" else []
+
+
+def _file(file: NewFile, texts: dict[str, str | None]) -> str:
     path = file["path"]
     if file["secret"]:
         return f"~ {path}: changes; it holds secrets, so it is not shown"

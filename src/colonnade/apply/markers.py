@@ -9,6 +9,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, RETIRE, Change
 from colonnade.model.recovery import HAS_DATABASE, LOST, ONLY_SERVER
 from colonnade.model.site import Role, Site
+from colonnade.onhost.plan_steps import SetMarker
 
 
 def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:
@@ -17,7 +18,7 @@ def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]
     phase = PREPARE if has_had_database(actual) else RETIRE
     for server in reached:
         if HAS_DATABASE not in actual[server.name].markers:
-            step = {"op": "marker", "path": HAS_DATABASE, "present": True, "then": None}
+            step: SetMarker = {"op": "marker", "path": HAS_DATABASE, "present": True, "then": None}
             yield Change(server.name, phase, "add", HAS_DATABASE, step=step)
         if len(site.servers) == 1 and ONLY_SERVER not in actual[server.name].markers:
             step = {"op": "marker", "path": ONLY_SERVER, "present": True, "then": None}

@@ -9,13 +9,14 @@ from typing import Any
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.site import Server
+from colonnade.onhost.plan_steps import RememberServers
 
 MEMBERS_STEP = "remember"
 
 
 def members_change(servers: tuple[Server, ...], name: str, actual: Actual) -> Iterator[Change]:
     if actual.servers != servers:
-        step = {"op": "remember", "component": "base", "servers": [as_dict(server) for server in servers]}
+        step = RememberServers(op="remember", component="base", servers=[as_dict(server) for server in servers])
         yield Change(name, PREPARE, MEMBERS_STEP, f"{len(servers)} servers", step=step)
 
 

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import asdict, replace
+from dataclasses import replace
 from graphlib import TopologicalSorter
-from typing import Any
 
 from colonnade.apply.markers import marker_changes
 from colonnade.apply.members import members_change
@@ -15,8 +14,17 @@ from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.components import discover
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
-from colonnade.model.plan import PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
+from colonnade.model.plan import PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan, SendProgram
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, User
+from colonnade.onhost.plan_steps import (
+    AddUser,
+    InstallPackages,
+    MakeDirectory,
+    NewFile,
+    RemoveFiles,
+    RunTask,
+    WriteFiles,
+)
 
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
 
@@ -63,7 +71,7 @@ def _prepare(design: ServerDesign, actual: Actual) -> Iterator[Change]:
         yield _files(server, PREPARE, component, [file], actual)
     missing = sorted({p.name for _, p in design.all(Package)} - actual.packages)
     if missing:
-        step = {"op": "install", "names": missing, "component": "base"}
+        step: InstallPackages = {"op": "install", "names": missing, "component": "base"}
         yield Change(server, PREPARE, "install", " ".join(missing), step=step)
     users = {user.name: (component, user) for component, user in design.all(User)}
     # A group is made with its user, so those that others join come first.
@@ -80,23 +88,31 @@ def _prepare(design: ServerDesign, actual: Actual) -> Iterator[Change]:
 
 
 def _user(server: str, component: str, user: User) -> Change:
-    step = {"op": "user", "component": component, "name": user.name, "home": user.home, "groups": list(user.groups)}
-    return Change(server, PREPARE, "add", f"user {user.name}", step={**step, "shell": user.login_shell})
+    step = AddUser(
+        op="user", component=component, name=user.name, home=user.home, shell=user.login_shell, groups=[*user.groups]
+    )
+    return Change(server, PREPARE, "add", f"user {user.name}", step=step)
 
 
 def _directory(server: str, component: str, directory: Directory, actual: Actual) -> Change:
     owner, group, mode = _file_contents(directory)
-    step = {"op": "directory", "component": component, "path": directory.path}
+    step = MakeDirectory(op="directory", component=component, path=directory.path, owner=owner, group=group, mode=mode)
     action = "change" if actual.directories.get(directory.path) else "add"
-    return Change(
-        server, PREPARE, action, f"{directory.path}/", step={**step, "owner": owner, "group": group, "mode": mode}
-    )
+    return Change(server, PREPARE, action, f"{directory.path}/", step=step)
 
 
 def _programs(design: ServerDesign, actual: Actual) -> Iterator[Change]:
     for component, program in design.all(Program):
         if actual.manifest["programs"].get(program.path, {}).get("sha256") != program.sha256:
-            step = {"op": "program", "component": component, **asdict(program)}
+            step = SendProgram(
+                op="program",
+                component=component,
+                path=program.path,
+                requirement=program.requirement,
+                executable=program.executable,
+                machine=program.machine,
+                sha256=program.sha256,
+            )
             yield Change(design.server.name, PROGRAMS, "send", program.path, step=step)
 
 
@@ -126,12 +142,12 @@ def _component(
 
 def _files(server: str, phase: str, component: str, files: list[File], actual: Actual) -> Change:
     """One change for a component's files: they are checked and swapped together."""
-    step = {"op": "files", "component": component, "files": [_wire(f) for f in files]}
+    step: WriteFiles = {"op": "files", "component": component, "files": [_wire(f) for f in files]}
     new = all(actual.files.get(f.path) is None for f in files)
     return Change(server, phase, "add" if new else "change", " ".join(f.path for f in files), step=step)
 
 
-def _wire(file: File) -> dict[str, Any]:
+def _wire(file: File) -> NewFile:
     owner, group, mode = _file_contents(file)
     return {
         "path": file.path,
@@ -149,8 +165,10 @@ def _task(server: str, component: str, task: Task, hashes: Mapping[str, str], ac
     key, stamp = f"{component}/{task.name}", "|".join([task.command, *(hashes.get(path, "") for path in task.on)])
     if actual.manifest["tasks"].get(key, {}).get("stamp") == stamp:
         return
-    step = {"op": "task", "component": component, "name": task.name, "command": task.command}
-    yield Change(server, component, "run", task.name, step={**step, "key": key, "stamp": stamp, "within": task.within})
+    step = RunTask(
+        op="task", component=component, name=task.name, command=task.command, within=task.within, key=key, stamp=stamp
+    )
+    yield Change(server, component, "run", task.name, step=step)
 
 
 def _leftovers(design: ServerDesign, actual: Actual) -> Iterator[Change]:
@@ -162,5 +180,5 @@ def _leftovers(design: ServerDesign, actual: Actual) -> Iterator[Change]:
     obsolete = sorted({*actual.manifest["files"], *actual.manifest["programs"]} - paths - programs)
     if obsolete:
         # A unit that is still to be stopped keeps its files until then.
-        step = {"op": "remove", "component": "base", "paths": obsolete}
+        step: RemoveFiles = {"op": "remove", "component": "base", "paths": obsolete}
         yield Change(design.server.name, RETIRE if stopped else PREPARE, "remove", " ".join(obsolete), step=step)

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual, from_answer
 from colonnade.model.document_versions import read_document
 from colonnade.model.postgres import require_supported
 from colonnade.model.recovery import MARKERS
+from colonnade.onhost.read import ServerState, read_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -17,11 +16,11 @@ from colonnade.remote.fleet import Fleet
 async def read(fleet: Fleet) -> tuple[dict[str, Actual], dict[str, UserError]]:
     """One round trip to each server."""
 
-    async def read_server(remote: Remote) -> Any:
+    async def read_one(remote: Remote) -> ServerState:
         server = remote.server
-        return await ask(remote, "read", address=server.address, public=server.public, markers=MARKERS)
+        return await ask(remote, read_server, address=server.address, public=server.public, markers=MARKERS)
 
-    answers, failed = await fleet.run_on(read_server)
+    answers, failed = await fleet.run_on(read_one)
     # Not above: a failure there means that the server is away, and an apply may go on without it.
     for name, answer in answers.items():
         answer["manifest"] = read_document(name, "manifest.json", answer["manifest"])

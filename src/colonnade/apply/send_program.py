@@ -7,7 +7,9 @@ from pathlib import Path
 from platformdirs import user_cache_path
 
 from colonnade.errors import UserError
-from colonnade.model.plan import Change
+from colonnade.model.plan import SendProgram
+from colonnade.model.progress import silent
+from colonnade.onhost.install_program import install_program
 from colonnade.remote.agent import send
 from colonnade.remote.connection import Remote
 
@@ -17,9 +19,7 @@ def program_archive(sha256: str) -> Path:
     return user_cache_path("colonnade") / "programs" / f"{sha256}.gz"
 
 
-async def send_program(remote: Remote, change: Change) -> None:
-    step = change.step
-    request = {key: step[key] for key in ("path", "sha256", "component")}
-    answer = await send(remote, "install_program", program_archive(step["sha256"]), lambda size: None, **request)
-    if not answer["ok"]:
+async def send_program(remote: Remote, step: SendProgram) -> None:
+    archive = program_archive(step["sha256"])
+    if not await send(remote, archive, silent, install_program, step["path"], step["sha256"], step["component"]):
         raise UserError(remote.server.name, f"{step['path']} arrived damaged", "run colonnade apply again")

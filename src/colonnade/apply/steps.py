@@ -5,14 +5,16 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Iterable
-from typing import Any
+from typing import cast
 
 from colonnade.apply.new_servers.execute import copy_app_state
 from colonnade.apply.send_program import send_program
 from colonnade.errors import UserError
-from colonnade.model.plan import PROGRAMS, RELEASE, Change
+from colonnade.model.plan import PROGRAMS, RELEASE, Change, Step
 from colonnade.model.progress import Progress
 from colonnade.model.site import Site
+from colonnade.onhost.apply import carry_out
+from colonnade.onhost.plan_steps import Answer, ServerStep
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -36,18 +38,18 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
 
     async def apply_on_server(remote: Remote) -> None:
         server_changes = changes_on[remote.server.name]
-        if server_changes[0].component == PROGRAMS:
-            for change in server_changes:
-                progress.begin(change.server, change.component)
-                await send_program(remote, change)
-                _report(progress, change)
-        elif server_changes[0].component == RELEASE:
-            for change in server_changes:
-                async with turns[change.step["source"]]:
-                    await copy_app_state(fleet, change)
-                _report(progress, change)
-        else:
+        if server_changes[0].component not in (PROGRAMS, RELEASE):
             await _run_in_agent(site, remote, server_changes, progress)
+            return
+        for change in server_changes:
+            step = change.step
+            if step["op"] == "program":
+                progress.begin(change.server, change.component)
+                await send_program(remote, step)
+            elif step["op"] == "ship" or step["op"] == "ship-marks":
+                async with turns[step["source"]]:
+                    await copy_app_state(fleet, change.server, step, change.target)
+            _report(progress, change)
 
     return (await fleet.run_on(apply_on_server, changes_on))[1]
 
@@ -55,7 +57,7 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
 async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progress: Progress) -> None:
     name = remote.server.name
 
-    def on_answer(answer: dict[str, Any]) -> None:
+    def on_answer(answer: Answer) -> None:
         if "activity" in answer:
             progress.activity(name, answer["activity"])
         elif answer["ok"]:
@@ -64,11 +66,15 @@ async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progr
             raise UserError(name, answer["problem"], "fix the cause and apply again", detail=answer["detail"])
 
     progress.begin(name, changes[0].component)
-    steps = [dict(change.step) for change in changes]
-    for step in steps:
-        if "ready" in step:
-            step["within"] = max(step["within"], site.access.timeout)
-    await follow(remote, "apply", on_answer, steps=steps)
+    await follow(remote, on_answer, carry_out, [_with_patience(site, change.step) for change in changes])
+
+
+def _with_patience(site: Site, step: Step) -> ServerStep:
+    """Returns the step, with at least the site's timeout for a unit to become ready."""
+    if step["op"] == "restart" or (step["op"] == "unit" and step["action"] != "stop"):
+        step = step.copy()
+        step["within"] = max(step["within"], site.access.timeout)
+    return cast(ServerStep, step)
 
 
 def _report(progress: Progress, change: Change) -> None:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Literal
 
 from colonnade.model.actual import Actual
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import RETIRE, Change
 from colonnade.model.resources import Resource, Unit
+from colonnade.onhost.plan_steps import Readiness, StartUnit, StopUnit
 
 ENABLED = frozenset({"enabled", "static", "alias", "indirect", "generated", "enabled-runtime"})
 RESTING = ("inactive", "failed", "")
@@ -32,23 +33,30 @@ def _running(server: str, component: str, unit: Unit, hashes: Mapping[str, str],
     action = _action(unit, stamps, hashes, actual)
     if action is None:
         return
-    step = {"op": "unit", "component": component, "name": unit.name, "action": action, "enable": True}
-    watch = {**readiness(unit), "stamps": stamps}
+    step: StartUnit = {
+        **readiness(unit),
+        "op": "unit",
+        "action": action,
+        "component": component,
+        "enable": True,
+        "stamps": stamps,
+        "reverts": [],
+    }
     if unit.name not in actual.manifest["units"]:
         # It has not been used yet.
-        yield Change(server, component, "start", unit.name, step={**step, **watch})
+        yield Change(server, component, "start", unit.name, step=step)
         return
-    watch["reverts"] = list(unit.reverts) if action == "restart" else []
+    step["reverts"] = list(unit.reverts) if action == "restart" else []
     rests = unit.conditional and actual.units.get(unit.name, ("",))[0] in RESTING
     effects = {"reload": "none, no dropped connection", "start": "none, it is not running"}
     effect = effects["start"] if rests else effects.get(action, unit.effect)
     stops = action == "restart" and unit.interrupts and not rests
-    yield Change(server, component, action, unit.name, effect, stops=stops, step={**step, **watch})
+    yield Change(server, component, action, unit.name, effect, stops=stops, step=step)
 
 
-def readiness(unit: Unit) -> dict[str, Any]:
-    """How the agent waits for it."""
+def readiness(unit: Unit) -> Readiness:
     return {
+        "name": unit.name,
         "ready": unit.ready,
         "within": unit.ready_within,
         "progress": unit.progress,
@@ -56,7 +64,9 @@ def readiness(unit: Unit) -> dict[str, Any]:
     }
 
 
-def _action(unit: Unit, stamps: list[str], hashes: Mapping[str, str], actual: Actual) -> str | None:
+def _action(
+    unit: Unit, stamps: list[str], hashes: Mapping[str, str], actual: Actual
+) -> Literal["start", "restart", "reload"] | None:
     recorded = actual.manifest["units"].get(unit.name)
     state, enabled, condition = actual.units.get(unit.name, ("", "", ""))
     if recorded is None or not recorded["running"]:
@@ -92,10 +102,14 @@ def _stopped(server: str, component: str, unit: Unit, actual: Actual) -> Iterato
     is_idle = actual.units.get(unit.name, ("",))[0] in RESTING
     if recorded is not None and not recorded["running"] and is_idle:
         return
-    step: dict[str, Any] = {"op": "unit", "component": component, "name": unit.name, "action": "stop", "forget": False}
+    step = stop_step(component, unit.name, forget=False)
     # A package may have enabled it for the next boot without starting it.
     action = "disable" if is_idle else "stop"
     yield Change(server, component, action, unit.name, unit.effect, stops=not is_idle, step=step)
+
+
+def stop_step(component: str, name: str, *, forget: bool) -> StopUnit:
+    return {"op": "unit", "action": "stop", "component": component, "name": name, "forget": forget}
 
 
 def removed_units(design: ServerDesign, actual: Actual) -> Iterator[Change]:
@@ -103,7 +117,7 @@ def removed_units(design: ServerDesign, actual: Actual) -> Iterator[Change]:
     names = {unit.name for _, unit in design.all(Unit)}
     for name, recorded in sorted(actual.manifest["units"].items()):
         if name not in names:
-            step = {"op": "unit", "component": recorded["component"], "name": name, "action": "stop", "forget": True}
+            step = stop_step(recorded["component"], name, forget=True)
             yield Change(
                 design.server.name, RETIRE, "stop", name, "none, it is no longer needed", stops=True, step=step
             )

@@ -17,7 +17,8 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.operations.deploy import deploy as operation
 from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.deploy import Deployed, bundles
+from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.deploy import Deployed
 from colonnade.operations.deploy.deploy_key import take_deploy_key
 from colonnade.operations.rehearse import rehearse as rehearsing
 from colonnade.spec.checks.unanswered import refuse_unanswered
@@ -63,12 +64,8 @@ def deploy(
     deployed = list[Deployed]()
     report = deployed.append if output == "json" else show_deployed
     try:
-        if isinstance(session, Session):
-            built = bundles(session, selected_apps(session.site, app))
-            asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
-        else:
-            for chosen in session.apps(app):
-                report(asyncio.run(session.deploy(chosen, reachable=reachable, again=again)))
+        built = bundles(session, key.apps(app) if key else selected_apps(session.site, app))
+        asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
     finally:
         # Also of the apps that are live when the next one fails.
         if output == "json":

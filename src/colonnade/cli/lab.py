@@ -24,7 +24,7 @@ from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
 from colonnade.operations.deploy.build_targets import build_targets
-from colonnade.operations.deploy.deploy import bundles
+from colonnade.operations.deploy.connect import bundles
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers, lab_network
 from colonnade.spec.lab_site import INTERNET_CAS

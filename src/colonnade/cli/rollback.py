@@ -10,7 +10,7 @@ import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
-from colonnade.cli.common.session import lower_priority, open_session, terminal
+from colonnade.cli.common.session import Session, lower_priority, open_session, terminal
 from colonnade.cli.deploy import ReachableOption
 from colonnade.operations.deploy import rollback as operation
 from colonnade.operations.deploy.deploy_key import take_deploy_key
@@ -29,14 +29,10 @@ def rollback(
     reachable: ReachableOption = False,
 ) -> None:
     """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
-    if key := take_deploy_key(file, environment, terminal()):
-        chosen = key.app(app)
-        work = key.rollback(chosen, release, across=across, reachable=reachable)
-    else:
-        session = open_session(file, environment)
+    key = take_deploy_key(file, environment, terminal())
+    session = key or open_session(file, environment)
+    if isinstance(session, Session):
         lower_priority(session)
-        chosen = selected_app(session.site, app)
-        work = operation.rollback(session, chosen, release, across=across, reachable=reachable)
-    started = perf_counter()
-    live = asyncio.run(work)
+    chosen, started = key.app(app) if key else selected_app(session.site, app), perf_counter()
+    live = asyncio.run(operation.rollback(session, chosen, release, across=across, reachable=reachable))
     print(f"{chosen.name}: release {live} is live, {perf_counter() - started:.1f} s")

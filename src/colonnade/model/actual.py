@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from colonnade.model.document_versions import from_fields
 from colonnade.model.layout import Facts
 from colonnade.model.site import Role, Server
+
+if TYPE_CHECKING:
+    from colonnade.onhost.read import ServerState
 
 # [sha256, owner, group, mode], as the agent describes a file; None when it is not there.
 Description = tuple[str, ...] | None
@@ -36,8 +39,7 @@ class Actual:
     """Which files of model/recovery.py it has."""
 
 
-def from_answer(answer: Mapping[str, Any]) -> Actual:
-    """From the agent's `read`."""
+def from_answer(answer: ServerState) -> Actual:
     return Actual(
         facts=from_fields(Facts, answer["facts"]),
         manifest=answer["manifest"],

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Literal, TypedDict
 
 from colonnade.model.stored_data import DataNote
+from colonnade.onhost.plan_steps import ServerStep
 
 PREPARE = "prepare"
 PROGRAMS = "programs"
@@ -17,9 +18,44 @@ RETIRE = "retire"
 """The last phase: what has left the design is stopped once nothing refers to it."""
 
 
+class SendProgram(TypedDict):
+    """Has the fields of `Program` in model/resources.py."""
+
+    op: Literal["program"]
+    component: str
+    path: str
+    requirement: str
+    executable: str
+    machine: str
+    sha256: str
+
+
+class CopyRelease(TypedDict):
+    op: Literal["ship"]
+    source: str
+    app: str
+    release: str
+    parts: Sequence[str]
+
+
+class CopyStateFiles(TypedDict):
+    op: Literal["ship-marks"]
+    source: str
+    paths: Sequence[str]
+
+
+class NoStep(TypedDict):
+    """Marks a line of the plan that other code carries out, such as a drain."""
+
+    op: Literal["none"]
+
+
+Step = ServerStep | SendProgram | CopyRelease | CopyStateFiles | NoStep
+
+
 @dataclass(frozen=True)
 class Change:
-    """One step on one server. `step` is the agent's request."""
+    """One line of a plan: a step on one server."""
 
     server: str
     component: str
@@ -32,7 +68,7 @@ class Change:
     """The component stops serving on this server for a moment."""
     first: bool = False
     """No unit of the component has run on this server: a change interrupts nothing."""
-    step: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    step: Step = field(default_factory=lambda: NoStep(op="none"), repr=False)
 
     @property
     def is_noticed(self) -> bool:

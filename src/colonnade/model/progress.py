@@ -11,7 +11,7 @@ Log = Callable[[str], None]
 Report = Callable[[str, str], None]
 """Takes a server's name and a line about it."""
 
-UploadProgress = Callable[[str, int, int], None]
+TransferProgress = Callable[[str, int, int], None]
 """Takes a server's name, the bytes that it has, and the bytes that it is to get."""
 
 

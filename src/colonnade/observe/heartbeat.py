@@ -16,6 +16,7 @@ from colonnade.errors import UserError
 from colonnade.model.probe import Output, Probe, Reading, Status
 from colonnade.model.site import Access, Server
 from colonnade.observe.run_probes import PROBE_SECONDS, as_reading, unknown
+from colonnade.onhost.watch import watch
 from colonnade.remote.agent import open_agent
 from colonnade.remote.connection import LOST, AgentProcess, Remote, connect
 from colonnade.remote.fleet import Fleet
@@ -107,8 +108,8 @@ class LiveServer:
             failures += 1
 
     async def _listen(self, remote: Remote, probe_seconds: float) -> None:
-        request = {"commands": [p.command for p in self.probes], "sockets": self.sockets, "timeout": probe_seconds}
-        async with open_agent(remote, "watch", **request) as agent:
+        commands = [probe.command for probe in self.probes]
+        async with open_agent(remote, watch, commands, self.sockets, probe_seconds) as agent:
             try:
                 while line := await asyncio.wait_for(agent.line(), RECONNECT_SECONDS):
                     if self._agent is None:

@@ -10,6 +10,7 @@ from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT, Output, Probe, Reading, Status
 from colonnade.model.site import Server
+from colonnade.onhost.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -61,7 +62,7 @@ async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -
     commands, seconds = [probe.command for probe in probes], PROBE_SECONDS * patience
     try:
         answer = await asyncio.wait_for(
-            ask(remote, "probe", commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
+            ask(remote, run_commands, commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
         )
     except TimeoutError:
         return unknown(probes, NO_ANSWER)

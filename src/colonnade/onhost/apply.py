@@ -10,21 +10,15 @@ import os
 import shutil
 import subprocess
 import time
+from collections.abc import Iterator, Mapping
+from typing import assert_never
 
+from colonnade.onhost import plan_steps as plan
 from colonnade.onhost.manifest import load_manifest, save_manifest
 from colonnade.onhost.packages import install_packages, lift_policy, require_reboot, upgrade_packages
 from colonnade.onhost.replace_files import check_file, discard, give, replace_files
-from colonnade.onhost.shared import (
-    LOCK,
-    Failed,
-    describe,
-    exclusive,
-    reply,
-    require,
-    run,
-    write_atomically,
-)
-from colonnade.onhost.units import DAEMON_RELOAD, NotReady, Systemd, restart, unit
+from colonnade.onhost.shared import LOCK, Document, Failed, describe, exclusive, require, run, write_atomically
+from colonnade.onhost.units import DAEMON_RELOAD, NotReady, Systemd, restart_unit, start_unit, stop_unit
 from colonnade.onhost.waiting import watched
 
 HOSTS = ("/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl")
@@ -33,70 +27,118 @@ HOSTS = ("/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl")
 WITH_SECRETS = ("/etc/colonnade", "/srv/colonnade", "/var/lib/colonnade-certificates")
 
 
-def main(request: dict) -> None:
+def carry_out(steps: plan.Steps) -> Iterator[plan.Answer]:
+    """Runs the steps in order, and yields the result of each."""
     try:
         # An earlier run whose operator vanished may still be at its last step.
         lock = exclusive(LOCK, 30)
     except BlockingIOError:
-        reply({"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""})
+        yield {"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""}
         return
     with lock:
         lift_policy()
         systemd = Systemd()
         try:
-            _carry_out(request["steps"], load_manifest(), systemd)
+            yield from _run_steps(steps, load_manifest(), systemd)
         finally:
             systemd.end()
 
 
-def _carry_out(steps: list[dict], manifest: dict, systemd: Systemd) -> None:
-    former = {path: content_of(path) for step in steps for path in step.get("reverts", ())}
+def _run_steps(steps: plan.Steps, manifest: Document, systemd: Systemd) -> Iterator[plan.Answer]:
+    former = {path: read_file(path) for step in steps for path in _reverts(step)}
     for number, step in enumerate(steps):
         started = time.monotonic()
         try:
             systemd.before(steps[number:])
-            DO[step["op"]](step, manifest)
+            _run_step(step, manifest)
             systemd.after(steps[number:])
         except Failed as failed:
             problem = failed.problem + (revert(step, former) if isinstance(failed, NotReady) else "")
-            reply({"step": number, "ok": False, "problem": problem, "detail": failed.detail[-3000:]})
+            yield {"step": number, "ok": False, "problem": problem, "detail": failed.detail[-3000:]}
             return
         except (OSError, subprocess.SubprocessError) as error:
-            reply({"step": number, "ok": False, "problem": str(error), "detail": ""})
+            yield {"step": number, "ok": False, "problem": str(error), "detail": ""}
             return
         save_manifest(manifest)
-        reply({"step": number, "ok": True, "seconds": round(time.monotonic() - started, 3)})
+        yield {"step": number, "ok": True, "seconds": round(time.monotonic() - started, 3)}
 
 
-def content_of(path: str) -> dict | None:
-    """As `replace_files` takes it; None if there is no such file."""
+def _run_step(step: plan.ServerStep, manifest: Document) -> None:
+    if step["op"] == "install":
+        install(step, manifest)
+    elif step["op"] == "upgrade":
+        upgrade(step)
+    elif step["op"] == "check":
+        check_files(step)
+    elif step["op"] == "user":
+        add_user(step, manifest)
+    elif step["op"] == "directory":
+        make_directory(step, manifest)
+    elif step["op"] == "files":
+        write_files(step, manifest)
+    elif step["op"] == "remove":
+        remove_files(step, manifest)
+    elif step["op"] == "unit":
+        if step["action"] == "stop":
+            stop_unit(step, manifest)
+        else:
+            start_unit(step, manifest)
+    elif step["op"] == "restart":
+        restart_unit(step)
+    elif step["op"] == "task":
+        run_task(step, manifest)
+    elif step["op"] == "marker":
+        set_marker(step)
+    elif step["op"] == "remember":
+        # Every server knows all servers, so that each can tell who has left.
+        manifest["servers"] = step["servers"]
+    elif step["op"] == "record-apply":
+        manifest["last_apply"] = step["last_apply"]
+    elif step["op"] == "retire":
+        remove_site(step, manifest)
+    elif step["op"] == "archive-data":
+        archive_data(step["data"])
+    else:
+        assert_never(step)
+
+
+def _reverts(step: plan.ServerStep) -> list[str]:
+    return step.get("reverts", []) if step["op"] == "unit" and step["action"] != "stop" else []
+
+
+def read_file(path: str) -> plan.NewFile | None:
+    """Returns the file in the form that `replace_files` takes, or None if there is no such file."""
     if not (description := describe(path)):
         return None
     _, owner, group, mode = description
     with open(path) as file:
-        return {"path": path, "content": file.read(), "owner": owner, "group": group, "mode": mode, "check": None}
+        text = file.read()
+    return {"path": path, "content": text, "owner": owner, "group": group, "mode": mode, "check": None, "secret": True}
 
 
-def revert(step: dict, former: dict) -> str:
+def revert(step: plan.ServerStep, former: Mapping[str, plan.NewFile | None]) -> str:
     """Restarts a unit with the files that it had before this run. Returns what the error adds about that."""
-    old = [former[path] for path in step.get("reverts", ())]
-    if None in old or all(file == content_of(file["path"]) for file in old):
+    if step["op"] != "unit" or step["action"] == "stop":
+        return ""
+    old = [file for path in _reverts(step) if (file := former[path])]
+    if len(old) < len(_reverts(step)) or all(file == read_file(file["path"]) for file in old):
         return ""
     try:
         replace_files(old)
-        restart(step, {})
+        restart_unit(step)
     except Failed as failed:
         return f"; with its former settings: {failed.problem}"
     return "; it runs with its former settings again"
 
 
-def install(step: dict, manifest: dict) -> None:
+def install(step: plan.InstallPackages, manifest: Document) -> None:
     install_packages(step["names"])
     flush_system()
-    record(step, manifest, "packages")
+    for name in step["names"]:
+        manifest["packages"][name] = {"component": step["component"]}
 
 
-def upgrade(step: dict, manifest: dict) -> None:
+def upgrade(step: plan.UpgradePackages) -> None:
     if step["reboot"]:
         require_reboot()
     upgrade_packages()
@@ -106,22 +148,17 @@ def upgrade(step: dict, manifest: dict) -> None:
 
 
 def flush_system() -> None:
-    """dpkg flushes the files of a package, but not those that its scripts write."""
+    """Flushes the files that the scripts of packages have written. dpkg flushes only the packages' own files."""
     require(["sync", "--file-system", "/etc", "/usr", "/var/lib"])
 
 
-def check_files(step: dict, manifest: dict) -> None:
-    """Whether daemons accept the files that they have: a new version may not."""
+def check_files(step: plan.CheckFiles) -> None:
+    """Asks daemons whether they accept the files that they have: a new version may not."""
     for path, check in step["checks"]:
         check_file(path, check)
 
 
-def record(step: dict, manifest: dict, kind: str) -> None:
-    for name in step["names"]:
-        manifest[kind][name] = {"component": step["component"]}
-
-
-def user(step: dict, manifest: dict) -> None:
+def add_user(step: plan.AddUser, manifest: Document) -> None:
     name = step["name"]
     if run(["id", "-u", name]).returncode:
         home = ["--home-dir", step["home"], "--no-create-home", "--shell", step["shell"]]
@@ -131,7 +168,7 @@ def user(step: dict, manifest: dict) -> None:
     manifest["users"][name] = {"component": step["component"], "groups": step["groups"]}
 
 
-def directory(step: dict, manifest: dict) -> None:
+def make_directory(step: plan.MakeDirectory, manifest: Document) -> None:
     path = step["path"]
     os.makedirs(path, exist_ok=True)
     give(path, step)
@@ -139,13 +176,13 @@ def directory(step: dict, manifest: dict) -> None:
     manifest["directories"][path] = {"component": step["component"]}
 
 
-def files(step: dict, manifest: dict) -> None:
+def write_files(step: plan.WriteFiles, manifest: Document) -> None:
     replace_files(step["files"])
     for file in step["files"]:
         manifest["files"][file["path"]] = {"component": step["component"]}
 
 
-def remove(step: dict, manifest: dict) -> None:
+def remove_files(step: plan.RemoveFiles, manifest: Document) -> None:
     discard(step["paths"])
     for path in step["paths"]:
         manifest["files"].pop(path, None)
@@ -156,15 +193,15 @@ def remove(step: dict, manifest: dict) -> None:
     run(DAEMON_RELOAD)
 
 
-def task(step: dict, manifest: dict) -> None:
+def run_task(step: plan.RunTask, manifest: Document) -> None:
     code, output = watched(step["command"], step["within"])
     if code:
         raise Failed(f"{step['name']} failed with status {code}", output)
     manifest["tasks"][step["key"]] = {"component": step["component"], "stamp": step["stamp"]}
 
 
-def marker(step: dict, manifest: dict) -> None:
-    """An empty file that says something by being there, and a program that acts on that."""
+def set_marker(step: plan.SetMarker) -> None:
+    """Makes or removes an empty file that says something by being there, and runs the program that acts on it."""
     if step["present"]:
         os.makedirs(os.path.dirname(step["path"]), exist_ok=True)
         write_atomically(step["path"], b"", 0o644)
@@ -174,20 +211,10 @@ def marker(step: dict, manifest: dict) -> None:
         require([step["then"]])
 
 
-def remember(step: dict, manifest: dict) -> None:
-    """Every server of the site, so that any one of them can tell who has left."""
-    manifest["servers"] = step["servers"]
-
-
-def record_apply(step: dict, manifest: dict) -> None:
-    """Which colonnade brought this server to which spec."""
-    manifest["last_apply"] = step["last_apply"]
-
-
-def remove_site(step: dict, manifest: dict) -> None:
-    """Nothing of the site stays but packages, and archived data."""
+def remove_site(step: plan.RemoveSite, manifest: Document) -> None:
+    """Removes all of the site but its packages, and archives its data."""
     discard([path for path in (*manifest["files"], *manifest["programs"]) if path not in HOSTS])
-    archive_data(step, manifest)
+    archive_data(step["data"])
     hosts = f"127.0.0.1 localhost\n::1 localhost\n{step['address']} {step['name']}\n"
     for path in (path for path in HOSTS if path in manifest["files"]):
         write_atomically(path, hosts.encode(), 0o644)
@@ -197,27 +224,8 @@ def remove_site(step: dict, manifest: dict) -> None:
     manifest.clear()
 
 
-def archive_data(step: dict, manifest: dict) -> None:
-    for path in step["data"]:
+def archive_data(paths: list[str]) -> None:
+    for path in paths:
         if os.path.exists(path):
             shutil.rmtree(path + ".retired", ignore_errors=True)
             os.replace(path, path + ".retired")
-
-
-DO = {
-    "remember": remember,
-    "marker": marker,
-    "record-apply": record_apply,
-    "retire": remove_site,
-    "archive-data": archive_data,
-    "install": install,
-    "upgrade": upgrade,
-    "check": check_files,
-    "user": user,
-    "directory": directory,
-    "files": files,
-    "remove": remove,
-    "unit": unit,
-    "restart": restart,
-    "task": task,
-}

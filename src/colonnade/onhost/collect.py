@@ -8,11 +8,13 @@ from __future__ import annotations
 import os
 import shutil
 import time
+from collections.abc import Sequence
+from typing import TypedDict
 
 from colonnade.onhost.layers import is_inside
 from colonnade.onhost.opened_files import OpenedFiles
-from colonnade.onhost.release_state import ROOT, active, text
-from colonnade.onhost.shared import Failed, reply, run, write_atomically
+from colonnade.onhost.release_state import active, root_of, text
+from colonnade.onhost.shared import Failed, run, write_atomically
 from colonnade.onhost.waiting import operator_is_gone
 
 PAUSE = 0.1
@@ -24,66 +26,81 @@ MEASURE = 1.0
 PRINTED = 10000
 
 
-def main(request: dict) -> None:
-    root = f"{ROOT}/{request['app']}"
+class CollectUnit(TypedDict):
+    user: str
+    static: str
+    command: str
+    variables: str
+    properties: Sequence[str]
+
+
+class Collected(TypedDict):
+    done: bool
+    bytes: int
+    opened: list[str] | None
+    """The app's files that the command has read; None if that is not known."""
+    printed: str
+
+
+def collect_static(app: str, release: str, unit: CollectUnit, limit: int, most: float) -> Collected:
+    """Runs the command for at most `limit` seconds, and ends it when it has made more than `most` bytes."""
+    root, name = root_of(app), f"colonnade-collect-{app}.service"
+    folder, output_folder = f"{root}/collect", f"{root}/collect/files"
     try:
-        reply({"answer": DO[request["op"]](root, request)})
-    except Failed as failed:
-        reply({"problem": failed.problem, "detail": failed.detail[-4000:]})
+        run(["systemctl", "stop", name])
+        shutil.rmtree(folder, ignore_errors=True)
+        os.makedirs(folder)
+        os.chmod(folder, READABLE)
+        opened = OpenedFiles(os.path.realpath(f"{root}/releases/{release}/app"))
+        begin(name, root, release, unit, limit)
+        wait(name, output_folder, most, opened)
+        done, made = os.path.exists(f"{folder}/done"), size(output_folder)
     except OSError as error:
-        reply({"problem": str(error), "detail": ""})
+        raise Failed(str(error)) from error
+    return {"done": done, "bytes": made, "opened": opened.paths(), "printed": text(f"{folder}/log")[-PRINTED:]}
 
 
-def collect(root: str, request: dict) -> dict:
-    unit = f"colonnade-collect-{request['app']}.service"
+def remove_collected(app: str) -> None:
+    shutil.rmtree(f"{root_of(app)}/collect", ignore_errors=True)
+
+
+def begin(name: str, root: str, release: str, unit: CollectUnit, limit: int) -> None:
     folder, output_folder = f"{root}/collect", f"{root}/collect/files"
-    run(["systemctl", "stop", unit])
-    shutil.rmtree(folder, ignore_errors=True)
-    os.makedirs(folder)
-    os.chmod(folder, READABLE)
-    opened = OpenedFiles(os.path.realpath(f"{root}/releases/{request['release']}/app"))
-    begin(unit, root, request)
-    finished = wait(unit, output_folder, request["most"], opened)
-    return {**finished, "opened": opened.paths(), "printed": text(f"{folder}/log")[-PRINTED:]}
+    app = f"{root}/releases/{release}/app"
+    place = f"{app}/{unit['static']}"
 
-
-def begin(unit: str, root: str, request: dict) -> None:
-    folder, output_folder = f"{root}/collect", f"{root}/collect/files"
-    app = f"{root}/releases/{request['release']}/app"
-    place = f"{app}/{request['static']}"
-
-    def refuse_links_out(parent: str, names: list) -> tuple:
-        for name in names:
-            if not is_inside(f"{parent}/{name}", app):
-                raise Failed(f"{os.path.relpath(f'{parent}/{name}', app)!r} is a link that leads outside the release")
+    def refuse_links_out(parent: str, entries: list[str]) -> tuple[()]:
+        for entry in entries:
+            if not is_inside(f"{parent}/{entry}", app):
+                raise Failed(f"{os.path.relpath(f'{parent}/{entry}', app)!r} is a link that leads outside the release")
         return ()
 
-    refuse_links_out(app, [request["static"]])
+    refuse_links_out(app, [unit["static"]])
     # What the release itself has there stays there.
     if os.path.isdir(place):
         shutil.copytree(place, output_folder, ignore=refuse_links_out)
     else:
         os.makedirs(place)
         os.mkdir(output_folder)
-    give(output_folder, request["user"])
-    write_atomically(f"{folder}/variables", request["variables"].encode(), 0o600)
+    give(output_folder, unit["user"])
+    write_atomically(f"{folder}/variables", unit["variables"].encode(), 0o600)
     os.close(os.open(f"{folder}/log", os.O_WRONLY | os.O_CREAT, 0o600))
     properties = [
-        *request["properties"],
+        *unit["properties"],
         f"EnvironmentFile={folder}/variables",
         f"BindPaths={output_folder}:{place}",
         # No database, no cache: it could change what the live release has there.
         "PrivateNetwork=true",
-        f"TimeoutStartSec={request['limit']}",
+        f"TimeoutStartSec={limit}",
         "Nice=10",
         f"StandardOutput=append:{folder}/log",
         f"StandardError=append:{folder}/log",
         f"ExecStartPost=+/usr/bin/touch {folder}/done",
     ]
-    run(["systemctl", "reset-failed", unit])
-    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={unit}"]
+    run(["systemctl", "reset-failed", name])
+    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={name}"]
     flags = [f"--property={value}" for value in properties]
-    done = run([*words, "--expand-environment=no", *flags, "/bin/sh", "-c", request["command"]])
+    done = run([*words, "--expand-environment=no", *flags, "/bin/sh", "-c", unit["command"]])
     if done.returncode:
         raise Failed("collect could not be started", done.stdout)
 
@@ -94,8 +111,7 @@ def give(folder: str, user: str) -> None:
             shutil.chown(name, user, user)
 
 
-def wait(unit: str, output_folder: str, most: int, opened: OpenedFiles) -> dict:
-    """Whether it succeeded, and how many bytes it made. It is ended when these are more than a release may have."""
+def wait(unit: str, output_folder: str, most: float, opened: OpenedFiles) -> None:
     measured = time.monotonic()
     while active(unit):
         opened.read()
@@ -107,16 +123,8 @@ def wait(unit: str, output_folder: str, most: int, opened: OpenedFiles) -> dict:
             if size(output_folder) > most:
                 run(["systemctl", "kill", "--signal=SIGKILL", unit])
         time.sleep(PAUSE)
-    return {"done": os.path.exists(f"{os.path.dirname(output_folder)}/done"), "bytes": size(output_folder)}
 
 
 def size(folder: str) -> int:
     paths = (f"{path}/{name}" for path, _, names in os.walk(folder) for name in names)
     return sum(os.lstat(path).st_size for path in paths if os.path.lexists(path))
-
-
-def clear(root: str, request: dict) -> None:
-    shutil.rmtree(f"{root}/collect", ignore_errors=True)
-
-
-DO = {"collect": collect, "clear": clear}

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import socket
 import time
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 from colonnade.onhost.listen import MARK, SIZE, VRRP, family
-from colonnade.onhost.shared import reply
 
 # The second packet of a connection is sent after 1 s, the third after 3 s.
 TIMEOUT = 4.0
@@ -16,10 +16,10 @@ AT_ONCE = 100
 DATAGRAMS = 3
 
 
-def main(request: dict) -> None:
-    targets = request["targets"]
+def try_targets(targets: Sequence[tuple[str, str, int, bool]]) -> list[list[str]]:
+    """Calls `connect` with each target, side by side."""
     with ThreadPoolExecutor(max_workers=AT_ONCE) as pool:
-        reply(list(pool.map(lambda target: connect(*target), targets)))
+        return list(pool.map(lambda target: connect(*target), targets))
 
 
 def connect(address: str, protocol: str, port: int, answers: bool) -> list[str]:

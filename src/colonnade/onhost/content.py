@@ -1,12 +1,35 @@
-"""Texts of files, for the diff of a plan. Never asked for secret ones."""
+"""Reads single files, and what the manifest says about earlier runs."""
 
 from __future__ import annotations
 
-from colonnade.onhost.shared import reply
+from collections.abc import Sequence
+from typing import TypedDict
+
+from colonnade.onhost.document_versions import STAMP
+from colonnade.onhost.manifest import load_manifest
+from colonnade.onhost.shared import Document
 
 
-def main(request: dict) -> None:
-    reply({path: text(path) for path in request["paths"]})
+class Revisions(TypedDict):
+    secrets: str | None
+    manifest: Document
+    """Only its version, and who wrote it."""
+
+
+def read_texts(paths: Sequence[str]) -> dict[str, str | None]:
+    """Returns the text of each file, and None for a file that cannot be read."""
+    return {path: text(path) for path in paths}
+
+
+def read_revisions(path: str) -> Revisions:
+    """Returns what commands compare before they change something. `path` has the revision of the secrets."""
+    manifest = load_manifest()
+    return {"secrets": text(path), "manifest": {key: manifest[key] for key in STAMP if key in manifest}}
+
+
+def read_last_apply() -> Document | None:
+    record: Document | None = load_manifest().get("last_apply")
+    return record
 
 
 def text(path: str) -> str | None:

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import json
-import shutil
-import subprocess
 import sys
-from contextlib import suppress
+from collections.abc import Callable
+from typing import Any
 
-from colonnade.onhost import collect, lock, migrate, release
 from colonnade.onhost.deploy_requests import checked
-from colonnade.onhost.release_state import MACHINE, PYTHON, ROOT, loaded
-from colonnade.onhost.shared import Failed, exclusive, reply
+from colonnade.onhost.release_state import loaded
+from colonnade.onhost.shared import Failed, answer, exclusive, reply
 
 LOCK = "/run/colonnade.deploy-key.{app}.lock"
 # Bytes of a request. The list of 200,000 files takes 35 MB.
@@ -19,20 +17,20 @@ LONGEST = 128 << 20
 
 
 def serve(grant_file: str) -> int:
-    """Answers requests until standard input ends, or one is refused. The exit status."""
+    """Answers requests until standard input ends, or one is refused. Returns the exit status."""
     while line := sys.stdin.buffer.readline(LONGEST):
         # Anew each time: a connection that is open must not outlast its grant.
         if not (grant := loaded(grant_file)):
             return refuse("this app has no deploy keys")
         try:
             sent = json.loads(line)
-            verb, request = sent["verb"], checked(grant, sent)
+            verb, call = sent["verb"], checked(grant, sent)
         except Failed as failed:
             return refuse(failed.problem)
         except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
             return refuse("this is not a request of a deploy or a rollback")
         try:
-            status = answer(verb, request)
+            status = run_call(verb, grant["app"], call)
         except BlockingIOError:
             return refuse("an earlier request of this key is still running here")
         if verb in ("step", "lock") or not sent.get("more"):
@@ -40,28 +38,18 @@ def serve(grant_file: str) -> int:
     return 0
 
 
-def answer(verb: str, request: dict) -> int:
+def run_call(verb: str, app: str, call: Callable[[], Any]) -> int:
+    if verb == "step":
+        return int(call())
     if verb == "hello":
-        live = loaded(f"{ROOT}/{request['app']}/current/release.json") or {}
-        reply({**request, "python": PYTHON, "machine": MACHINE, "runtime": live.get("runtime")})
+        reply(call())
     elif verb == "lock":
-        lock.main(request)
-    elif verb == "step":
-        return run_step(request["script"])
+        answer(call)
     else:
         # One at a time: what a request has checked in a release, no other may replace before it is used.
-        with exclusive(LOCK.format(app=request["app"]), 90):
-            {"release": release, "migrate": migrate, "collect": collect}[verb].main(request)
+        with exclusive(LOCK.format(app=app), 90):
+            answer(call)
     return 0
-
-
-def run_step(script: str) -> int:
-    """It gets the rest of standard input, of which a part may be in Python's buffer."""
-    process = subprocess.Popen(["/bin/sh", "-c", script], stdin=subprocess.PIPE)
-    if process.stdin:
-        with suppress(BrokenPipeError), process.stdin:
-            shutil.copyfileobj(sys.stdin.buffer, process.stdin)
-    return process.wait()
 
 
 def refuse(reason: str) -> int:

@@ -1,17 +1,48 @@
-"""Turns a deploy key's request into one for the on-host code. Changes nothing.
+"""Turns a deploy key's request into the call of a step. Changes nothing.
 
-Each request is built anew: a field comes from the grant that `apply` wrote, or is checked here. Others are dropped.
+Each call is built anew: an argument comes from the grant that `apply` wrote, or is checked here. Others are dropped.
 """
 
 from __future__ import annotations
 
 import re
 import shlex
+import shutil
+import subprocess
+import sys
 from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost.layers import FOLDER, KEY
-from colonnade.onhost.shared import Failed
+from colonnade.onhost import collect, lock, migrate, release, release_state, workers
+from colonnade.onhost.layers import FOLDER, KEY, Entry
+from colonnade.onhost.shared import Document, Failed
 
+# A key and a server may have different versions of colonnade, so a request names a step by a verb and an `op` that
+# never change. The names of the step's parameters are part of that protocol too.
+NAMES: dict[Callable[..., object], tuple[str, str]] = {
+    lock.hold_lock: ("lock", ""),
+    release_state.survey: ("release", "survey"),
+    release.find_unknown_groups: ("release", "unknown"),
+    release.find_missing_files: ("release", "lacking"),
+    release.fill_layer: ("release", "fill"),
+    release.add_release: ("release", "place"),
+    release.set_links: ("release", "point"),
+    release.write_intent: ("release", "intend"),
+    release.mark_migrated: ("release", "migrated"),
+    release.forget_migration: ("release", "forget_migration"),
+    release.add_to_history: ("release", "note"),
+    release.prune_releases: ("release", "prune"),
+    workers.start_workers: ("release", "begin"),
+    workers.start_release: ("release", "turn"),
+    workers.retire_workers: ("release", "retire"),
+    workers.read_states: ("release", "look"),
+    workers.read_logs: ("release", "why"),
+    migrate.run_migration: ("migrate", ""),
+    collect.collect_static: ("collect", "collect"),
+    collect.remove_collected: ("collect", "clear"),
+}
 # In a grant: the places of what the request brings.
 RELEASE, ARGUMENT = "@RELEASE@", "@ARGUMENT@"
 KINDS = "app|site|root|static"
@@ -20,8 +51,20 @@ TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"
 LONGEST_COLLECT, LARGEST_COLLECT = 3600, 1 << 30
 
 
-def checked(grant: dict, request: dict) -> dict:
-    """Failed if the key may not ask for it."""
+class Hello(TypedDict):
+    """What a server tells a key first. Only app servers send `ca_certs` and `passwords`."""
+
+    protocol: int
+    terms: Document
+    python: str
+    machine: str
+    runtime: str | None
+    ca_certs: NotRequired[str]
+    passwords: NotRequired[dict[str, str]]
+
+
+def checked(grant: Document, request: Document) -> partial[Any]:
+    """Returns the call that the request asks for. Raises Failed if the key may not ask for it."""
     verb, app = request["verb"], grant["app"]
     if request.get("app", app) != app:
         raise Failed(f"this key is for {app}, not for {request['app']!r}")
@@ -29,7 +72,7 @@ def checked(grant: dict, request: dict) -> dict:
         raise Failed("this key cannot send code")
     if verb not in VERBS or not grant[verb]:
         raise Failed(f"this key cannot ask this server for {verb!r}")
-    return {**VERBS[verb](grant[verb], request), "app": app}
+    return VERBS[verb](app, grant[verb], request)
 
 
 def matching(pattern: str, value: object, what: str) -> str:
@@ -57,7 +100,7 @@ def number(value: object, most: float) -> float:
 
 
 def printable(value: object) -> str:
-    """Operators' terminals show it."""
+    """Returns the value as text that is safe in an operator's terminal."""
     return "".join(letter if letter.isprintable() else " " for letter in str(value)[:500])
 
 
@@ -65,7 +108,7 @@ def moment(value: object) -> str:
     return matching(TIME, value, "a time")
 
 
-FIELDS: dict[str, Callable] = {
+FIELDS: dict[str, Callable[[Any], object]] = {
     "release": release_id,
     "target": release_id,
     "from": release_or_none,
@@ -83,120 +126,147 @@ FIELDS: dict[str, Callable] = {
 }
 
 
-def document(values: dict, required: str, optional: str = "") -> dict:
+def document(values: Document, required: str, optional: str = "") -> Document:
     names = (*required.split(), *(name for name in optional.split() if name in values))
     return {name: FIELDS[name](values[name]) for name in names}
 
 
-def generation(granted: dict, field: str, request: dict) -> dict:
-    for workers in granted["generations"]:
-        if workers[field] == request[field]:
-            return dict(workers)
+def generation(granted: Document, field: str, request: Document) -> Document:
+    """Returns the granted generation whose `names` or `units` the request has."""
+    for own in granted["generations"]:
+        if own[field] == request[field]:
+            return dict(own)
     raise Failed(f"{request[field]!r:.80} are not this app's workers")
 
 
-def entry(values: list) -> list:
-    """layers.py checks where the path leads."""
+def entry(values: list[Any]) -> Entry:
+    """Checks the form of an entry. layers.py checks where its path leads."""
     path, key, executable, time, link, size = values
     text = r"[^\x00]{1,4096}"
-    return [
+    return (
         matching(text, path, "a path"),
         matching(f"{FOLDER}|{KEY}", key, "the key of a file"),
         bool(executable),
         int(time),
         None if link is None else matching(text, link, "a path"),
-        number(size, 1e12),
-    ]
+        int(number(size, 1e12)),
+    )
 
 
-def release(granted: dict, request: dict) -> dict:
-    return {"op": request["op"], **release_fields(granted, request)}
+def group_names(request: Document) -> dict[str, list[str]]:
+    return {digest(name): [*map(digest, groups)] for name, groups in request["layers"].items()}
 
 
-def release_fields(granted: dict, request: dict) -> dict:
+def layer_kind(value: object) -> str:
+    return matching(KINDS, value, "a part of a release")
+
+
+def release_call(app: str, granted: Document, request: Document) -> partial[Any]:
+    match request["op"]:
+        case "unknown":
+            return partial(release.find_unknown_groups, app, group_names(request))
+        case "lacking":
+            groups = {digest(name): [*map(entry, entries)] for name, entries in request["groups"].items()}
+            return partial(release.find_missing_files, app, group_names(request), groups)
+        case "fill":
+            kind = layer_kind(request["kind"])
+            group = None if kind == "static" else granted["group"]
+            return partial(release.fill_layer, app, digest(request["name"]), kind, group)
+        case "place":
+            name = release_id(request["release"])
+            layers = {layer_kind(kind): digest(layer) for kind, layer in request["layers"].items()}
+            record = {**document(request["record"], "release revision who at"), "runtime": granted["runtime"]}
+            return partial(release.add_release, app, name, layers, record)
+        case "point":
+            sent = request["links"].items()
+            links = {matching("current|next|last", name, "a link"): release_or_none(to) for name, to in sent}
+            return partial(release.set_links, app, links)
+        case "intend":
+            fields = "target base who since migrating_on migrating_until"
+            return partial(
+                release.write_intent, app, document(request["intent"], fields) if request["intent"] else None
+            )
+        case "migrated":
+            return partial(release.mark_migrated, app, release_id(request["release"]), bool(request["irreversible"]))
+        case "forget_migration":
+            return partial(release.forget_migration, app, release_id(request["release"]))
+        case "note":
+            line = document(request["line"], "release at who verb from result", "revision runtime irreversible")
+            return partial(release.add_to_history, app, line)
+        case "prune":
+            return partial(release.prune_releases, app, [*map(release_id, request["spared"][:100])])
+    return workers_call(app, granted, request)
+
+
+def workers_call(app: str, granted: Document, request: Document) -> partial[Any]:
     match request["op"]:
         case "survey":
-            names = [workers["names"] for workers in granted["generations"]]
-            return {"generations": names, "processes": granted["processes"]}
+            names = [own["names"] for own in granted["generations"]]
+            return partial(release_state.survey, app, names, granted["processes"])
         case "look":
-            return generation(granted, "units", request)
+            return partial(workers.read_states, app, generation(granted, "units", request)["units"])
         case "why":
-            return {**generation(granted, "units", request), "since": number(request["since"], 1e10)}
-        case "unknown" | "lacking":
-            sent = request.get("groups", {})
-            return {
-                "layers": {digest(name): [*map(digest, groups)] for name, groups in request["layers"].items()},
-                "groups": {digest(name): [*map(entry, entries)] for name, entries in sent.items()},
-            }
-        case "fill":
-            kind = matching(KINDS, request["kind"], "a part of a release")
-            group = None if kind == "static" else granted["group"]
-            return {"name": digest(request["name"]), "kind": kind, "group": group}
-        case "place":
-            parts = request["layers"].items()
-            return {
-                "release": release_id(request["release"]),
-                "layers": {matching(KINDS, kind, "a part of a release"): digest(name) for kind, name in parts},
-                "record": {**document(request["record"], "release revision who at"), "runtime": granted["runtime"]},
-            }
-        case "point":
-            links = request["links"].items()
-            return {"links": {matching("current|next|last", name, "a link"): release_or_none(to) for name, to in links}}
-        case "intend":
-            intent = request["intent"]
-            return {
-                "intent": document(intent, "target base who since migrating_on migrating_until") if intent else None
-            }
-        case "begin" | "turn":
-            start = {"release": release_or_none(request["release"]), "fresh": bool(request.get("fresh"))}
-            return {**generation(granted, "names", request), **start, "processes": granted["processes"]}
+            units = generation(granted, "units", request)["units"]
+            return partial(workers.read_logs, app, units, number(request["since"], 1e10))
+        case "begin":
+            names = generation(granted, "names", request)["names"]
+            return partial(workers.start_workers, app, release_or_none(request["release"]), names)
+        case "turn":
+            names, name = generation(granted, "names", request)["names"], release_or_none(request["release"])
+            return partial(workers.start_release, app, name, names, granted["processes"], bool(request.get("fresh")))
         case "retire":
-            return {**generation(granted, "names", request), "kill": bool(request["kill"])}
-        case "migrated":
-            return document(request, "release irreversible")
-        case "forget_migration":
-            return document(request, "release")
-        case "note":
-            return {
-                "line": document(request["line"], "release at who verb from result", "revision runtime irreversible")
-            }
-        case "prune":
-            return {"spared": [*map(release_id, request["spared"][:100])]}
+            own = generation(granted, "names", request)
+            return partial(workers.retire_workers, app, own["names"], own["end"], bool(request["kill"]))
     raise Failed(f"this key cannot ask for {request['op']!r:.80}")
 
 
-def in_release(granted: dict, request: dict) -> dict:
-    name = release_id(request["release"])
-    return {**granted, "release": name, "properties": [line.replace(RELEASE, name) for line in granted["properties"]]}
+def granted_unit(granted: Document, name: str) -> Any:
+    """Returns the unit that `apply` has granted, for this release."""
+    return {**granted, "properties": [line.replace(RELEASE, name) for line in granted["properties"]]}
 
 
-def migrate(granted: dict, request: dict) -> dict:
+def migrate_call(app: str, granted: Document, request: Document) -> partial[Any]:
     # To systemd 0 is no limit.
     limit = max(1, int(number(request["limit"], granted["limit"])))
-    progress = {"start": bool(request["start"]), "seen": number(request["seen"], 1e9)}
-    return {**in_release(granted, request), "limit": limit, **progress}
+    name, seen = release_id(request["release"]), int(number(request["seen"], 1e9))
+    return partial(migrate.run_migration, app, name, granted_unit(granted, name), bool(request["start"]), limit, seen)
 
 
-def collect(granted: dict, request: dict) -> dict:
+def collect_call(app: str, granted: Document, request: Document) -> partial[Any]:
     if request["op"] == "clear":
-        return {"op": "clear"}
+        return partial(collect.remove_collected, app)
     limit, most = max(1, int(number(request["limit"], LONGEST_COLLECT))), number(request["most"], LARGEST_COLLECT)
-    return {**in_release(granted, request), "op": "collect", "limit": limit, "most": most}
+    name = release_id(request["release"])
+    return partial(collect.collect_static, app, name, granted_unit(granted, name), limit, most)
 
 
-def step(granted: dict, request: dict) -> dict:
+def script_call(app: str, granted: Document, request: Document) -> partial[Any]:
     if request["name"] not in granted:
         raise Failed(f"this key cannot ask this server for {request['name']!r:.80}")
     script, pattern = granted[request["name"]]
     argument = matching(pattern, request["argument"], f"an argument of {request['name']}")
-    return {"script": script.replace(ARGUMENT, shlex.quote(argument))}
+    return partial(run_script, script.replace(ARGUMENT, shlex.quote(argument)))
 
 
-VERBS = {
-    "hello": lambda granted, request: granted,
-    "lock": lambda granted, request: {"holder": f"a deploy key: {printable(request['holder'])}", "wait": 0},
-    "release": release,
-    "migrate": migrate,
-    "collect": collect,
-    "step": step,
+def run_script(script: str) -> int:
+    """Runs a granted script with the rest of standard input, of which a part may be in Python's buffer."""
+    process = subprocess.Popen(["/bin/sh", "-c", script], stdin=subprocess.PIPE)
+    if process.stdin:
+        with suppress(BrokenPipeError), process.stdin:
+            shutil.copyfileobj(sys.stdin.buffer, process.stdin)
+    return process.wait()
+
+
+def say_hello(app: str, granted: Document) -> Document:
+    live = release_state.loaded(f"{release_state.root_of(app)}/current/release.json") or {}
+    return {**granted, "python": release_state.PYTHON, "machine": release_state.MACHINE, "runtime": live.get("runtime")}
+
+
+VERBS: dict[str, Callable[[str, Any, Document], partial[Any]]] = {
+    "hello": lambda app, granted, request: partial(say_hello, app, granted),
+    "lock": lambda app, granted, request: partial(lock.hold_lock, f"a deploy key: {printable(request['holder'])}", 0),
+    "release": release_call,
+    "migrate": migrate_call,
+    "collect": collect_call,
+    "step": script_call,
 }

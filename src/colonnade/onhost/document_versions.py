@@ -5,12 +5,14 @@ Servers and the operator's computer use this module. Standard library only.
 
 from __future__ import annotations
 
+from typing import Any
+
 from colonnade.version import VERSION
 
 STAMP = ("version", "written_by")
 
 
-def add_table(document: dict) -> dict:
+def add_table(document: dict[str, Any]) -> dict[str, Any]:
     """Names of servers were the document's own keys."""
     return {"servers": document}
 
@@ -28,7 +30,7 @@ MIGRATIONS = {
 }
 
 
-def stamp(name: str, document: dict) -> dict:
+def stamp(name: str, document: dict[str, Any]) -> dict[str, Any]:
     """The document as it is written."""
     return {**document, "version": newest_version(name), "written_by": VERSION}
 
@@ -37,16 +39,16 @@ def newest_version(name: str) -> int:
     return 1 + len(MIGRATIONS[name])
 
 
-def version_of(document: dict) -> int:
+def version_of(document: dict[str, Any]) -> int:
     """Documents from before there were versions have version 1."""
     return int(document.get("version", 1))
 
 
-def is_newer(name: str, document: dict) -> bool:
+def is_newer(name: str, document: dict[str, Any]) -> bool:
     return version_of(document) > newest_version(name)
 
 
-def migrate(name: str, document: dict) -> dict:
+def migrate(name: str, document: dict[str, Any]) -> dict[str, Any]:
     """The document in the newest version that is known here; a newer one stays as it is."""
     version = version_of(document)
     for migration in MIGRATIONS[name][version - 1 :]:

@@ -2,55 +2,45 @@
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import os
-import pwd
 import shutil
-from collections.abc import Iterator
 
-from colonnade.onhost.shared import reply
-
-
-def main(request: dict) -> None:
-    with acting_as(request["user"]):
-        reply(DO[request["op"]](request["folder"], request))
+from colonnade.onhost.shared import acting_as
 
 
-@contextlib.contextmanager
-def acting_as(name: str) -> Iterator[None]:
-    """The app's user cannot write where nothing is mounted, as root can. The next request is root's again."""
-    account, original_ids = pwd.getpwnam(name), (os.geteuid(), os.getegid())
-    os.setegid(account.pw_gid)
-    os.seteuid(account.pw_uid)
-    try:
-        yield
-    finally:
-        os.seteuid(original_ids[0])
-        os.setegid(original_ids[1])
+def write_file(folder: str, user: str, name: str) -> tuple[str, str]:
+    """Writes, flushes and renames a file, as programs do. Returns "ok", "fail" or "unknown", and the error.
+
+    The app's user cannot write where nothing is mounted, as root can.
+    """
+    path = os.path.join(folder, name)
+    with acting_as(user):
+        try:
+            os.makedirs(folder, exist_ok=True)
+            with open(f"{path}.part", "wb") as file:
+                file.write(content(name))
+                file.flush()
+                os.fsync(file.fileno())
+        except OSError as error:
+            return "fail", error.strerror or str(error)
+        try:
+            os.replace(f"{path}.part", path)
+        except OSError as error:
+            return "unknown", error.strerror or str(error)
+    return "ok", ""
 
 
-def write(folder: str, request: dict) -> dict:
-    """As programs do it: beside its place, flushed, then renamed. What became of it, as the client knows it."""
-    path = os.path.join(folder, request["name"])
-    try:
-        os.makedirs(folder, exist_ok=True)
-        with open(f"{path}.part", "wb") as file:
-            file.write(content(request["name"]))
-            file.flush()
-            os.fsync(file.fileno())
-    except OSError as error:
-        return {"result": "fail", "detail": error.strerror or str(error)}
-    try:
-        os.replace(f"{path}.part", path)
-    except OSError as error:
-        return {"result": "unknown", "detail": error.strerror or str(error)}
-    return {"result": "ok", "detail": ""}
+def list_intact(folder: str, user: str) -> list[str]:
+    """Returns the names of the complete files."""
+    with acting_as(user):
+        names = (name for name in os.listdir(folder) if not name.endswith(".part"))
+        return [name for name in names if read(folder, name) == content(name)]
 
 
-def intact(folder: str, request: dict) -> list:
-    """Names of the complete files."""
-    return [name for name in os.listdir(folder) if not name.endswith(".part") and read(folder, name) == content(name)]
+def remove_files(folder: str, user: str) -> None:
+    with acting_as(user):
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def read(folder: str, name: str) -> bytes:
@@ -61,10 +51,3 @@ def read(folder: str, name: str) -> bytes:
 def content(name: str) -> bytes:
     """4 kB."""
     return hashlib.sha256(name.encode()).digest() * 128
-
-
-def remove(folder: str, request: dict) -> None:
-    shutil.rmtree(folder, ignore_errors=True)
-
-
-DO = {"write": write, "intact": intact, "remove": remove}

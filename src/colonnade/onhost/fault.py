@@ -1,6 +1,7 @@
 """Breaks one thing on this server, its undoing armed before; undoes it when asked.
 
-Times in the answers are seconds of this server's monotonic clock; `now` in each of them is when it left.
+`inject_fault` and `undo_fault` answer twice with this server's monotonic clock. The first answer has no result and
+leaves at once, so that the operator learns how far apart the two clocks are.
 """
 
 from __future__ import annotations
@@ -8,83 +9,81 @@ from __future__ import annotations
 import json
 import os
 import time
+from collections.abc import Iterator
 
-from colonnade.onhost.fault_undo import FOLDER, SECONDS, arm, disarm, is_active, path, undone, unit
-from colonnade.onhost.shared import Failed, exclusive, reply, shell, write_atomically
+from colonnade.onhost.fault_undo import FOLDER, SECONDS, Made, Undone, arm, disarm, is_active, path, undone, unit
+from colonnade.onhost.shared import Failed, exclusive, shell, write_atomically
 
 # What has broken nothing by then is undone again; a planned switchover takes 5 s.
 INJECT_SECONDS = 30
 NEEDS_SECONDS = 5
 
 
-def main(request: dict) -> None:
-    os.makedirs(FOLDER, mode=0o700, exist_ok=True)
-    {"inject": inject, "undo": undo, "leftovers": leftovers}[request["do"]](request)
+def inject_fault(
+    name: str, needs: str, inject: str, undo: str, within: float, delay: float
+) -> Iterator[tuple[float, Made | None]]:
+    """Runs `inject` if the command `needs` succeeds. A timer runs `undo` after `within` seconds.
 
-
-def answer(**facts: object) -> None:
-    reply({"now": time.monotonic(), **facts})
-
-
-def inject(request: dict) -> None:
-    """Answers twice: the first time at once, so that the operator learns how far apart the two clocks are."""
-    answer()
-    with exclusive(path(request["id"], "lock"), INJECT_SECONDS):
+    A fault that ends this connection has a `delay`: the answer leaves first, and says when the fault will be made.
+    """
+    yield begin()
+    with exclusive(path(name, "lock"), INJECT_SECONDS):
         try:
-            require_fit(request)
-            arm(request)
+            require_fit(name, needs)
+            arm(name, undo, within)
         except Failed as failed:
-            answer(made=False, reason=failed.problem)
+            made: Made = {"made": False, "at": time.monotonic(), "reason": failed.problem}
         else:
-            (later if request["delay"] else at_once)(request)
+            made = make_later(name, inject, undo, delay) if delay else make(name, inject, undo)
+        yield time.monotonic(), made
 
 
-def require_fit(request: dict) -> None:
-    code, output = shell(request["needs"], NEEDS_SECONDS)
+def undo_fault(name: str, undo: str) -> Iterator[tuple[float, Undone | None]]:
+    yield begin()
+    with exclusive(path(name, "lock"), INJECT_SECONDS):
+        result = undone(name, undo)
+        yield time.monotonic(), result
+
+
+def undo_all_faults() -> dict[str, Undone]:
+    """Undoes the faults that a killed drill has left here."""
+    begin()
+    names = sorted(file.removesuffix(".undo") for file in os.listdir(FOLDER) if file.endswith(".undo"))
+    return {name: undone(name, f"/bin/sh {path(name, 'undo')}") for name in names}
+
+
+def begin() -> tuple[float, None]:
+    os.makedirs(FOLDER, mode=0o700, exist_ok=True)
+    return time.monotonic(), None
+
+
+def require_fit(name: str, needs: str) -> None:
+    code, output = shell(needs, NEEDS_SECONDS)
     if code:
         raise Failed(output.strip() or "it cannot be injected here")
-    if os.path.exists(path(request["id"], "undo")) and not is_active(unit(request["id"], "service")):
+    if os.path.exists(path(name, "undo")) and not is_active(unit(name, "service")):
         raise Failed("it is already injected and not yet reverted")
 
 
-def at_once(request: dict) -> None:
-    answer(**carried_out(request))
-
-
-def later(request: dict) -> None:
-    """For what ends this connection: the answer leaves first, and says when it will be."""
-    at = time.monotonic() + request["delay"]
+def make_later(name: str, inject: str, undo: str, delay: float) -> Made:
+    at = time.monotonic() + delay
     if os.fork():
-        answer(made=True, at=at)
-        return
+        return {"made": True, "at": at, "reason": ""}
     os.setsid()
     nowhere = os.open(os.devnull, os.O_RDWR)
     for stream in (0, 1, 2):
         os.dup2(nowhere, stream)
     time.sleep(max(0.0, at - time.monotonic()))
-    carried_out(request)
+    make(name, inject, undo)
     os._exit(0)
 
 
-def carried_out(request: dict) -> dict:
+def make(name: str, inject: str, undo: str) -> Made:
     at = time.monotonic()
-    code, output = shell(request["inject"], INJECT_SECONDS)
-    result = {"made": code == 0, "at": at, "reason": output.strip()[-500:] if code else ""}
-    write_atomically(path(request["id"], "json"), json.dumps(result).encode(), 0o600)
+    code, output = shell(inject, INJECT_SECONDS)
+    result: Made = {"made": code == 0, "at": at, "reason": output.strip()[-500:] if code else ""}
+    write_atomically(path(name, "json"), json.dumps(result).encode(), 0o600)
     # Half of it may have been made; should the undoing fail now, the timer will try again.
-    if code and not shell(request["undo"], SECONDS)[0]:
-        disarm(request["id"])
+    if code and not shell(undo, SECONDS)[0]:
+        disarm(name)
     return result
-
-
-def undo(request: dict) -> None:
-    answer()
-    with exclusive(path(request["id"], "lock"), INJECT_SECONDS):
-        answer(**undone(request["id"], request["undo"]))
-
-
-def leftovers(request: dict) -> None:
-    """What a killed drill left here is undone."""
-    answer()
-    ids = sorted(name[: -len(".undo")] for name in os.listdir(FOLDER) if name.endswith(".undo"))
-    answer(found={identity: undone(identity, f"/bin/sh {path(identity, 'undo')}") for identity in ids})

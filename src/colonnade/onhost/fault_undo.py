@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import time
+from typing import TypedDict
 
 from colonnade.onhost.shared import Failed, run, shell, write_atomically
 
@@ -18,28 +19,43 @@ SECONDS = 60
 KEEPS_TRYING = ("Type=oneshot", "RemainAfterExit=yes", "Restart=on-failure", "RestartSec=2", "StartLimitIntervalSec=0")
 
 
-def arm(request: dict) -> None:
-    """Raises Failed when systemd refuses."""
-    disarm(request["id"])
-    script = path(request["id"], "undo")
-    write_atomically(script, request["undo"].encode() + b"\n", 0o600)
-    when = ["--on-active={:.3f}s".format(request["within"]), "--timer-property=AccuracySec=10ms"]
+class Made(TypedDict):
+    made: bool
+    at: float
+    reason: str
+
+
+class Undone(TypedDict):
+    undone: bool
+    at: float
+    reason: str
+    itself: bool
+    """The timer came first."""
+    injected: Made | None
+
+
+def arm(identity: str, undo: str, within: float) -> None:
+    """Starts the timer that runs `undo`. Raises Failed when systemd refuses."""
+    disarm(identity)
+    script = path(identity, "undo")
+    write_atomically(script, undo.encode() + b"\n", 0o600)
+    when = [f"--on-active={within:.3f}s", "--timer-property=AccuracySec=10ms"]
     properties = [f"--property={value}" for value in (*KEEPS_TRYING, f"TimeoutStartSec={SECONDS}")]
-    name = "--unit=" + unit(request["id"], "service")
+    name = "--unit=" + unit(identity, "service")
     done = run(["systemd-run", "--quiet", name, *when, *properties, "/bin/sh", script])
     if done.returncode:
-        disarm(request["id"])
+        disarm(identity)
         raise Failed(f"its revert timer could not be started: {done.stdout.strip()}")
 
 
-def undone(identity: str, command: str) -> dict:
+def undone(identity: str, command: str) -> Undone:
     """Also where nothing is known of the fault: the server may have booted since."""
     service = unit(identity, "service")
-    result = {"itself": is_active(service), "injected": recorded(identity)}
+    itself, injected = is_active(service), recorded(identity)
     at, problem = (by_unit if show(service, "LoadState") == "loaded" else by_hand)(service, command)
     if not problem:
         disarm(identity)
-    return {**result, "undone": not problem, "at": at, "reason": problem}
+    return {"itself": itself, "injected": injected, "undone": not problem, "at": at, "reason": problem}
 
 
 def by_unit(service: str, command: str) -> tuple[float, str]:
@@ -55,7 +71,7 @@ def by_hand(service: str, command: str) -> tuple[float, str]:
     return at, output.strip()[-500:] or f"status {code}" if code else ""
 
 
-def recorded(identity: str) -> dict | None:
+def recorded(identity: str) -> Made | None:
     """How the fault was made, where that was after the answer."""
     try:
         with open(path(identity, "json")) as file:

@@ -7,11 +7,11 @@ import os
 import sys
 
 from colonnade.onhost.manifest import load_manifest, save_manifest
-from colonnade.onhost.shared import LOCK, copy_hashed, exclusive, rename, reply
+from colonnade.onhost.shared import LOCK, copy_hashed, exclusive, rename
 
 
-def main(request: dict) -> None:
-    path = request["path"]
+def install_program(path: str, sha256: str, component: str) -> bool:
+    """Returns False, and installs nothing, if the program arrived damaged."""
     beside = path + ".colonnade-new"
     with exclusive(LOCK, 30):
         os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -19,12 +19,11 @@ def main(request: dict) -> None:
             content = copy_hashed(source, target)
             os.fchmod(target.fileno(), 0o755)
             os.fsync(target.fileno())
-        if content != request["sha256"]:
+        if content != sha256:
             os.unlink(beside)
-            reply({"ok": False})
-            return
+            return False
         rename(beside, path)
         manifest = load_manifest()
-        manifest["programs"][path] = {"component": request["component"], "sha256": request["sha256"]}
+        manifest["programs"][path] = {"component": component, "sha256": sha256}
         save_manifest(manifest)
-    reply({"ok": True})
+    return True

@@ -11,6 +11,8 @@ import shutil
 import subprocess
 import sys
 import tarfile
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import IO, cast
 
 from colonnade.onhost.shared import Failed, copy_hashed, flush, rename
 
@@ -32,9 +34,13 @@ KEY = r"[0-9a-f]{64}x?(\.-?\d+)?"
 """Of a file: its digest, whether it is executable, and its time."""
 ACCOUNTS = ("etc/passwd", "etc/group", ".colonnade/passwd", ".colonnade/group")
 
+Entry = tuple[str, str, bool, int, str | None, int]
+"""A file of a layer: path, key, whether it is executable, time, target if it is a link, size."""
+Entries = Sequence[Entry]
 
-def lacking(folder: str, layers: dict) -> dict:
-    """Of each layer: the keys of the files that no other layer has. `layers` gives their entries."""
+
+def lacking(folder: str, layers: Mapping[str, Entries]) -> dict[str, list[str]]:
+    """Returns for each layer the keys of the files that no other layer has."""
     blobs = owned(folder)
     sizes = {name: {entry[1]: entry[5] for entry in entries if is_file(entry)} for name, entries in layers.items()}
     missing = {name: sorted(key for key in files if key not in blobs) for name, files in sizes.items()}
@@ -46,7 +52,7 @@ def lacking(folder: str, layers: dict) -> dict:
     return missing
 
 
-def is_file(entry: list) -> bool:
+def is_file(entry: Entry) -> bool:
     return entry[4] is None and entry[1] != FOLDER
 
 
@@ -55,7 +61,7 @@ def free_bytes(folder: str) -> int:
     return disk.f_bavail * disk.f_frsize
 
 
-def owned(folder: str) -> dict:
+def owned(folder: str) -> dict[str, str]:
     """Key: a file that has it, in any layer."""
     blobs = {}
     for name in os.listdir(folder):
@@ -66,7 +72,7 @@ def owned(folder: str) -> dict:
     return blobs
 
 
-def fill(folder: str, name: str, entries: list, group: str | None, kind: str = "app") -> None:
+def fill(folder: str, name: str, entries: Entries, group: str | None, kind: str = "app") -> None:
     """Makes a layer of its entries (see file_lists); standard input is a tar of what is missing.
 
     Only the group may read it; everybody when there is none.
@@ -97,7 +103,7 @@ def fill(folder: str, name: str, entries: list, group: str | None, kind: str = "
         shutil.rmtree(part, ignore_errors=True)
 
 
-def require_inside(entries: list) -> None:
+def require_inside(entries: Entries) -> None:
     for path, *_ in entries:
         if path.startswith("/") or ".." in path.split("/") or os.path.normpath(path).partition("/")[0] == BLOBS:
             raise Failed(f"{path!r} is outside the release")
@@ -108,7 +114,7 @@ def is_inside(path: str, folder: str) -> bool:
     return f"{os.path.realpath(path)}/".startswith(f"{os.path.realpath(folder)}/")
 
 
-def add_links(part: str, entries: list) -> None:
+def add_links(part: str, entries: Entries) -> None:
     for path, key, _, _, link, _ in entries:
         if link is not None and key != FOLDER:
             parent = os.path.dirname(f"{part}/{path}")
@@ -135,7 +141,7 @@ def allow(path: str, group: str | None) -> None:
     os.chmod(path, 0o750 if group else 0o755)
 
 
-def unpacked(folder: str) -> dict:
+def unpacked(folder: str) -> dict[str, str]:
     """The files of the tar on standard input: each is named by its key, which its content has to match."""
     os.makedirs(folder)
     layers = {}
@@ -145,14 +151,14 @@ def unpacked(folder: str) -> dict:
                 raise Failed(f"{member.name!r} is outside the release")
             path = layers[member.name] = f"{folder}/{member.name}"
             with open(path, "wb") as file:
-                content = copy_hashed(tar.extractfile(member), file)
+                content = copy_hashed(cast(IO[bytes], tar.extractfile(member)), file)
             if content != member.name[:64]:
-                raise Failed("the upload is corrupt")
+                raise Failed("the release arrived corrupt")
     flushed(layers.values())
     return layers
 
 
-def flushed(paths) -> None:  # type: ignore[no-untyped-def]
+def flushed(paths: Collection[str]) -> None:
     """A release is named live only once all of it is on the disk. Compiled files are made anew if they are not."""
     if len(paths) > MANY:
         os.sync()
@@ -161,7 +167,7 @@ def flushed(paths) -> None:  # type: ignore[no-untyped-def]
         flush(path)
 
 
-def grow(part: str, entries: list, sources: dict) -> None:
+def grow(part: str, entries: Entries, sources: dict[str, str]) -> None:
     for path, key, executable, time, link, _ in entries:
         target = f"{part}/{path}"
         if key == FOLDER:
@@ -175,7 +181,7 @@ def grow(part: str, entries: list, sources: dict) -> None:
         os.utime(target, (time, time))
 
 
-def take_bytecode(part: str, entries: list, sources: dict) -> None:
+def take_bytecode(part: str, entries: Entries, sources: dict[str, str]) -> None:
     """Of modules that another layer has."""
     for path, key, _, _, link, _ in entries:
         if link is None and key != FOLDER and path.endswith(".py") and BLOBS not in sources[key]:
@@ -237,12 +243,12 @@ def compiled(part: str, final: str) -> None:
     )
 
 
-def modules(folder: str):  # type: ignore[no-untyped-def]
+def modules(folder: str) -> Iterator[str]:
     for root, _, names in os.walk(folder):
         yield from (f"{root}/{name}" for name in names if name.endswith(".py"))
 
 
-def keep(path: str, index: dict) -> None:
+def keep(path: str, index: dict[str, str]) -> None:
     """Its flush commits the names of all files before it, too."""
     with open(path, "w") as file:
         os.fchmod(file.fileno(), 0o600)
@@ -251,8 +257,8 @@ def keep(path: str, index: dict) -> None:
         os.fsync(file.fileno())
 
 
-def sweep(folder: str, used: set) -> None:
-    """Layers of no release, and what an interrupted upload left."""
+def sweep(folder: str, used: set[str]) -> None:
+    """Removes the layers of no release, and what an interrupted transfer left."""
     for name in os.listdir(folder):
         stem = name.partition(".")[0]
         if stem not in used or name.endswith(".part"):

@@ -5,11 +5,11 @@ from __future__ import annotations
 import signal
 import socket
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 from threading import Thread
 
-from colonnade.onhost.shared import LOCK, exclusive, reply
+from colonnade.onhost.shared import LOCK, exclusive
 
 SIZE = 8000
 """Bytes each way: several packets of any network."""
@@ -19,19 +19,20 @@ LONGEST = 120
 """Seconds after which it ends in any case."""
 
 
-def main(request: dict) -> None:
+def listen(listeners: Sequence[tuple[str, str, int]]) -> Iterator[list[str]]:
+    """Listens on each address, protocol and port. Yields the senders of VRRP so far: at once, and when input ends."""
     signal.alarm(LONGEST)
     senders: set[str] = set()
     # An apply waits until the ports are free again.
     with exclusive(LOCK, 30):
-        for address, protocol, port in request["listeners"]:
+        for address, protocol, port in listeners:
             if protocol == "vrrp":
                 Thread(target=hear_vrrp, args=(address, senders), daemon=True).start()
             else:
                 answer_on(address, protocol, port)
-        reply({})
+        yield []
         sys.stdin.buffer.read()
-        reply({"vrrp": sorted(senders)})
+        yield sorted(senders)
 
 
 class Server(ThreadingTCPServer):

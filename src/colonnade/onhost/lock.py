@@ -3,21 +3,31 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
+from typing import TypedDict
 
-from colonnade.onhost.shared import exclusive, reply
+from colonnade.onhost.shared import exclusive
 
 PATH = "/run/colonnade.lock"
 
 
-def main(request: dict) -> None:
+class Holder(TypedDict):
+    held: bool
+    """Whether this request has the lock."""
+    holder: str
+
+
+def hold_lock(holder: str, wait: float) -> Iterator[Holder]:
+    """Yields who has the lock. If this request got it, holds it until standard input ends."""
     try:
-        file = exclusive(PATH, request["wait"])
+        file = exclusive(PATH, wait)
     except BlockingIOError:
         with open(PATH) as held:
-            reply({"held": False, "holder": held.read().strip()})
+            yield {"held": False, "holder": held.read().strip()}
         return
-    file.truncate(0)
-    file.write(request["holder"] + "\n")
-    file.flush()
-    reply({"held": True, "holder": request["holder"]})
-    sys.stdin.buffer.read()
+    with file:
+        file.truncate(0)
+        file.write(holder + "\n")
+        file.flush()
+        yield {"held": True, "holder": holder}
+        sys.stdin.buffer.read()

@@ -6,13 +6,13 @@ import json
 import os
 
 from colonnade.onhost.document_versions import migrate, stamp
-from colonnade.onhost.shared import write_atomically
+from colonnade.onhost.shared import Document, write_atomically
 
 STATE = "/var/lib/colonnade"
 MANIFEST = STATE + "/manifest.json"
 
 
-def load_manifest() -> dict:
+def load_manifest() -> Document:
     """Files, units, tasks, packages and users by name, and the members of the site."""
     try:
         with open(MANIFEST) as file:
@@ -26,7 +26,7 @@ def load_manifest() -> dict:
     return manifest
 
 
-def save_manifest(manifest: dict) -> None:
+def save_manifest(manifest: Document) -> None:
     """After each step. Its flush also commits the links, folders and removals of that step on the same file system."""
     os.makedirs(STATE, mode=0o700, exist_ok=True)
     write_atomically(MANIFEST, json.dumps(stamp("manifest.json", manifest), sort_keys=True).encode(), 0o600)

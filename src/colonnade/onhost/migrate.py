@@ -10,43 +10,66 @@ from __future__ import annotations
 import json
 import os
 import time
+from collections.abc import Sequence
 from contextlib import suppress
+from typing import NotRequired, TypedDict
 
-from colonnade.onhost.release_state import ROOT, active, said_irreversible, text
-from colonnade.onhost.shared import Failed, flush, reply, run, shown_by_systemd
+from colonnade.onhost.release_state import active, root_of, said_irreversible, text
+from colonnade.onhost.shared import Document, Failed, flush, run, shown_by_systemd
 from colonnade.onhost.waiting import operator_is_gone
 
 PAUSE = 0.1
 
 
-def main(request: dict) -> None:
-    unit = f"colonnade-migrate-{request['app']}.service"
-    folder = f"{ROOT}/{request['app']}/releases/{request['release']}"
-    try:
-        if not active(unit) and request["start"] and not os.path.exists(f"{folder}/migrated"):
-            begin(unit, folder, request)
-        if wait(unit, request):
-            reply({"answer": {"running": True, "reports": reports(request)}})
-        else:
-            reply({"answer": {"running": False, **outcome(unit, folder, request)}})
-    except Failed as failed:
-        reply({"problem": failed.problem, "detail": failed.detail[-4000:]})
+class MigrateUnit(TypedDict):
+    command: Sequence[str]
+    properties: Sequence[str]
+    guard: str
+    """The unit that watches the migration's locks."""
+    reports: str
+    """The file that the guard writes."""
 
 
-def begin(unit: str, folder: str, request: dict) -> None:
+class MigrationState(TypedDict):
+    """While the migration runs, the state has only the guard's reports."""
+
+    running: bool
+    reports: list[Document]
+    started: NotRequired[bool]
+    done: NotRequired[bool]
+    timed_out: NotRequired[bool]
+    irreversible: NotRequired[bool]
+    printed: NotRequired[str]
+
+
+def run_migration(app: str, release: str, unit: MigrateUnit, start: bool, limit: int, seen: int) -> MigrationState:
+    """Starts the migration if asked to, and waits for its end or for more than `seen` reports."""
+    name, folder = f"colonnade-migrate-{app}.service", f"{root_of(app)}/releases/{release}"
+    if not active(name) and start and not os.path.exists(f"{folder}/migrated"):
+        begin(name, folder, unit, limit)
+    while active(name):
+        if len(events := reports(unit)) > seen:
+            return {"running": True, "reports": events}
+        if operator_is_gone():
+            raise Failed("the operator has disconnected")
+        time.sleep(PAUSE)
+    return outcome(name, folder, unit)
+
+
+def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
     log = f"{folder}/migrate.log"
     # It may hold whatever the app prints.
     os.close(os.open(log, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
-    run(["systemctl", "reset-failed", unit])
-    run(["systemctl", "stop", request["guard"]])
+    run(["systemctl", "reset-failed", name])
+    run(["systemctl", "stop", unit["guard"]])
     with suppress(FileNotFoundError):
-        os.unlink(request["reports"])
+        os.unlink(unit["reports"])
     properties = [
-        *request["properties"],
-        f"TimeoutStartSec={request['limit']}",
-        f"Wants={request['guard']}",
+        *unit["properties"],
+        f"TimeoutStartSec={limit}",
+        f"Wants={unit['guard']}",
         # Waits until the guard listens. With After= the unit would count as inactive meanwhile.
-        f"ExecStartPre=+/usr/bin/systemctl start {request['guard']}",
+        f"ExecStartPre=+/usr/bin/systemctl start {unit['guard']}",
         # The old release's workers serve here meanwhile.
         "Nice=10",
         f"StandardOutput=append:{log}",
@@ -54,32 +77,21 @@ def begin(unit: str, folder: str, request: dict) -> None:
         # By the unit itself: the caller may have gone when it ends.
         f"ExecStartPost=+/usr/bin/touch {folder}/migrated",
     ]
-    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={unit}"]
+    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={name}"]
     flags = [f"--property={value}" for value in properties]
-    done = run([*words, "--expand-environment=no", *flags, *request["command"]])
+    done = run([*words, "--expand-environment=no", *flags, *unit["command"]])
     if done.returncode:
         raise Failed("the migration could not be started", done.stdout)
 
 
-def reports(request: dict) -> list:
-    return [json.loads(line) for line in text(request["reports"]).splitlines() if line.endswith("}")]
+def reports(unit: MigrateUnit) -> list[Document]:
+    return [json.loads(line) for line in text(unit["reports"]).splitlines() if line.endswith("}")]
 
 
-def wait(unit: str, request: dict) -> bool:
-    """Whether it still runs."""
-    while active(unit):
-        if len(reports(request)) > request["seen"]:
-            return True
-        if operator_is_gone():
-            raise Failed("the operator has disconnected")
-        time.sleep(PAUSE)
-    return False
-
-
-def outcome(unit: str, folder: str, request: dict) -> dict:
+def outcome(name: str, folder: str, unit: MigrateUnit) -> MigrationState:
     # As it stops, the guard ends the migration's processes in PostgreSQL and writes its last report.
-    run(["systemctl", "stop", request["guard"]])
-    events, log, mark = reports(request), f"{folder}/migrate.log", f"{folder}/migrated"
+    run(["systemctl", "stop", unit["guard"]])
+    events, log, mark = reports(unit), f"{folder}/migrate.log", f"{folder}/migrated"
     has_started = os.path.exists(log)
     # A command may ignore the error that a cancel causes, and exit with 0.
     if has_started and any(event["event"] == "cancelled" for event in events):
@@ -88,9 +100,10 @@ def outcome(unit: str, folder: str, request: dict) -> dict:
     flush(folder)
     done = os.path.exists(mark)
     return {
+        "running": False,
         "started": has_started,
         "done": done,
-        "timed_out": shown_by_systemd([unit], "Result")[unit].get("Result") == "timeout",
+        "timed_out": shown_by_systemd([name], "Result")[name].get("Result") == "timeout",
         "irreversible": done and said_irreversible(folder),
         "reports": events,
         "printed": text(log)[-4000:],

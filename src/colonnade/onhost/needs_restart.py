@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TypedDict
 
 from colonnade.onhost.packages import REBOOT_REQUIRED
 from colonnade.onhost.read import unit_of
-from colonnade.onhost.shared import reply, shown_by_systemd
+from colonnade.onhost.shared import shown_by_systemd
 
 KERNEL = "/vmlinuz"
 """Debian's link to the newest one that is installed."""
@@ -20,10 +21,16 @@ PACKAGES = "/var/lib/dpkg/info"
 DELETED = re.compile(r"^\S+ ..x. .* (?:/usr|/lib|/bin|/sbin)\S* \(deleted\)$", re.MULTILINE)
 
 
-def main(request: dict) -> None:
-    """`packages` has for each unit the beginnings of the names of packages that it runs."""
-    outdated = sorted({*units_with_deleted_files(), *older_than_their_packages(request["packages"])})
-    reply({"reboot": reboot_reason(), "units": lasting(outdated)})
+class Outdated(TypedDict):
+    reboot: str
+    """Why the server must reboot; empty if it need not."""
+    units: Sequence[str]
+
+
+def find_outdated(packages: Mapping[str, Sequence[str]]) -> Outdated:
+    """Returns what runs old code. `packages` has for each unit the beginnings of the names of its packages."""
+    outdated = sorted({*units_with_deleted_files(), *older_than_their_packages(packages)})
+    return {"reboot": reboot_reason(), "units": lasting(outdated)}
 
 
 def reboot_reason() -> str:
@@ -53,7 +60,7 @@ def units_with_deleted_files() -> Iterator[str]:
             yield unit
 
 
-def older_than_their_packages(packages: dict) -> Iterator[str]:
+def older_than_their_packages(packages: Mapping[str, Sequence[str]]) -> Iterator[str]:
     """A program in Python has no file open that would show it."""
     installed = installation_times()
     for unit, started in start_times(sorted(packages)).items():
@@ -62,13 +69,13 @@ def older_than_their_packages(packages: dict) -> Iterator[str]:
             yield unit
 
 
-def installation_times() -> dict:
+def installation_times() -> dict[str, float]:
     """Package: when its files were last unpacked, in seconds since 1970."""
     lists = (entry for entry in os.scandir(PACKAGES) if entry.name.endswith(".list"))
     return {entry.name[: -len(".list")]: entry.stat().st_mtime for entry in lists}
 
 
-def start_times(units: list[str]) -> dict:
+def start_times(units: list[str]) -> dict[str, float]:
     """Of those that run, in seconds since 1970."""
     shown = shown_by_systemd(units, "MainPID,ExecMainStartTimestampMonotonic")
     since = {name: int(values.get("ExecMainStartTimestampMonotonic") or 0) / 1e6 for name, values in shown.items()}

@@ -16,7 +16,7 @@ BYTECODE = "__pycache__"
 
 class OpenedFiles:
     def __init__(self, folder: str) -> None:
-        self.names: set = set()
+        self.names: set[str] = set()
         libc = ctypes.CDLL(None)
         descriptor = libc.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC)
         self.folders = {
@@ -42,7 +42,7 @@ class OpenedFiles:
             elif name and not mask & FOLDER:
                 self.names.add(source(os.path.normpath(f"{self.folders[watch]}/{os.fsdecode(name)}")))
 
-    def paths(self) -> list | None:
+    def paths(self) -> list[str] | None:
         """From the folder; None if some may be missing."""
         self.read()
         return sorted(self.names) if self.complete else None

@@ -57,12 +57,12 @@ def lift_policy() -> None:
         os.unlink(POLICY)
 
 
-def apt(*words: str) -> subprocess.CompletedProcess:
+def apt(*words: str) -> subprocess.CompletedProcess[str]:
     """The finished process. Asks nothing, whatever a package would like to know."""
     return run([*APT, *words], env={**os.environ, **SILENT})
 
 
-def apt_with_activity(stage: str, *words: str) -> subprocess.CompletedProcess:
+def apt_with_activity(stage: str, *words: str) -> subprocess.CompletedProcess[str]:
     """The same, while the operator gets apt's progress; `stage` until there is any."""
     # A file, not a pipe: apt must not stall or die in mid-install when the operator has disconnected.
     with tempfile.TemporaryFile() as status:
@@ -93,16 +93,18 @@ def activity(stage: str, status: str) -> str:
     return f"apt: {stage}, downloaded {percent}%" if kind == "dl" else f"apt: {stage}, {percent}% done: {text}"
 
 
-def apt_in_background(*words: str) -> subprocess.CompletedProcess:
+def apt_in_background(*words: str) -> subprocess.CompletedProcess[str]:
     """The same on a server that serves: requests come first."""
     return run([*IN_BACKGROUND, *APT, *words], env={**os.environ, **SILENT})
 
 
-def fetch_lists(apt_get: Callable, *options: str) -> subprocess.CompletedProcess:
+def fetch_lists(
+    apt_get: Callable[..., subprocess.CompletedProcess[str]], *options: str
+) -> subprocess.CompletedProcess[str]:
     """apt-get waits for dpkg's lock, and not for that of the lists: Debian's daily update may hold it for a while."""
     deadline = time.monotonic() + LOCK_SECONDS
     while True:
-        done: subprocess.CompletedProcess = apt_get(*options, "update")
+        done = apt_get(*options, "update")
         if done.returncode == 0 or LOCKED not in done.stdout or time.monotonic() > deadline:
             return done
         time.sleep(1)

@@ -5,25 +5,36 @@ from __future__ import annotations
 import os
 import subprocess
 import tempfile
+from collections.abc import Sequence
+from typing import TypedDict
 
 from colonnade.onhost.read import listening, release
-from colonnade.onhost.shared import reply, run
+from colonnade.onhost.shared import run
 
 DATA = "/var/lib"
 
 
-def main(request: dict) -> None:
-    reply(
-        {
-            "system": release("PRETTY_NAME"),
-            "boot": boot(),
-            "free": free_space(DATA),
-            "networks": networks(),
-            "ports": listening(),
-            "services": active_services(),
-            "packages": package_error(request["packages"]),
-        }
-    )
+class Inspection(TypedDict):
+    system: str
+    boot: str
+    free: int
+    networks: dict[str, list[str]]
+    ports: dict[str, tuple[str, int]]
+    services: list[str]
+    packages: str
+    """What apt says against installing the packages."""
+
+
+def inspect_server(packages: Sequence[str]) -> Inspection:
+    return {
+        "system": release("PRETTY_NAME"),
+        "boot": boot(),
+        "free": free_space(DATA),
+        "networks": networks(),
+        "ports": listening(),
+        "services": active_services(),
+        "packages": package_error(packages),
+    }
 
 
 def boot() -> str:
@@ -52,7 +63,7 @@ def active_services() -> list[str]:
     return [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
 
 
-def package_error(names: list[str]) -> str:
+def package_error(names: Sequence[str]) -> str:
     """What apt says against installing the packages, with lists that are deleted afterwards."""
     if not names:
         return ""

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 
-from colonnade.onhost.shared import reply
 
-
-def main(request: dict) -> None:
-    passwords = [text.encode() for text in request["passwords"]]
-    reply(
-        sorted({unit_of(process) for process in os.listdir("/proc") if process.isdigit() and has(process, passwords)})
-    )
+def find_units_with(passwords: Sequence[str]) -> list[str]:
+    """Returns the units of the processes that have one of the passwords in their environment."""
+    encoded = [text.encode() for text in passwords]
+    return sorted({unit_of(process) for process in os.listdir("/proc") if process.isdigit() and has(process, encoded)})
 
 
 def has(process: str, passwords: list[bytes]) -> bool:

@@ -8,9 +8,11 @@ import os
 import re
 import subprocess
 import sys
+from collections.abc import Sequence
+from typing import TypedDict
 
 from colonnade.onhost.manifest import load_manifest
-from colonnade.onhost.shared import describe, reply, run, unit_states
+from colonnade.onhost.shared import Document, describe, run, unit_states
 
 RELEASES = "/srv/colonnade"
 POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
@@ -22,29 +24,62 @@ RESOLVERS = ("/run/systemd/resolve/resolv.conf", "/etc/resolv.conf")
 MANAGER = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager")
 
 
-def main(request: dict) -> None:
+class MeasuredFacts(TypedDict):
+    """The fields of `Facts` in model/layout.py."""
+
+    memory: int
+    cpus: int
+    debian: str
+    python: str
+    machine: str
+    interface: str
+    hostname: str
+    cloud_init: bool
+    public_interface: str | None
+    runtimes: dict[str, str]
+    worker_ports: dict[str, int]
+    database_disk: int
+    open_files: int
+    name_servers: list[str]
+
+
+class ServerState(TypedDict):
+    """The fields of `Actual` in model/actual.py."""
+
+    facts: MeasuredFacts
+    servers: list[Document]
+    releases: dict[str, str]
+    markers: list[str]
+    manifest: Document
+    files: dict[str, list[str] | None]
+    directories: dict[str, list[str] | None]
+    units: dict[str, list[str]]
+    packages: list[str]
+    users: list[str]
+    ports: dict[str, tuple[str, int]]
+
+
+def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()) -> ServerState:
     manifest = load_manifest()
     # By name, not by content: to hash 120 MB would take longer than all the rest.
     manifest["programs"] = {path: entry for path, entry in manifest["programs"].items() if os.path.exists(path)}
-    reply(
-        {
-            "facts": facts(request["address"], request["public"]),
-            "servers": manifest["servers"],
-            "releases": releases(),
-            "markers": [path for path in request.get("markers", ()) if os.path.exists(path)],
-            "manifest": manifest,
-            "files": {path: describe(path) for path in manifest["files"]},
-            "directories": {path: describe(path) for path in manifest["directories"]},
-            "units": units(sorted(manifest["units"])),
-            "packages": installed_packages(),
-            "users": users(),
-            # Who holds which port matters only before the first apply.
-            "ports": {} if manifest["units"] else listening(),
-        }
-    )
+    return {
+        "facts": facts(address, public),
+        "servers": manifest["servers"],
+        "releases": releases(),
+        "markers": [path for path in markers if os.path.exists(path)],
+        "manifest": manifest,
+        "files": {path: describe(path) for path in manifest["files"]},
+        "directories": {path: describe(path) for path in manifest["directories"]},
+        "units": units(sorted(manifest["units"])),
+        "packages": installed_packages(),
+        "users": users(),
+        # Who holds which port matters only before the first apply.
+        "ports": {} if manifest["units"] else listening(),
+    }
 
 
-def releases() -> dict:
+def releases() -> dict[str, str]:
     """Application: the release that is current here."""
     try:
         names = os.listdir(RELEASES)
@@ -54,13 +89,13 @@ def releases() -> dict:
     return {name: os.path.basename(os.readlink(link)) for name, link in links.items() if os.path.islink(link)}
 
 
-def runtimes() -> dict:
+def runtimes() -> dict[str, str]:
     """Application: the runtime of the release that is current here."""
     paths = (path.split("/") for path in glob.glob(f"{RELEASES}/*/current/runtime.*"))
     return {parts[-3]: parts[-1].partition(".")[2] for parts in paths}
 
 
-def worker_ports() -> dict:
+def worker_ports() -> dict[str, int]:
     """Application: the port of its first worker."""
     ports = {}
     for path in glob.glob(WORKER.format("*")):
@@ -94,7 +129,7 @@ def wanted_at_boot() -> set[str]:
     return {name for folder in links for name in os.listdir(folder)}
 
 
-def facts(address: str, public: list[str]) -> dict:
+def facts(address: str, public: Sequence[str]) -> MeasuredFacts:
     return {
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "cpus": os.cpu_count() or 1,
@@ -177,7 +212,7 @@ def users() -> list[str]:
         return [line.split(":", 1)[0] for line in file]
 
 
-def listening() -> dict:
+def listening() -> dict[str, tuple[str, int]]:
     """Port: [unit or program, process id], from ss."""
     lines = subprocess.run(["ss", "-Hltnp"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
     ports = {}
@@ -186,7 +221,7 @@ def listening() -> dict:
         if "pid=" not in line or columns[3].startswith(("127.", "[::1]")):
             continue
         process = int(line.split("pid=", 1)[1].split(",", 1)[0])
-        ports[int(columns[3].rsplit(":", 1)[1])] = [unit_of(process) or line.split('"')[1], process]
+        ports[columns[3].rsplit(":", 1)[1]] = (unit_of(process) or line.split('"')[1], process)
     return ports
 
 

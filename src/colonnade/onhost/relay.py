@@ -12,6 +12,8 @@ import select
 import socket
 import struct
 import sys
+from contextlib import suppress
+from typing import NoReturn
 
 HEADER = struct.Struct("!cII")
 OPEN, DATA, CLOSE, READY = b"o", b"d", b"c", b"r"
@@ -20,6 +22,9 @@ STANDARD_INPUT = 0
 SILENCE = 300.0
 # The other end is on this server; what it does not take within this time it will not take.
 PATIENCE = 5.0
+
+Target = str | tuple[str, int]
+"""The path of a unix socket, or an address and a port."""
 
 
 def frame(kind: bytes, channel: int, data: bytes = b"") -> bytes:
@@ -41,9 +46,7 @@ def frames(buffer: bytearray) -> list[tuple[bytes, int, bytes]]:
 
 
 class Relay:
-    """`target` is the path of a unix socket, or address and port."""
-
-    def __init__(self, target: str | list) -> None:
+    def __init__(self, target: Target) -> None:
         self.target = target
         self.poll = select.poll()
         self.sockets: dict[int, socket.socket] = {}
@@ -118,7 +121,7 @@ class Relay:
         sys.stdout.buffer.flush()
 
 
-def connected(target: str | list) -> socket.socket:
+def connected(target: Target) -> socket.socket:
     if isinstance(target, str):
         opened = socket.socket(socket.AF_UNIX)
         opened.settimeout(PATIENCE)
@@ -129,9 +132,9 @@ def connected(target: str | list) -> socket.socket:
     return opened
 
 
-def main(request: dict) -> None:
-    try:
-        Relay(request["target"]).run()
-    except BrokenPipeError:
-        # The operator has disconnected, so this cannot be reported.
-        os._exit(0)
+def relay(target: Target) -> NoReturn:
+    """Passes frames between standard input and output and connections to `target`, until the operator is gone."""
+    with suppress(BrokenPipeError):
+        Relay(target).run()
+    # Nothing is left to flush, and nobody to report to.
+    os._exit(0)

@@ -5,20 +5,64 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import TypedDict
 
-from colonnade.onhost.shared import run, shown_by_systemd
+from colonnade.onhost.shared import Document, Failed, exclusive, run, shown_by_systemd
 
 ROOT = "/srv/colonnade"
+LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90
 # The line with which an app's migration says that the release before it cannot work with the database any more.
 IRREVERSIBLE = "colonnade: irreversible"
 PYTHON = f"{sys.version_info.major}.{sys.version_info.minor}"
 MACHINE = os.uname().machine
 
 
-def survey(root: str, request: dict) -> dict | None:
-    """None where no apply has made the app's folders yet, or only an older colonnade's."""
-    needed = ("releases", "workers") if request["generations"] else ("releases",)
+Units = dict[str, tuple[str, int, str]]
+"""By unit: its ActiveState, its restarts since it was started, and the release that it was started with."""
+
+
+class GenerationState(TypedDict):
+    release: str
+    retired: bool
+    workers: Units
+
+
+class Survey(TypedDict):
+    current: str
+    served: list[str]
+    releases: dict[str, Document]
+    generations: list[GenerationState]
+    processes: Units
+    intent: Document | None
+    history: list[Document]
+    migrating: bool
+    python: str
+    machine: str
+
+
+@contextmanager
+def one_at_a_time() -> Iterator[None]:
+    """Holds the server's lock for steps of deploys, and reports an error of the disk as a failure of the step."""
+    try:
+        # A step of a runner that is gone may still be at its end.
+        with exclusive(LOCK, LOCK_SECONDS):
+            yield
+    except BlockingIOError as error:
+        raise Failed("an earlier deploy is still running here") from error
+    except OSError as error:
+        raise Failed(str(error)) from error
+
+
+def root_of(app: str) -> str:
+    return f"{ROOT}/{app}"
+
+
+@one_at_a_time()
+def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[str]) -> Survey | None:
+    """Returns the app's releases and workers, or None if no apply of this version has made the app's folders yet."""
+    root, needed = root_of(app), ("releases", "workers") if generations else ("releases",)
     if not all(os.path.isdir(f"{root}/{folder}") for folder in needed):
         return None
     os.makedirs(f"{root}/layers", exist_ok=True)
@@ -26,18 +70,18 @@ def survey(root: str, request: dict) -> dict | None:
         "current": pointed(root, "current"),
         "served": [pointed(root, name) for name in ("next", "last")],
         "releases": {name: described(f"{root}/releases/{name}") for name in kept(root)},
-        "generations": [generation(root, request["app"], names) for names in request["generations"]],
-        "processes": workers(request["processes"]),
+        "generations": [generation(root, app, names) for names in generations],
+        "processes": workers(processes),
         "intent": loaded(f"{root}/deploy.json"),
         "history": history(root),
-        "migrating": active(f"colonnade-migrate-{request['app']}.service"),
+        "migrating": active(f"colonnade-migrate-{app}.service"),
         "python": PYTHON,
         "machine": MACHINE,
     }
 
 
-def generation(root: str, app: str, names: list) -> dict:
-    """Workers that are started and ended together. All of them have the same release."""
+def generation(root: str, app: str, names: Sequence[str]) -> GenerationState:
+    """Reads the workers that are started and ended together. All of them have the same release."""
     return {
         "release": pointed(root, f"workers/{names[0]}"),
         "retired": os.path.exists(f"{root}/workers/{names[0]}.retired"),
@@ -45,12 +89,8 @@ def generation(root: str, app: str, names: list) -> dict:
     }
 
 
-def units(app: str, names: list) -> list:
+def units(app: str, names: Sequence[str]) -> list[str]:
     return [f"colonnade-{app}@{name}.service" for name in names]
-
-
-def worker_states(root: str, request: dict) -> dict:
-    return workers(request["units"])
 
 
 def pointed(root: str, name: str) -> str:
@@ -60,12 +100,12 @@ def pointed(root: str, name: str) -> str:
         return ""
 
 
-def kept(root: str) -> list:
+def kept(root: str) -> list[str]:
     folder = f"{root}/releases"
     return sorted(name for name in os.listdir(folder) if os.path.exists(f"{folder}/{name}/release.env"))
 
 
-def described(folder: str) -> dict:
+def described(folder: str) -> Document:
     document = loaded(f"{folder}/release.json") or {}
     if os.path.exists(f"{folder}/migrated"):
         document["migrated"] = True
@@ -77,7 +117,7 @@ def said_irreversible(folder: str) -> bool:
     return any(line.startswith(IRREVERSIBLE) for line in text(f"{folder}/migrate.log").splitlines())
 
 
-def loaded(path: str) -> dict | None:
+def loaded(path: str) -> Document | None:
     try:
         with open(path) as file:
             return json.load(file)  # type: ignore[no-any-return]
@@ -85,16 +125,15 @@ def loaded(path: str) -> dict | None:
         return None
 
 
-def workers(units: list) -> dict:
-    """Unit: [ActiveState, restarts since it was started, the release it was started with]."""
+def workers(units: Sequence[str]) -> Units:
     result = {}
-    for unit, properties in shown_by_systemd(units, "ActiveState,NRestarts").items():
+    for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts").items():
         home = "/run/" + unit.replace("@", "-").rpartition(".")[0]
-        result[unit] = [
+        result[unit] = (
             properties.get("ActiveState", ""),
             int(properties.get("NRestarts", 0)),
             started_with(f"{home}/.release", unit),
-        ]
+        )
     return result
 
 
@@ -125,6 +164,6 @@ def active(unit: str) -> bool:
     return run(["systemctl", "is-active", unit]).stdout.strip() in ("active", "activating", "deactivating")
 
 
-def history(root: str) -> list:
+def history(root: str) -> list[Document]:
     lines = text(f"{root}/history.jsonl").splitlines()
     return [json.loads(line) for line in lines if line.startswith("{") and line.endswith("}")]

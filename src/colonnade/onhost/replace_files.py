@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 import shutil
 
+from colonnade.onhost.plan_steps import NewFile, Ownership
 from colonnade.onhost.shared import Failed, flush, shell
 
 # A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.
 CHECK_SECONDS = 120
 
 
-def replace_files(files: list) -> None:
+def replace_files(files: list[NewFile]) -> None:
     """Failed when a file's own check does not accept it; then nothing has changed."""
     saved: dict[str, str | None] = {}
     try:
@@ -22,10 +23,10 @@ def replace_files(files: list) -> None:
             flush(staged(file))
         # What others refer to goes first, so that a check sees the configuration as it will be.
         for file in sorted(files, key=lambda item: item["check"] is not None):
-            if file.get("prepare"):
-                prepare(file)
-            if file["check"]:
-                check(file)
+            if command := file.get("prepare"):
+                prepare(file, command)
+            if command := file["check"]:
+                check(file, command)
             saved[file["path"]] = keep(file["path"])
             os.replace(staged(file), file["path"])
         for folder in {os.path.dirname(path) for path in saved}:
@@ -37,11 +38,11 @@ def replace_files(files: list) -> None:
         discard([staged(file) for file in files] + [old for old in saved.values() if old])
 
 
-def staged(file: dict) -> str:
-    return str(file["path"]) + ".colonnade-new"
+def staged(file: NewFile) -> str:
+    return file["path"] + ".colonnade-new"
 
 
-def stage(file: dict) -> None:
+def stage(file: NewFile) -> None:
     os.makedirs(os.path.dirname(file["path"]), exist_ok=True)
     # What a killed agent left may be readable for more than this file is meant for.
     discard([staged(file)])
@@ -52,21 +53,21 @@ def stage(file: dict) -> None:
         os.fchmod(target.fileno(), int(file["mode"], 8))
 
 
-def give(path: str, file: dict) -> None:
+def give(path: str, file: Ownership) -> None:
     try:
         shutil.chown(path, file["owner"], file["group"])
     except LookupError as error:
         raise Failed(f"{path}: {error}") from error
 
 
-def prepare(file: dict) -> None:
-    code, output = shell(file["prepare"].replace("{path}", staged(file)), CHECK_SECONDS)
+def prepare(file: NewFile, command: str) -> None:
+    code, output = shell(command.replace("{path}", staged(file)), CHECK_SECONDS)
     if code:
         raise Failed("{} could not be prepared; the old file is kept".format(file["path"]), output)
 
 
-def check(file: dict) -> None:
-    code, output = shell(file["check"].replace("{path}", staged(file)), CHECK_SECONDS)
+def check(file: NewFile, command: str) -> None:
+    code, output = shell(command.replace("{path}", staged(file)), CHECK_SECONDS)
     if code:
         text = output.replace(staged(file), file["path"])
         raise Failed("{} was not accepted; the old file is kept".format(file["path"]), text)
@@ -89,7 +90,7 @@ def keep(path: str) -> str | None:
     return old
 
 
-def restore(saved: dict) -> None:
+def restore(saved: dict[str, str | None]) -> None:
     for path, old in saved.items():
         if old:
             os.replace(old, path)

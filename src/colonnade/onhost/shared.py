@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import fcntl
 import grp
+import io
 import json
 import os
 import pwd
 import subprocess
 import sys
 import time
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
+from types import GeneratorType
+from typing import IO, Any
 
 try:
     # hashlib loads all of OpenSSL for one function: 10 ms of each round trip to each server.
@@ -20,9 +25,12 @@ except ImportError:
 LOCK = "/run/colonnade.act.lock"
 PIECE = 1 << 20
 
+Document = dict[str, Any]
+"""JSON that outlives a run. Another version of colonnade may have written it, so any field may be missing."""
+
 
 class Failed(Exception):
-    """One line, and the long story."""
+    """A step cannot be done. The operator sees the problem as one line, and the detail below it."""
 
     def __init__(self, problem: str, detail: str = "") -> None:
         super().__init__(problem)
@@ -47,7 +55,7 @@ def rename(source: str, target: str) -> None:
 
 
 def flush(path: str) -> None:
-    """Of a file its content, of a folder its names."""
+    """Writes a file's content, or a folder's names, to the disk."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
         os.fsync(descriptor)
@@ -55,7 +63,7 @@ def flush(path: str) -> None:
         os.close(descriptor)
 
 
-def exclusive(path: str, wait: float):  # type: ignore[no-untyped-def]
+def exclusive(path: str, wait: float) -> IO[str]:
     """An open, locked file; the lock ends with the process. BlockingIOError after `wait` seconds."""
     file = open(path, "a+")  # noqa: SIM115 - the caller holds it
     # Who may read a file may lock it too, and keep every operator out.
@@ -90,7 +98,7 @@ def digest(data: bytes) -> str:
     return str(sha256(data).hexdigest())
 
 
-def copy_hashed(source, target) -> str:  # type: ignore[no-untyped-def]
+def copy_hashed(source: IO[bytes] | io.BufferedIOBase, target: IO[bytes]) -> str:
     """The SHA-256 of what was copied. Some files are larger than the memory of a server."""
     content = sha256()
     while piece := source.read(PIECE):
@@ -113,14 +121,14 @@ def group_name(number: int) -> str:
         return str(number)
 
 
-def run(command: list[str], **options) -> subprocess.CompletedProcess:  # type: ignore[no-untyped-def]
+def run(command: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
     """Output and errors together, as text."""
     return subprocess.run(
         command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options
     )
 
 
-def require(command: list[str], **options) -> None:  # type: ignore[no-untyped-def]
+def require(command: list[str], **options: Any) -> None:
     """Failed when the command does."""
     done = run(command, **options)
     if done.returncode:
@@ -154,6 +162,39 @@ def shown_by_systemd(names: list[str], properties: str) -> dict[str, dict[str, s
     return dict(zip(names, blocks, strict=False))
 
 
-def reply(answer: object) -> None:
-    sys.stdout.write(json.dumps(answer, separators=(",", ":")) + "\n")
+@contextmanager
+def acting_as(user: str) -> Iterator[None]:
+    """Opens files with this user's rights. Afterwards the process is root again, for its next request."""
+    account, uid, gid, groups = pwd.getpwnam(user), os.geteuid(), os.getegid(), os.getgroups()
+    if account.pw_uid == uid:
+        yield
+        return
+    os.setgroups([])
+    os.setegid(account.pw_gid)
+    os.seteuid(account.pw_uid)
+    try:
+        yield
+    finally:
+        os.seteuid(uid)
+        os.setegid(gid)
+        os.setgroups(groups)
+
+
+def answer(step: Callable[[], object]) -> None:
+    """Runs a step, and writes its result or its failure as one line. A generator gets a line for each value."""
+    try:
+        result = step()
+    except Failed as failed:
+        reply({"problem": failed.problem, "detail": failed.detail[-4000:]})
+        return
+    if isinstance(result, GeneratorType):
+        with closing(result):
+            for value in result:
+                reply(value)
+    else:
+        reply({"answer": result})
+
+
+def reply(line: object) -> None:
+    sys.stdout.write(json.dumps(line, separators=(",", ":")) + "\n")
     sys.stdout.flush()

@@ -6,9 +6,7 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Iterable
-
-from colonnade.onhost.shared import reply
+from collections.abc import Iterable, Sequence
 
 # A number, a UUID or a digest.
 IDENTIFIER = re.compile(r"(?<=/)(\d+|[0-9a-fA-F-]{16,})(?=/|$)")
@@ -18,11 +16,11 @@ LONGEST = 200
 WEBSOCKET, SERVER_ERROR = 101, 500
 
 
-def main(request: dict) -> None:
+def sum_access_log(reader: Sequence[str]) -> dict[str, list[float]]:
+    """Sums up the lines that the command `reader` prints."""
     os.nice(10)
-    with subprocess.Popen(request["reader"], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL) as reader:
-        paths = sum_up(json.loads(line)["MESSAGE"] for line in reader.stdout or ())
-    reply(paths)
+    with subprocess.Popen(reader, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL) as process:
+        return sum_up(json.loads(line)["MESSAGE"] for line in process.stdout or ())
 
 
 def sum_up(lines: Iterable[str]) -> dict[str, list[float]]:

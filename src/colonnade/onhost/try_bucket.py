@@ -11,20 +11,34 @@ import os
 import re
 import ssl
 import time
+from typing import TypedDict
 from urllib.parse import quote
-
-from colonnade.onhost.shared import reply
 
 SECONDS = 10
 CONTENT = b"written by colonnade to test this bucket; it can be deleted\n"
 
 
-def main(request: dict) -> None:
-    reply(try_bucket(request))
+class Bucket(TypedDict):
+    name: str
+    folder: str
+    host: str
+    port: int
+    region: str
+    style: str
+    access_key: str
+    secret_key: str
+    cas: str
 
 
-def try_bucket(bucket: dict) -> dict | None:
-    """None if all works. Else the step that failed and why; `status` is 0 without an answer."""
+class Failure(TypedDict):
+    step: str
+    status: int
+    """HTTP's status, or 0 without an answer."""
+    reason: str
+
+
+def try_bucket(bucket: Bucket) -> Failure | None:
+    """Returns the first step that fails, or None if all work."""
     key = f"{bucket['folder']}/colonnade-test-{os.urandom(8).hex()}"
     if failure := attempt(bucket, "write", "PUT", key, body=CONTENT):
         return failure
@@ -35,8 +49,8 @@ def try_bucket(bucket: dict) -> dict | None:
 
 
 def attempt(
-    bucket: dict, step: str, method: str, key: str, query: str = "", body: bytes = b"", expected: bytes = b""
-) -> dict | None:
+    bucket: Bucket, step: str, method: str, key: str, query: str = "", body: bytes = b"", expected: bytes = b""
+) -> Failure | None:
     try:
         status, answer = send(bucket, method, key, query, body)
         # S3 asks its clients to repeat these.
@@ -52,7 +66,7 @@ def attempt(
     return None
 
 
-def send(bucket: dict, method: str, key: str, query: str, body: bytes) -> tuple[int, bytes]:
+def send(bucket: Bucket, method: str, key: str, query: str, body: bytes) -> tuple[int, bytes]:
     in_host = bucket["style"] == "host"
     host = f"{bucket['name']}.{bucket['host']}" if in_host else bucket["host"]
     path = quote(f"/{key}" if in_host else f"/{bucket['name']}/{key}")
@@ -67,7 +81,7 @@ def send(bucket: dict, method: str, key: str, query: str, body: bytes) -> tuple[
         connection.close()
 
 
-def trust(bucket: dict) -> ssl.SSLContext:
+def trust(bucket: Bucket) -> ssl.SSLContext:
     """Not the default context, which refuses certificates that pgBackRest accepts."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(cadata=bucket["cas"].encode("ascii", "ignore").decode())
@@ -75,7 +89,7 @@ def trust(bucket: dict) -> ssl.SSLContext:
     return context
 
 
-def signed(bucket: dict, method: str, host: str, path: str, query: str, body: bytes, now: str) -> dict[str, str]:
+def signed(bucket: Bucket, method: str, host: str, path: str, query: str, body: bytes, now: str) -> dict[str, str]:
     """Return the request's headers with AWS's signature, version 4."""
     content, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{bucket['region']}/s3/aws4_request"
     headers = {"host": host, "x-amz-content-sha256": content, "x-amz-date": now}

@@ -14,14 +14,13 @@ import subprocess
 import tempfile
 import threading
 
-from colonnade.onhost.shared import reply
 
-
-def main(request: dict) -> None:
-    account = pwd.getpwnam(request["user"])
+def try_receivers(user: str, config: str, alert: str, receivers: int, seconds: float) -> dict[str, str]:
+    """Returns for each receiver the error of its first attempt, or nothing. A receiver that is silent is missing."""
+    account = pwd.getpwnam(user)
     with tempfile.TemporaryDirectory(prefix="colonnade-", dir="/run") as folder:
         with open(f"{folder}/config.yml", "w") as file:
-            file.write(request["config"])
+            file.write(config)
         for path in (f"{folder}/config.yml", folder):
             os.chown(path, account.pw_uid, account.pw_gid)
         command = [
@@ -42,32 +41,30 @@ def main(request: dict) -> None:
             stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE,
         ) as daemon:
-            limit = threading.Timer(request["seconds"], daemon.kill)
+            limit = threading.Timer(seconds, daemon.kill)
             limit.start()
             try:
-                answers = follow(daemon, request)
+                return follow(daemon, alert, receivers)
             finally:
                 limit.cancel()
                 daemon.kill()
-    reply(answers)
 
 
-def follow(daemon: subprocess.Popen, request: dict) -> dict[str, str]:
-    """By receiver: the error of its first attempt, or nothing. One that has not answered is missing."""
+def follow(daemon: subprocess.Popen[bytes], alert: str, receivers: int) -> dict[str, str]:
     answers: dict[str, str] = {}
     line, is_sent = b"", False
     for line in daemon.stderr or ():
         entry = json.loads(line) if line.startswith(b"{") else {}
         message = entry.get("msg", "")
         if message == "Listening on":
-            post(entry["address"], request["alert"])
+            post(entry["address"], alert)
             is_sent = True
         elif message == "Notify success" or message.startswith("Notify attempt failed"):
             answers.setdefault(entry["receiver"], entry.get("err", ""))
         elif message == "Notify for alerts failed":
             # "RECEIVER/webhook[0]: notify retry canceled due to unrecoverable error after 1 attempts: ERROR"
             answers.setdefault(entry["err"].partition("/")[0], entry["err"].split(": ", 2)[-1])
-        if len(answers) == request["receivers"]:
+        if len(answers) == receivers:
             break
     if not is_sent:
         raise SystemExit(f"Alertmanager did not start: {line.decode(errors='replace')}")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Iterable
 from contextlib import suppress
 from itertools import takewhile
 
-from colonnade.onhost.shared import Failed, reply, require, run, shell, unit_states
+from colonnade.onhost.plan_steps import Readiness, StartUnit, Steps, StopUnit
+from colonnade.onhost.shared import Document, Failed, reply, require, run, shell, unit_states
 from colonnade.onhost.waiting import operator_is_gone
 
 DAEMON_RELOAD = ["systemctl", "daemon-reload"]
@@ -34,16 +34,17 @@ class Systemd:
         self._unread = False
         self._enabled: set[str] = set()
 
-    def before(self, steps: list[dict]) -> None:
-        """The first of these comes next: a unit is enabled, those that follow it too, and known as it is now."""
+    def before(self, steps: Steps) -> None:
+        """Prepares the first step: enables its unit and the units that follow, and has systemd read changed files."""
         if steps[0]["op"] != "files":
-            self._enable(takewhile(lambda step: step["op"] == "unit", steps))
+            self._enable(list(takewhile(lambda step: step["op"] == "unit", steps)))
             self._read()
 
-    def after(self, steps: list[dict]) -> None:
-        """The first of these is done."""
-        if steps[0]["op"] == "files":
-            self._unread = self._unread or any(f["path"].startswith("/etc/systemd/system/") for f in steps[0]["files"])
+    def after(self, steps: Steps) -> None:
+        """Notes that the first step is done."""
+        step = steps[0]
+        if step["op"] == "files":
+            self._unread = self._unread or any(f["path"].startswith("/etc/systemd/system/") for f in step["files"])
         if len(steps) == 1:
             self._read()
 
@@ -52,8 +53,9 @@ class Systemd:
         if self._unread:
             run(DAEMON_RELOAD)
 
-    def _enable(self, steps: Iterable[dict]) -> None:
-        names = {step["name"] for step in steps if step["action"] != "stop" and step["enable"]} - self._enabled
+    def _enable(self, steps: Steps) -> None:
+        names = {step["name"] for step in steps if step["op"] == "unit" and step["action"] != "stop" and step["enable"]}
+        names -= self._enabled
         missing = sorted(name for name, state in unit_states(sorted(names)).items() if state[1] != "enabled")
         if missing:
             # Debian's units need no init script brought in line with them, which takes perl a third of a second.
@@ -68,24 +70,21 @@ class Systemd:
             self._unread = False
 
 
-def unit(step: dict, manifest: dict) -> None:
+def start_unit(step: StartUnit, manifest: Document) -> None:
+    """Starts, restarts or reloads a unit, and waits until it is ready."""
+    _ask_systemd(step, step["action"])
+    await_ready(step)
+    manifest["units"][step["name"]] = {"component": step["component"], "running": True, "stamps": step["stamps"]}
+
+
+def restart_unit(step: Readiness) -> None:
+    """Restarts a unit with the files that it has. Nothing changes in the manifest."""
+    _ask_systemd(step, "restart")
+    await_ready(step)
+
+
+def _ask_systemd(step: Readiness, action: str) -> None:
     name = step["name"]
-    if step["action"] == "stop":
-        stop(name, manifest, step["forget"], step["component"])
-        return
-    _ask_systemd(step)
-    await_ready(step)
-    manifest["units"][name] = {"component": step["component"], "running": True, "stamps": step["stamps"]}
-
-
-def restart(step: dict, manifest: dict) -> None:
-    """With the files that it has: nothing changes in the manifest."""
-    _ask_systemd({**step, "action": "restart"})
-    await_ready(step)
-
-
-def _ask_systemd(step: dict) -> None:
-    name, action = step["name"], step["action"]
     if action == "restart" and step["conditional"] and is_ending(name):
         return
     if action == "restart" and progress(step):
@@ -106,17 +105,18 @@ def is_ending(name: str) -> bool:
     return active and "Conditions failed" in run(["systemd-analyze", "condition", f"--unit={name}"]).stdout
 
 
-def stop(name: str, manifest: dict, forget: bool, component: str) -> None:
+def stop_unit(step: StopUnit, manifest: Document) -> None:
+    name = step["name"]
     # A unit whose file has gone already is as stopped as one can be.
     run(["systemctl", "-q", "disable", "--now", name])
     if unit_states([name])[name][0] in ("active", "activating", "reloading"):
         raise Failed(f"{name} does not stop", journal(name))
     manifest["units"].pop(name, None)
-    if not forget:
-        manifest["units"][name] = {"component": component, "running": False, "stamps": []}
+    if not step["forget"]:
+        manifest["units"][name] = {"component": step["component"], "running": False, "stamps": []}
 
 
-def await_ready(step: dict) -> None:
+def await_ready(step: Readiness) -> None:
     name, deadline, pause = step["name"], time.monotonic() + step["within"], 0.05
     activity, next_look, began = "", time.monotonic() + PROGRESS_EVERY, time.monotonic()
     while not operator_is_gone():
@@ -141,7 +141,7 @@ def await_ready(step: dict) -> None:
     raise Failed("the operator has disconnected")
 
 
-def progress(step: dict) -> str:
+def progress(step: Readiness) -> str:
     """An error message is none: a unit that does not run yet must not be waited for."""
     code, output = shell(f"exec 2>/dev/null; {step['progress']}", 10) if step.get("progress") else (0, "")
     return "" if code else output.strip()

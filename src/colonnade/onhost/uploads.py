@@ -7,44 +7,45 @@ from __future__ import annotations
 
 import contextlib
 import os
-import pwd
 import shutil
 import stat
 import sys
 import tarfile
+from collections.abc import Iterator, Sequence
+from typing import NoReturn, TypedDict
 
-from colonnade.onhost.shared import reply
+from colonnade.onhost.shared import Failed, acting_as
 
 PIECE = 1 << 20
 # JuiceFS shows these at the top of each mount. No visitor has uploaded them.
 RESERVED = frozenset((".accesslog", ".config", ".control", ".stats", ".trash"))
 
 
-def main(request: dict) -> None:
-    become(request["user"])
+class Listing(TypedDict):
+    files: dict[str, tuple[int, int]]
+    """Path below the folder: size, and time of the last change."""
+    links: list[str]
+    free: int
+    """Bytes."""
+
+
+@contextlib.contextmanager
+def as_app(user: str) -> Iterator[None]:
     os.umask(0o022)
-    if request["op"] == "send":
-        send(request["folder"], request["names"])
-        return
     try:
-        reply(DO[request["op"]](request["folder"]))
+        with acting_as(user):
+            yield
     except OSError as error:
-        reply({"problem": error.strerror or str(error)})
+        raise Failed(error.strerror or str(error)) from error
 
 
-def become(user: str) -> None:
-    account = pwd.getpwnam(user)
-    if account.pw_uid != os.getuid():
-        os.setgroups([])
-        os.setgid(account.pw_gid)
-        os.setuid(account.pw_uid)
+def list_uploads(folder: str, user: str) -> Listing:
+    with as_app(user):
+        return list_folder(folder)
 
 
-def files(folder: str) -> dict:
-    """Path below the folder: size, and time of the last change; the links; and the bytes that are free.
-
-    The app goes on: what it deletes meanwhile is left out.
-    """
+def list_folder(folder: str) -> Listing:
+    """Lists files and links. The app goes on: what it deletes meanwhile is left out."""
     entries, links = {}, []
     os.listdir(folder)  # It must be there itself.
     for parent, folders, names in os.walk(folder, onerror=fail):
@@ -56,7 +57,7 @@ def files(folder: str) -> dict:
             with contextlib.suppress(FileNotFoundError):
                 status = os.lstat(path)
                 if stat.S_ISREG(status.st_mode):
-                    entries[os.path.relpath(path, folder)] = [status.st_size, int(status.st_mtime)]
+                    entries[os.path.relpath(path, folder)] = (status.st_size, int(status.st_mtime))
                 elif stat.S_ISLNK(status.st_mode):
                     links.append(os.path.relpath(path, folder))
     disk = os.statvfs(folder)
@@ -68,9 +69,9 @@ def fail(error: OSError) -> None:
         raise error
 
 
-def receive(folder: str) -> dict:
-    """Each file is written atomically: after an interruption the next run sends the others."""
-    with tarfile.open(fileobj=sys.stdin.buffer, mode="r|") as archive:
+def receive_uploads(folder: str, user: str) -> None:
+    """Unpacks the tar on standard input. Each file is written atomically, so a second run can send the others."""
+    with as_app(user), tarfile.open(fileobj=sys.stdin.buffer, mode="r|") as archive:
         for member in archive:
             path = os.path.join(folder, member.name)
             os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -79,16 +80,13 @@ def receive(folder: str) -> dict:
                 shutil.copyfileobj(archive.extractfile(member), target, PIECE)  # type: ignore[arg-type]
             os.utime(beside, (member.mtime, member.mtime))
             os.replace(beside, path)
-    return {}
 
 
-def send(folder: str, names: list[str]) -> None:
-    """Files that are gone by now are left out."""
-    with tarfile.open(fileobj=sys.stdout.buffer, mode="w|") as archive:
+def send_uploads(folder: str, user: str, names: Sequence[str]) -> NoReturn:
+    """Writes a tar archive to standard output, and ends the process. Files that are gone by now are left out."""
+    with acting_as(user), tarfile.open(fileobj=sys.stdout.buffer, mode="w|") as archive:
         for name in names:
             path = os.path.join(folder, name)
             if os.path.isfile(path):
                 archive.add(path, name, recursive=False)
-
-
-DO = {"files": files, "receive": receive}
+    sys.exit()

@@ -4,11 +4,20 @@ from __future__ import annotations
 
 import os
 import time
-
-from colonnade.onhost.shared import reply
+from typing import TypedDict
 
 # Control groups of version 2, alone or beside version 1.
 ROOTS = ("/sys/fs/cgroup", "/sys/fs/cgroup/unified")
+
+
+class Counters(TypedDict):
+    at: float
+    cores: int
+    ticks: int
+    idle: int
+    used: float
+    disk: float
+    units: dict[str, float]
 
 
 def seconds(path: str, key: str) -> float:
@@ -30,18 +39,16 @@ def units(root: str) -> dict[str, float]:
     return used
 
 
-def main(request: dict) -> None:
+def read_counters() -> Counters:
     root = next((path for path in ROOTS if os.path.exists(path + "/cgroup.controllers")), ROOTS[0])
     with open("/proc/stat") as file:
         ticks = [int(word) for word in file.readline().split()[1:9]]
-    reply(
-        {
-            "at": time.monotonic(),
-            "cores": os.cpu_count() or 1,
-            "ticks": sum(ticks),
-            "idle": ticks[3] + ticks[4],
-            "used": seconds(root + "/cpu.stat", "usage_usec"),
-            "disk": seconds(root + "/io.pressure", "total"),
-            "units": units(root + "/system.slice"),
-        }
-    )
+    return {
+        "at": time.monotonic(),
+        "cores": os.cpu_count() or 1,
+        "ticks": sum(ticks),
+        "idle": ticks[3] + ticks[4],
+        "used": seconds(root + "/cpu.stat", "usage_usec"),
+        "disk": seconds(root + "/io.pressure", "total"),
+        "units": units(root + "/system.slice"),
+    }

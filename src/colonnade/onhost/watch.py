@@ -11,9 +11,11 @@ import select
 import socket
 import sys
 import time
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from threading import Lock
+from typing import Any, NoReturn
 
 from colonnade.onhost.shared import shell
 
@@ -33,10 +35,8 @@ STANDARD_INPUT = 0
 class Watch:
     """`commands` are probes, `sockets` pairs of a unix socket and what to ask there in every second beat."""
 
-    def __init__(self, request: dict) -> None:
-        self.commands = request["commands"]
-        self.sockets = request["sockets"]
-        self.timeout = request["timeout"]
+    def __init__(self, commands: Sequence[str], sockets: Sequence[tuple[str, str]], timeout: float) -> None:
+        self.commands, self.sockets, self.timeout = commands, sockets, timeout
         self.pool = ThreadPoolExecutor(max_workers=len(self.commands) + 4)
         self.lock = Lock()
         self.received = b""
@@ -65,7 +65,7 @@ class Watch:
             self.pool.submit(self.answer, json.loads(line))
         return bool(data)
 
-    def answer(self, request: dict) -> None:
+    def answer(self, request: dict[str, Any]) -> None:
         if "run" in request:
             self.reply({"ran": request["id"], "output": shell(*request["run"])})
         else:
@@ -110,8 +110,8 @@ def read_all(opened: socket.socket) -> bytes:
     return b"".join(parts)
 
 
-def main(request: dict) -> None:
+def watch(commands: Sequence[str], sockets: Sequence[tuple[str, str]], timeout: float) -> NoReturn:
     with suppress(BrokenPipeError):
-        Watch(request).run()
+        Watch(commands, sockets, timeout).run()
     # Threads may still wait for probes; the operator has disconnected and needs no results.
     os._exit(0)

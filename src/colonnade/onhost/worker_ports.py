@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 
 from colonnade.onhost.release_state import text
 from colonnade.onhost.shared import run
@@ -13,7 +14,7 @@ OTHER_PORT = "{unit} listens on port {other}, and not on $PORT, which is {port}:
 ONLY_LOCAL = "{unit} listens on {address} alone, where web servers cannot reach it: let it listen on 0.0.0.0"
 
 
-def unreachable_workers(units: list) -> list:
+def unreachable_workers(units: Sequence[str]) -> list[str]:
     """A line for each worker; nothing for those that listen as they should."""
     sockets = run(["ss", "-Hltnp"]).stdout
     addresses = {unit: addresses_of(unit, sockets) for unit in units}
@@ -28,7 +29,7 @@ def expected_port(unit: str) -> str:
     return port[1] if port else ""
 
 
-def addresses_of(unit: str, sockets: str) -> list:
+def addresses_of(unit: str, sockets: str) -> list[tuple[str, str]]:
     """Of `ss -Hltnp`: (address, port) of the processes in the unit."""
     addresses = []
     for line in sockets.splitlines():
@@ -39,7 +40,7 @@ def addresses_of(unit: str, sockets: str) -> list:
     return addresses
 
 
-def describe(unit: str, port: str, addresses: list) -> str:
+def describe(unit: str, port: str, addresses: list[tuple[str, str]]) -> str:
     if not port:
         return ""
     if not addresses:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
-from colonnade.model.progress import Log, Progress, UploadProgress, silent
+from colonnade.model.progress import Log, Progress, TransferProgress, silent
 from colonnade.model.site import Site
 
 
@@ -39,4 +39,4 @@ class Operator:
     show_summary: Callable[[Plan], None] = silent
     """Of a plan that needs none."""
     apply_progress: Callable[[Plan], AbstractContextManager[Progress]] = lambda plan: nullcontext(Progress())
-    upload_progress: Callable[[], AbstractContextManager[UploadProgress]] = lambda: nullcontext(silent)
+    transfer_progress: Callable[[], AbstractContextManager[TransferProgress]] = lambda: nullcontext(silent)

@@ -28,6 +28,7 @@ from colonnade.observe.top import (
     load_tables,
     merged_paths,
 )
+from colonnade.onhost.sum_paths import sum_access_log
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
@@ -80,7 +81,7 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
 
     reader = (ACCESS_LOG.reader, ACCESS_LOG.path, f"--since=@{since}")
     logs, queries, locks, load = await asyncio.gather(
-        ask_all(Role.WEB, lambda remote: ask(remote, "sum_paths", reader=reader)),
+        ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, reader=reader)),
         ask_all(Role.DB, lambda remote: _queries(remote, since)),
         ask_all(Role.DB, _lock_waits),
         ask_one_monitor(),

@@ -9,6 +9,8 @@ from colonnade.components.alertmanager.api import CONFIG, UNIT, AlertsOptions, c
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
+from colonnade.onhost.content import read_texts
+from colonnade.onhost.try_receivers import try_receivers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -48,7 +50,7 @@ async def try_alerts(session: Session) -> list[Delivery]:
 
 
 async def _require_applied(layout: Layout, monitor: Remote) -> None:
-    if (await ask(monitor, "content", paths=[CONFIG]))[CONFIG] != config(layout):
+    if (await ask(monitor, read_texts, paths=[CONFIG]))[CONFIG] != config(layout):
         problem = "does not have the receivers of this spec yet"
         raise UserError(monitor.server.name, problem, "colonnade apply", exit_code=Exit.CHANGES_PENDING)
     await monitor.require(f"systemctl is-active --quiet {UNIT}", "Alertmanager is not running", hint="colonnade status")
@@ -58,7 +60,7 @@ async def send_test_alert(layout: Layout, monitor: Remote) -> list[Delivery]:
     tree, titles = trial_configuration(layout)
     answers = await ask(
         monitor,
-        "try_receivers",
+        try_receivers,
         user="prometheus",
         config=json.dumps(tree, ensure_ascii=False),
         alert=_alert(layout.site),

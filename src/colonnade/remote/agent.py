@@ -1,20 +1,27 @@
-"""Runs the on-host code: its source goes along with the first request, nothing of ours stays on the server."""
+"""Runs a function of `onhost/` on a server. Its source goes along with the first request, and does not stay there.
+
+texts = await ask(remote, read_texts, paths=["/etc/hosts"])
+"""
 
 from __future__ import annotations
 
+import inspect
 import json
 import re
-from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
 from contextlib import asynccontextmanager
 from functools import cache
-from importlib import resources
 from pathlib import Path
-from typing import Any
+from typing import Any, ParamSpec, TypeVar
 
 from colonnade.errors import UserError
+from colonnade.model.sources import ROOT, needed_modules
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.login import unreachable
 from colonnade.version import VERSION
+
+P = ParamSpec("P")
+R = TypeVar("R")
 
 # -I: no user site, no PYTHON* variables; -S: no site-packages: half the start time of a plain python3.
 # The first line of standard input is the length of the program, the rest the request.
@@ -31,41 +38,13 @@ sys.modules["colonnade.version"].VERSION = "{VERSION}"
 while line := sys.stdin.buffer.readline():
     request = json.loads(line)
     for name, source in request["modules"]:
-        module = sys.modules["colonnade.onhost." + name] = types.ModuleType("colonnade.onhost." + name)
-        exec(compile(source, name + ".py", "exec"), module.__dict__)
-    sys.modules["colonnade.onhost." + request["verb"]].main(request)
+        module = sys.modules[name] = types.ModuleType(name)
+        exec(compile(source, name.rpartition(".")[2] + ".py", "exec"), module.__dict__)
+    step = getattr(sys.modules[request["module"]], request["step"])
+    sys.modules["colonnade.onhost.shared"].answer(lambda: step(**request["arguments"]))
     if not request["more"]:
         break
 """
-# What each verb of the agent needs, the verb's own module last.
-MODULES = {
-    "read": ("document_versions", "shared", "manifest", "read"),
-    "content": ("shared", "content"),
-    "revisions": ("document_versions", "shared", "manifest", "content", "revisions"),
-    "last_apply": ("document_versions", "shared", "manifest", "last_apply"),
-    "apply": ("document_versions", "shared", "manifest", "waiting", "packages", "replace_files", "units", "apply"),
-    "updates": ("shared", "packages", "updates"),
-    "needs_restart": ("document_versions", "shared", "manifest", "packages", "read", "needs_restart"),
-    "install_program": ("document_versions", "shared", "manifest", "install_program"),
-    "probe": ("shared", "probe"),
-    "uploads": ("shared", "uploads"),
-    "usage": ("shared", "usage"),
-    "sum_paths": ("shared", "sum_paths"),
-    "lock": ("shared", "lock"),
-    "fault": ("shared", "fault_undo", "fault"),
-    "relay": ("relay",),
-    "drill_files": ("shared", "drill_files"),
-    "release": ("document_versions", "shared", "file_lists", "layers", "release_state", "worker_ports", "release"),
-    "migrate": ("shared", "release_state", "waiting", "migrate"),
-    "collect": ("shared", "layers", "release_state", "waiting", "opened_files", "collect"),
-    "watch": ("shared", "watch"),
-    "processes_with_passwords": ("shared", "processes_with_passwords"),
-    "preflight": ("document_versions", "shared", "manifest", "read", "preflight"),
-    "try_bucket": ("shared", "try_bucket"),
-    "try_receivers": ("shared", "try_receivers"),
-    "listen": ("shared", "listen"),
-    "connect": ("shared", "listen", "connect"),
-}
 
 # What a server needs before the first apply: as it complains, as we say it, what to do.
 CAUSES = (
@@ -79,92 +58,136 @@ CAUSES = (
 )
 
 
-@cache
-def _source(name: str) -> str:
-    """Comments and short docstrings are sent empty: the agent is most of what the deploy of a changed line sends."""
-    text = resources.files("colonnade.onhost").joinpath(f"{name}.py").read_text()
-    return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
+class StepFailed(UserError):
+    """The server has answered, and the step has failed there."""
 
 
-def payload(verb: str, request: Mapping[str, Any]) -> bytes:
-    """What goes to standard input of a process for this request alone."""
-    return program() + _line(verb, MODULES[verb], request, more=False)
+async def ask(remote: Remote, step: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:
+    """Runs the step and returns its result. The process stays for the next request as long as the connection does."""
+    line = await exchange(remote, step.__name__, _request(remote, step, args, kwargs), _modules(remote, step))
+    result: R = _result(remote, line)
+    return result
+
+
+async def exchange(remote: Remote, name: str, request: Mapping[str, Any], modules: Iterable[str] = ()) -> bytes:
+    """Sends one line to the process that stays, with the modules that it lacks, and returns the line of its answer."""
+    async with remote.borrow_agent(COMMAND) as agent_process:
+        lacking = [module for module in modules if module not in agent_process.known]
+        agent_process.write((b"" if agent_process.known else opening(remote)) + _line(request, lacking, more=True))
+        agent_process.known.update(lacking)
+        if not (answer := await agent_process.line()):
+            raise await _ended(remote, name, agent_process)
+    return answer
+
+
+async def follow(
+    remote: Remote, on_answer: Callable[[R], None], step: Callable[P, Iterator[R]], /, *args: P.args, **kwargs: P.kwargs
+) -> None:
+    """Runs a step that is a generator, and calls `on_answer` with each value as it comes."""
+    status, error = await remote.stream(
+        COMMAND, payload(step, *args, **kwargs), lambda line: on_answer(json.loads(line))
+    )
+    if status != 0:
+        raise agent_error(remote, step.__name__, error)
+
+
+async def send(
+    remote: Remote,
+    source: Path,
+    sent: Callable[[int], None],
+    step: Callable[P, R],
+    /,
+    *args: P.args,
+    **kwargs: P.kwargs,
+) -> R:
+    """Runs a step with a file on its standard input. `sent` gets the size of each piece."""
+    head = opening(remote) + request_line(remote, step, *args, **kwargs)
+    status, output, error = await remote.feed(COMMAND, head, source, sent)
+    if status != 0:
+        raise agent_error(remote, step.__name__, error)
+    result: R = _result(remote, output)
+    return result
+
+
+@asynccontextmanager
+async def open_agent(
+    remote: Remote, step: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
+) -> AsyncIterator[AgentProcess]:
+    """Starts a step, and gives its pipes. Write nothing before its first line: what reads the program would take it."""
+    async with remote.open_process(COMMAND) as agent_process:
+        agent_process.write(payload(step, *args, **kwargs))
+        yield agent_process
+
+
+def payload(step: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> bytes:
+    """Returns the standard input with which COMMAND runs this one step."""
+    return program() + _line(_request(None, step, args, kwargs), _modules(None, step), more=False)
 
 
 def program() -> bytes:
-    """What starts the agent: the program's length, the program. A request of one line follows."""
+    """Returns what starts the agent: the program's length, and the program. A request of one line follows."""
     return b"%d\n%s" % (len(BOOT), BOOT.encode())
 
 
 def opening(remote: Remote) -> bytes:
-    """What comes before the first request. For a deploy key the server has its own copy of the code."""
+    """Returns what comes before the first request. For a deploy key the server has its own copy of the code."""
     return b"" if isinstance(remote, KeyRemote) else program()
 
 
-def request_line(remote: Remote, verb: str, request: Mapping[str, Any]) -> bytes:
-    """A request after which the agent ends."""
-    return _line(verb, _modules(remote, verb), request, more=False)
+def request_line(remote: Remote, step: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> bytes:
+    """Returns a request after which the agent ends."""
+    return _line(_request(remote, step, args, kwargs), _modules(remote, step), more=False)
 
 
-def _modules(remote: Remote, verb: str) -> tuple[str, ...]:
-    return () if isinstance(remote, KeyRemote) else MODULES[verb]
+def _request(
+    remote: Remote | None, step: Callable[..., object], args: Iterable[object], kwargs: Mapping[str, object]
+) -> dict[str, Any]:
+    arguments = inspect.signature(step).bind(*args, **kwargs).arguments
+    if not isinstance(remote, KeyRemote):
+        return {"module": step.__module__, "step": step.__name__, "arguments": arguments}
+    # It imports all steps of a deploy, which other commands do not need.
+    from colonnade.onhost.deploy_requests import NAMES
+
+    verb, op = NAMES[step]
+    return {"verb": verb, "op": op, **arguments}
 
 
-def _line(verb: str, names: Iterable[str], request: Mapping[str, Any], *, more: bool) -> bytes:
-    modules = [(name, _source(name)) for name in names]
-    message = {"modules": modules, "verb": verb, "more": more, **request}
+def _modules(remote: Remote | None, step: Callable[..., object]) -> list[str]:
+    """Returns the modules that the server needs for the step. BOOT makes the packages and the version itself."""
+    needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.shared", *needed_modules(step.__module__))
+    return [name for name in dict.fromkeys(needed) if name.startswith("colonnade.onhost.")]
+
+
+def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool) -> bytes:
+    message = {"modules": [(name, _source(name)) for name in modules], "more": more, **request}
     return json.dumps(message, separators=(",", ":")).encode() + b"\n"
 
 
-async def ask(remote: Remote, verb: str, **request: Any) -> Any:
-    """One request, one answer, from a process that stays for the next one as long as the connection does."""
-    async with remote.borrow_agent(COMMAND) as agent_process:
-        lacking = [name for name in _modules(remote, verb) if name not in agent_process.known]
-        agent_process.write(
-            (b"" if agent_process.known else opening(remote)) + _line(verb, lacking, request, more=True)
-        )
-        agent_process.known.update(lacking)
-        if not (answer := await agent_process.line()):
-            raise await _ended(remote, verb, agent_process)
-    return json.loads(answer)
+@cache
+def _source(module: str) -> str:
+    """Returns the source without comments and short docstrings: it is most of what a deploy of one line sends."""
+    text = (ROOT / f"{module.replace('.', '/')}.py").read_text()
+    return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
 
 
-async def _ended(remote: Remote, verb: str, agent_process: AgentProcess) -> UserError:
+def _result(remote: Remote, line: bytes) -> Any:
+    answer = json.loads(line)
+    if "problem" in answer:
+        raise StepFailed(remote.server.name, answer["problem"], "see colonnade status", detail=answer["detail"])
+    return answer["answer"]
+
+
+async def _ended(remote: Remote, name: str, agent_process: AgentProcess) -> UserError:
     error = await agent_process.process.stderr.read()
     await agent_process.process.wait_closed()
     if agent_process.process.exit_status is None:
         return unreachable(remote.server, "the connection was lost", "run the command again")
-    return agent_error(remote, verb, error)
+    return agent_error(remote, name, error)
 
 
-async def follow(remote: Remote, verb: str, on_answer: Callable[[dict[str, Any]], None], **request: Any) -> None:
-    """One request, an answer for each step as it is done."""
-    status, error = await remote.stream(COMMAND, payload(verb, request), lambda line: on_answer(json.loads(line)))
-    if status != 0:
-        raise agent_error(remote, verb, error)
-
-
-async def send(remote: Remote, verb: str, source: Path, sent: Callable[[int], None], **request: Any) -> Any:
-    """One request with a file after it, one answer; `sent` gets the size of each piece."""
-    head = opening(remote) + request_line(remote, verb, request)
-    status, output, error = await remote.feed(COMMAND, head, source, sent)
-    if status != 0:
-        raise agent_error(remote, verb, error)
-    return json.loads(output)
-
-
-@asynccontextmanager
-async def open_agent(remote: Remote, verb: str, **request: Any) -> AsyncIterator[AgentProcess]:
-    """Lines in both directions for as long as the context lasts. Say nothing before the first line came: what reads
-    the program would take it too."""
-    async with remote.open_process(COMMAND) as agent_process:
-        agent_process.write(payload(verb, request))
-        yield agent_process
-
-
-def agent_error(remote: Remote, verb: str, error: bytes) -> UserError:
+def agent_error(remote: Remote, step: str, error: bytes) -> UserError:
     text = error.decode(errors="replace").strip()
     for words, problem, hint in CAUSES:
         if re.search(words, text):
             return UserError(remote.server.name, problem, hint)
-    return UserError(remote.server.name, f"{verb} failed on the server", detail=text[-2000:])
+    return UserError(remote.server.name, f"{step} failed on the server", detail=text[-2000:])

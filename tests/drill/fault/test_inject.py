@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import dataclass, field
+from types import SimpleNamespace
 
 import pytest
 
+from colonnade.drill.fault import on_server
 from colonnade.drill.fault.inject import FaultRun, Injector, injected_fault
-from colonnade.drill.fault.on_server import FaultAnswers
 from colonnade.drill.fault.result import GRACE, Injected, NotInjected, Reverted, identity, outlasts
 from colonnade.errors import UserError
 from colonnade.model.fault import Fault
@@ -125,7 +126,14 @@ def test_an_id_is_the_same_for_the_same_fault_alone() -> None:
     assert identity(FAULT).startswith("nginx-stop-")
 
 
-def test_a_servers_clock_is_read_by_its_fastest_answer() -> None:
+def test_a_servers_clock_is_read_by_its_fastest_answer(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is 1000 s ahead of ours; its answers took 80, 2 and 30 ms."""
-    answers = FaultAnswers([(10.08, {"now": 1010.0}), (11.002, {"now": 1011.0}), (12.03, {"now": 1012.0})])
-    assert answers.local_time(1011.5) == pytest.approx(11.502)
+
+    async def follow(remote, hear, step):
+        for line in ((1010.0, None), (1011.0, None), (1012.0, "done")):
+            hear(line)
+
+    monkeypatch.setattr(on_server, "follow", follow)
+    monkeypatch.setattr(on_server, "time", SimpleNamespace(monotonic=iter((10.08, 11.002, 12.03)).__next__))
+    answer = asyncio.run(on_server._ask(None, 60, None))
+    assert (answer.result, 1011.5 + answer.offset) == ("done", pytest.approx(11.502))

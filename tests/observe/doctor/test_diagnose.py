@@ -45,7 +45,7 @@ class Servers:
         """By a part of the question to Prometheus: labels and values."""
         self.monitor_answers = True
 
-    async def ask(self, remote: Remote, verb: str, commands: Sequence[str], **limits: Any) -> list[tuple[int, str]]:
+    async def ask(self, remote: Remote, step: Any, commands: Sequence[str], **limits: Any) -> list[tuple[int, str]]:
         self.asked.append(remote.server.name)
         # These are never silent.
         healthy = {

@@ -17,6 +17,7 @@ from colonnade.components.pgbackrest.api import INFO, PUSH_WAL, ROOT, STATE
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
+from colonnade.onhost.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from tests.apply.machine import Machine
 from tests.golden.test_accepted import CONTAINER
@@ -91,7 +92,7 @@ def members(root: Path, folder: Path, design: Design) -> Iterator[list[Member]]:
             (folder / name).mkdir()
             changes = make_plan(design, {name: Machine().actual()}).changes
             steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
-            (folder / name / "steps").write_bytes(payload("apply", {"steps": steps}))
+            (folder / name / "steps").write_bytes(payload(carry_out, steps))
             options = [word for word in CONTAINER if word != "--private-network"]
             options += [f"--machine=member-{name}", f"--directory={root}", f"--bind-ro={folder / name}:/payloads"]
             container = _hold(stack, [*enter, *options])

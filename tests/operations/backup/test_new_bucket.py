@@ -14,6 +14,7 @@ from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.configuration import CONFIG
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
+from colonnade.onhost.content import read_texts
 from colonnade.onhost.try_bucket import signed
 from colonnade.operations.backup import bucket as observed
 from colonnade.operations.backup import new_bucket
@@ -40,10 +41,10 @@ def require(bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
         vault = replace(VAULT, values=(("ID", "id"), ("KEY", "key")))
         design = design_of(with_options(example("trio"), options), vault)
 
-        async def ask(remote: Any, verb: str, **request: Any) -> Any:
-            if verb == "content":
+        async def ask(remote: Any, step: Any, *arguments: Any, **_: Any) -> Any:
+            if step is read_texts:
                 return {CONFIG: file_of(design, "a", CONFIG) if is_in_use else None}
-            return sent(verb, **request)
+            return sent(step, *arguments)
 
         for module in (new_bucket, observed):
             monkeypatch.setattr(module, "ask", ask)

@@ -11,7 +11,9 @@ from typing import Any
 
 from colonnade.model.app import App
 from colonnade.operations.deploy.build.bundle import Bundle, build
+from colonnade.operations.deploy.deploy import make_live
 from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.rollback import return_to
 from colonnade.operations.deploy.server_steps import AppServers
 from tests.operations.deploy.fleet import Killed, World
 from tests.sites import VAULT, designed
@@ -39,21 +41,19 @@ class Bench:
     def release(self) -> Releases:
         layout = designed("guestbook").layout
         steps = AppServers(layout, self.world.fleet, self.app)
-        return Releases(steps, VAULT.ca_cert, self.said.append, self.folder.parent / "cache", self.again)
+        return Releases(steps, VAULT.ca_cert, self.said.append, self.folder.parent / "cache")
 
     def deploy(self) -> str:
         """The release that is live afterwards."""
         return self.ship(self.built())
 
     def ship(self, bundle: Bundle) -> str:
-        scratch = self.folder.parent / "scratch"
-        scratch.mkdir(exist_ok=True)
         sending = nullcontext(lambda *counts: self.sent.append(counts))
-        asyncio.run(self.release.deploy(bundle, scratch, sending))
+        asyncio.run(make_live(self.release, bundle, sending, again=self.again))
         return bundle.release
 
     def rollback(self, release: str | None = None, across: bool = False) -> str:
-        return asyncio.run(self.release.rollback(release, across))
+        return asyncio.run(return_to(self.release, release, across=across))
 
     def killed_after(self, steps: int, work: Callable[[], Any]) -> bool:
         """Whether the work was not done by then."""

@@ -11,6 +11,7 @@ import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
@@ -23,7 +24,7 @@ from colonnade.components.shared.generations import PLAIN
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
-from colonnade.onhost import collect, layers, migrate, release
+from colonnade.onhost import collect, layers, migrate, release, workers
 from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.operations.deploy import health_gate as gate
@@ -133,19 +134,21 @@ class FakeRemote:
         length, _, rest = stdin.partition(b"\n")
         line, _, tar = rest[int(length) :].partition(b"\n")
         request = json.loads(line)
-        verb = request["verb"]
-        self.world.step(f"{self.server.name}: {request.get('op', verb)}")
+        step = getattr(sys.modules[request["module"]], request["step"])
+        return self.answer(partial(step, **request["arguments"]), tar)
+
+    def answer(self, call: partial[Any], tar: bytes) -> bytes:
+        self.world.step(f"{self.server.name}: {call.func.__name__}")
         said: list[Any] = []
         with self.world.patch.context() as patch:
-            for module in (release, migrate, collect):
-                patch.setattr(module, "ROOT", str(self.machine.folder))
-                patch.setattr(module, "reply", said.append)
-            for module in (host, release, migrate, collect, survey):
+            patch.setattr(survey, "ROOT", str(self.machine.folder))
+            patch.setattr(host, "reply", said.append)
+            for module in (host, workers, migrate, collect, survey):
                 patch.setattr(module, "run", self.machine.systemd)
-            patch.setattr(release, "LOCK", str(self.machine.folder / "lock"))
+            patch.setattr(survey, "LOCK", str(self.machine.folder / "lock"))
             patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
             patch.setattr(survey, "text", self._text)
-            patch.setattr(migrate, "reports", lambda request: self.machine.reports)
+            patch.setattr(migrate, "reports", lambda unit: self.machine.reports)
             patch.setattr(survey, "PYTHON", self.machine.python)
             patch.setattr(survey, "MACHINE", "x86_64")
             patch.setattr(collect, "give", lambda folder, user: None)
@@ -155,7 +158,7 @@ class FakeRemote:
             patch.setattr(sys, "stdin", SimpleNamespace(buffer=io.BytesIO(tar)))
             if self.machine.full:
                 patch.setattr(layers, "free_bytes", lambda folder: 1 << 20)
-            {"release": release, "migrate": migrate, "collect": collect}[verb].main(request)
+            host.answer(call)
         return json.dumps(said[-1]).encode()
 
     def _text(self, path: str, opener: object = None) -> str:
@@ -203,18 +206,18 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
 
 
 def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
-    def workers(drains: Iterable[Drain]) -> list[str]:
+    def workers_of(drains: Iterable[Drain]) -> list[str]:
         return sorted(
             {name for drain in drains for name in re.findall(r"app-web/(\S+?)(?:[.]http)? state", drain.drain)}
         )
 
     async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | None = None) -> None:
-        for worker in workers(drains):
+        for worker in workers_of(drains):
             made.step(f"{worker}: out")
             made.out.add(worker)
 
     async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-        for worker in workers(drains):
+        for worker in workers_of(drains):
             made.step(f"{worker}: back")
             made.out.discard(worker)
 

@@ -30,13 +30,22 @@ def test_new_workers_start_beside_the_old_ones_and_get_requests_once_they_are_we
     bench.write(main="x")
     bench.world.log.clear()
     bench.deploy()
-    steps = ("-1b: out", "-2b: out", ": turn", "-1b: back", "-2b: back", "-1: out", "-2: out", ": retire")
+    steps = (
+        "-1b: out",
+        "-2b: out",
+        ": start_release",
+        "-1b: back",
+        "-2b: back",
+        "-1: out",
+        "-2: out",
+        ": retire_workers",
+    )
     wanted = [f"{server}{step}" for server in ("app1", "app2") for step in steps]
     assert [line for line in bench.world.log if line in wanted] == wanted
-    served = [line for line in bench.world.log if line in ("web1: point", "web2: point")]
+    served = [line for line in bench.world.log if line in ("web1: set_links", "web2: set_links")]
     # Before the first turn web servers have both releases' static files; after the last the new one is theirs.
-    assert served[:2] == ["web1: point", "web2: point"]
-    assert bench.world.log.index("web2: point") < bench.world.log.index("app1-1b: out")
+    assert served[:2] == ["web1: set_links", "web2: set_links"]
+    assert bench.world.log.index("web2: set_links") < bench.world.log.index("app1-1b: out")
     assert len(served) == 4
 
 
@@ -46,7 +55,7 @@ def test_the_next_workers_start_while_the_first_are_watched(bench: Bench) -> Non
     bench.write(main="x")
     bench.world.log.clear()
     assert bench.world.serving(bench.deploy())
-    steps = ("app2-1b: out", "app2: begin", "app1-1b: back", "app2: turn", "app2-1b: back")
+    steps = ("app2-1b: out", "app2: start_workers", "app1-1b: back", "app2: start_release", "app2-1b: back")
     assert [line for line in bench.world.log if line in steps] == list(steps)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import json
 import os
 import subprocess
@@ -23,7 +24,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Role
-from colonnade.onhost.deploy_requests import checked
+from colonnade.onhost.deploy_requests import NAMES, checked
 from colonnade.onhost.shared import Failed
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
 from colonnade.operations.deploy.key_servers import KeyServers
@@ -42,6 +43,28 @@ PUBLIC = KEY.export_public_key().decode().strip()
 LAYOUT = designed("guestbook").layout
 APP = replace(LAYOUT.site.apps[0], deploy_keys=(PUBLIC,))
 RELEASE, LAYER = "a" * 12, "b" * 16
+# What the servers of release 994b366 read from each request.
+PROTOCOL_1 = {
+    "lock": {"holder"},
+    "release survey": set(),
+    "release look": {"units"},
+    "release why": {"units", "since"},
+    "release unknown": {"layers"},
+    "release lacking": {"layers", "groups"},
+    "release fill": {"name", "kind"},
+    "release place": {"release", "layers", "record"},
+    "release point": {"links"},
+    "release intend": {"intent"},
+    "release begin": {"names", "release"},
+    "release turn": {"names", "release", "fresh"},
+    "release retire": {"names", "kill"},
+    "release migrated": {"release", "irreversible"},
+    "release note": {"line"},
+    "release prune": {"spared"},
+    "migrate": {"release", "start", "limit", "seen"},
+    "collect collect": {"release", "limit", "most"},
+    "collect clear": set(),
+}
 
 
 def granted(server: str, app: App = APP) -> Any:
@@ -65,10 +88,10 @@ class Guarded(KeyRemote):
     def _answer(self, stdin: bytes) -> bytes:
         line, _, rest = stdin.partition(b"\n")
         sent = json.loads(line)
-        request = {**checked(self.grant, sent), "verb": sent["verb"]}
+        call = checked(self.grant, sent)
         if sent["verb"] != "step":
-            return self.behind._agent(b"0\n" + json.dumps(request).encode() + b"\n" + rest)
-        subprocess.run(["sh", "-nc", request["script"]], check=True)
+            return self.behind.answer(call, rest)
+        subprocess.run(["sh", "-nc", *call.args], check=True)
         self.behind.world.log.append(f"{self.server.name}: {sent['name']} {sent['argument']}".strip())
         return b""
 
@@ -152,13 +175,19 @@ def test_what_a_deploy_does_not_need_is_refused(server: str, sent: dict[str, Any
         checked(granted(server), sent)
 
 
+def test_requests_keep_the_names_that_servers_of_older_releases_read() -> None:
+    sent = {" ".join((verb, op)).strip(): {*inspect.signature(step).parameters} for step, (verb, op) in NAMES.items()}
+    assert {name: fields - sent[name] for name, fields in PROTOCOL_1.items() if not fields <= sent[name]} == {}
+
+
 def test_the_server_chooses_command_and_account_of_a_migration() -> None:
     sent = {"verb": "migrate", "release": RELEASE, "limit": 9, "start": True, "seen": 0}
-    request = checked(
-        granted("app1"), {**sent, "command": ["id"], "properties": ["User=root"], "reports": "/etc/hosts"}
-    )
-    assert request == checked(granted("app1"), sent)
-    assert {"User=app-web", f"WorkingDirectory=/srv/colonnade/web/releases/{RELEASE}/app"} < {*request["properties"]}
+    own = {"command": ["id"], "properties": ["User=root"], "reports": "/etc/hosts"}
+    request = checked(granted("app1"), {**sent, **own, "unit": own})
+    assert request.args == checked(granted("app1"), sent).args
+    assert {"User=app-web", f"WorkingDirectory=/srv/colonnade/web/releases/{RELEASE}/app"} < {
+        *request.args[2]["properties"]
+    }
 
 
 def test_only_app_servers_have_passwords_and_none_has_that_of_the_edge() -> None:

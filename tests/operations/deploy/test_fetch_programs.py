@@ -24,7 +24,7 @@ CONTENT = b"\x7fELF" + bytes(14) + b"\x3e\x00" + b"its code"
 
 def plan(path: Path, machine: str = "x86_64", requirement: str = "") -> Plan:
     program = Program("/usr/local/lib/juicefs", requirement, str(path), machine, hashlib.sha256(CONTENT).hexdigest())
-    return Plan((), (Change("a", PROGRAMS, "send", program.path, step=asdict(program)),))
+    return Plan((), (Change("a", PROGRAMS, "send", program.path, step={"op": "program", **asdict(program)}),))
 
 
 @pytest.fixture

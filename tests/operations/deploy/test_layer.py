@@ -6,13 +6,16 @@ import io
 import json
 import os
 import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from grp import getgrgid
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost import file_lists, layers, release
+from colonnade.onhost import file_lists, layers, release, release_state
 from colonnade.onhost.shared import Failed
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
@@ -28,8 +31,17 @@ def lacking(folder: Path, kind: Layer) -> list[str] | None:
     if not unknown:
         return None
     new = {group: kind.groups[group] for group in unknown[kind.name]}
-    keys: list[str] = release.lacking(str(folder.parent), {"layers": groups, "groups": new})[kind.name]
-    return keys
+    with app_in(folder.parent) as app:
+        return release.find_missing_files(app, groups, new)[kind.name]
+
+
+@contextmanager
+def app_in(folder: Path) -> Iterator[str]:
+    """The name of an app whose folder on the server is this one."""
+    with pytest.MonkeyPatch.context() as patch, tempfile.NamedTemporaryFile() as lock:
+        patch.setattr(release_state, "ROOT", str(folder.parent))
+        patch.setattr(release_state, "LOCK", lock.name)
+        yield folder.name
 
 
 def made(
@@ -102,7 +114,7 @@ def test_what_changed_on_the_way_is_refused_and_leaves_nothing(
 ) -> None:
     wanted = layer("app", [Member("main.py", b"x = 1\n")])
     other = archive.write(tmp_path / "other.tar.gz", [Member(wanted.parts[0].key, b"x = 2\n", mtime=0)])
-    with pytest.raises(Failed, match="upload is corrupt"):
+    with pytest.raises(Failed, match="arrived corrupt"):
         made(folder, wanted, monkeypatch, other)
     assert not (folder / wanted.name).exists()
 
@@ -153,9 +165,9 @@ def test_a_changed_line_among_30000_files_sends_under_100_kb(folder: Path) -> No
     (unknown,) = file_lists.unknown(str(folder), names_of_groups).values()
     new = {group: changed.groups[group] for group in unknown}
     requests = (
-        agent.payload("release", {"op": "unknown", "layers": names_of_groups}),
-        json.dumps({"op": "lacking", "layers": names_of_groups, "groups": new}),
-        agent.payload("release", {"op": "fill", "name": changed.name}),
+        agent.payload(release.find_unknown_groups, "web", names_of_groups),
+        json.dumps({"layers": names_of_groups, "groups": new}),
+        agent.payload(release.fill_layer, "web", changed.name, "root", None),
     )
     assert len(new) == 1
     assert sum(map(len, requests)) < 100_000

@@ -89,13 +89,13 @@ def test_a_release_that_becomes_live_anew_is_migrated_again(bench, app1, interru
     bench.write(main="2")
     second = bench.deploy()
     if interrupted == "rollback":
-        kill_after(bench, bench.rollback, "app1: turn")
+        kill_after(bench, bench.rollback, "app1: start_release")
     else:
         bench.rollback()
     if interrupted == "rollback to it":
-        kill_after(bench, lambda: bench.rollback(second), "app1: turn")
+        kill_after(bench, lambda: bench.rollback(second), "app1: start_release")
     if interrupted == "deploy":
-        kill_after(bench, bench.deploy, "app1: intend")
+        kill_after(bench, bench.deploy, "app1: write_intent")
     assert app1.migrations == 2
     assert bench.world.serving(bench.deploy())
     assert app1.migrations == 3
@@ -127,7 +127,7 @@ def test_a_failure_that_nobody_has_seen_stops_the_next_deploy_once(bench, app1):
     bench.deploy()
     bench.write(main="2")
     app1.failures = [[HALF_DONE]]
-    kill_after(bench, bench.deploy, "app1: migrate")
+    kill_after(bench, bench.deploy, "app1: run_migration")
     with pytest.raises(UserError, match=r"in the interrupted deploy, migrate failed.*half done, from: UPDATE prices"):
         bench.deploy()
     assert app1.migrations == 2
@@ -137,7 +137,7 @@ def test_a_failure_that_nobody_has_seen_stops_the_next_deploy_once(bench, app1):
 
 def test_an_unseen_failure_that_has_left_nothing_does_not(bench, app1):
     app1.failures = [[CANCEL, CLEAN]]
-    kill_after(bench, bench.deploy, "app1: migrate")
+    kill_after(bench, bench.deploy, "app1: run_migration")
     assert bench.world.serving(bench.deploy())
     assert app1.migrations == 2
 
@@ -146,7 +146,7 @@ def test_a_rollback_warns_of_an_unseen_failure(bench, app1):
     first = bench.deploy()
     bench.write(main="2")
     app1.failures = [[HALF_DONE]]
-    kill_after(bench, bench.deploy, "app1: migrate")
+    kill_after(bench, bench.deploy, "app1: run_migration")
     assert bench.rollback() == first
     assert any(line.startswith("warning: app1") and "half done" in line for line in bench.said)
 

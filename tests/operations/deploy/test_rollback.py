@@ -91,7 +91,7 @@ def test_a_rollback_starts_old_workers_that_have_ended_since_it_looked(
     bench.deploy()
 
     def step(what: str) -> None:
-        if what == "app2: turn" and machine.streams:
+        if what == "app2: start_release" and machine.streams:
             machine.streams = False
             machine.systemd(["systemd-run", "--unit=colonnade-end-web-1.service", "1", "2"])
 

@@ -69,7 +69,7 @@ def test_a_migration_is_not_run_twice_when_its_runner_dies(bench: Bench) -> None
 def test_an_irreversible_migration_of_an_interrupted_deploy_is_remembered(bench: Bench) -> None:
     first = bench.deploy()
     bench.write(main="m", says="colonnade: irreversible\n")
-    while "app1: migrate" not in bench.world.log:
+    while "app1: run_migration" not in bench.world.log:
         bench.killed_after(60, bench.deploy)
     bench.write(main="corrected")
     bench.deploy()
@@ -103,7 +103,7 @@ def test_where_nobody_can_tell_whether_a_migration_is_at_work_nothing_is_done(be
     bench.write(main="n")
     for steps in range(1, 60):
         bench.killed_after(steps, bench.deploy)
-        if bench.world.log[-1] == "app1: migrate":
+        if bench.world.log[-1] == "app1: run_migration":
             break
     bench.world.away.add("app1")
     with pytest.raises(UserError, match="cannot be asked whether it still is") as caught:

@@ -12,7 +12,7 @@ from colonnade.onhost.shared import Failed
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.layer import layer
-from tests.operations.deploy.test_layer import made
+from tests.operations.deploy.test_layer import app_in, made
 
 
 @pytest.fixture
@@ -62,8 +62,8 @@ def test_links_that_others_follow_are_refused(
     kind: str, name: str, layers: Path, outside: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     folder = made(layers, layer("app", [link(name, outside)]), monkeypatch)
-    with pytest.raises(Failed, match="must not be a link"):
-        release.place(str(layers.parent), {"release": "r", "layers": {kind: folder.name}})
+    with pytest.raises(Failed, match="must not be a link"), app_in(layers.parent) as app:
+        release.add_release(app, "r", {kind: folder.name}, {})
 
 
 @pytest.mark.parametrize("name", ["static", "static/css/a"])
@@ -72,7 +72,7 @@ def test_collect_copies_nothing_from_outside(name: str, tmp_path: Path, outside:
     path.parent.mkdir(parents=True)
     path.symlink_to(outside)
     with pytest.raises(Failed, match="leads outside the release"):
-        collect.begin("unit", str(tmp_path), {"release": "r", "static": "static"})
+        collect.begin("unit", str(tmp_path), "r", {"static": "static"}, 60)
     assert not [*(tmp_path / "collect").rglob("secret.py")]
 
 

@@ -84,11 +84,11 @@ class World:
             self.drained.pop(server, None)
             self.note("undrain", server)
 
-    async def ask(self, remote: Remote, verb: str, **request: Any) -> Any:
+    async def ask(self, remote: Remote, step: Any, **request: Any) -> Any:
         needs_reboot = any(event == ("upgrade with reboot", remote.server.name) for event in self.events)
         return {"reboot": "an update requires it" if needs_reboot else "", "units": self.units}
 
-    async def follow(self, remote: Remote, verb: str, on_answer: Callable[[Any], None], steps: list[Any]) -> None:
+    async def follow(self, remote: Remote, on_answer: Callable[[Any], None], _: Any, steps: list[Any]) -> None:
         for number, step in enumerate(steps):
             self.note(step["op"] + (" with reboot" if step.get("reboot") else ""), remote.server.name)
             on_answer({"step": number, "ok": True})

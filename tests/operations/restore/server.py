@@ -19,6 +19,7 @@ from colonnade.design import design
 from colonnade.lab import cgroups, nspawn, processes
 from colonnade.lab.host import environment
 from colonnade.lab.spec import Machine
+from colonnade.onhost.apply import carry_out
 from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
@@ -125,7 +126,7 @@ def booted(root: Path, folder: Path, *binds: str) -> Iterator[Server]:
         try:
             server = _await_boot(machine)
             server.run(BEFORE.format(address=ADDRESS))
-            answers = server.run(COMMAND, payload("apply", {"steps": steps})).stdout
+            answers = server.run(COMMAND, payload(carry_out, steps)).stdout
             assert all('"ok":true' in line.replace(" ", "") for line in answers.splitlines()), answers
             yield server
         finally:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import getpass
-import json
 import os
 import subprocess
 from collections.abc import Callable
@@ -19,6 +18,7 @@ from colonnade.model.app import App
 from colonnade.model.site import Role, Server
 from colonnade.operations.uploads import transfer as module
 from colonnade.operations.uploads.transfer import BYTES, Transfer, batches, missing
+from colonnade.remote import agent
 from colonnade.remote.agent import COMMAND, payload
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")
@@ -57,8 +57,8 @@ def run(words: str, stdin: bytes) -> subprocess.CompletedProcess[bytes]:
     return subprocess.run(["sh", "-c", words], input=stdin, capture_output=True, timeout=60)
 
 
-async def ask(remote: Any, verb: str, **request: Any) -> Any:
-    return json.loads(run(COMMAND, payload(verb, request)).stdout)
+async def ask(remote: Any, step: Any, *arguments: Any) -> Any:
+    return agent._result(remote, run(COMMAND, payload(step, *arguments)).stdout)
 
 
 @pytest.fixture

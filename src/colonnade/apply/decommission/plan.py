@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from colonnade.apply.drain.plan import drains_of, drains_of_components
 from colonnade.apply.members import known_members, member_order, merge_roles
 from colonnade.apply.plan import make_plan
+from colonnade.apply.unit_changes import stop_step
 from colonnade.components import discover
 from colonnade.components.app.api import instances, unit
 from colonnade.errors import UserError
@@ -19,6 +20,7 @@ from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import RETIRE, Change, Plan
 from colonnade.model.site import Server, Site
+from colonnade.onhost.plan_steps import ArchiveData, RemoveSite
 
 
 @dataclass(frozen=True)
@@ -131,7 +133,7 @@ def _stops(server: Server, components: tuple[str, ...], actual: Actual) -> Itera
     for component in components:
         for name, entry in sorted(actual.manifest["units"].items()):
             if entry["component"] == component:
-                step = {"op": "unit", "component": component, "name": name, "action": "stop", "forget": True}
+                step = stop_step(component, name, forget=True)
                 yield Change(server.name, component, "stop", name, "none, drained before", stops=True, step=step)
 
 
@@ -139,14 +141,13 @@ def _deletions(
     layout: Layout, server: Server, whole_server: bool, components: tuple[str, ...], actual: Actual
 ) -> Iterator[Change]:
     data = [path for name in components for path in discover()[name].data_of(layout)]
-    step = {"component": "base", "data": data, "name": server.name, "address": server.address}
     if whole_server:
         count = len(actual.manifest["files"])
-        yield Change(server.name, RETIRE, "remove", f"all {count} files of the site", step={"op": "retire", **step})
+        step = RemoveSite(op="retire", data=data, name=server.name, address=server.address)
+        yield Change(server.name, RETIRE, "remove", f"all {count} files of the site", step=step)
     elif data:
-        yield Change(
-            server.name, RETIRE, "remove", f"data of {', '.join(components)}", step={"op": "archive-data", **step}
-        )
+        archive = ArchiveData(op="archive-data", data=data)
+        yield Change(server.name, RETIRE, "remove", f"data of {', '.join(components)}", step=archive)
 
 
 def stopped_apps(site: Site, removal: Removal) -> tuple[App, ...]:

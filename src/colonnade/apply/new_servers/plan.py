@@ -9,7 +9,7 @@ from colonnade.components import discover
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
 from colonnade.model.layout import Facts
-from colonnade.model.plan import RELEASE, Change
+from colonnade.model.plan import RELEASE, Change, CopyRelease, CopyStateFiles
 from colonnade.model.site import Role, Site
 
 # By role: what of a release its servers have, and its name in a plan. A web server has no use for code.
@@ -36,7 +36,7 @@ def missing_state_files(site: Site, actual: Mapping[str, Actual]) -> Iterator[Ch
             servers = [server.name for server in site.with_role(role) if server.name in actual]
             old = [name for name in servers if _has_component(actual[name], component.name)]
             for name in (name for name in servers if old and not actual[name].manifest["units"]):
-                step = {"op": "ship-marks", "paths": component.state_files, "source": old[0]}
+                step: CopyStateFiles = {"op": "ship-marks", "paths": component.state_files, "source": old[0]}
                 yield Change(name, RELEASE, "ship", f"what is drained, as on {old[0]}", step=step)
 
 
@@ -53,7 +53,7 @@ def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> 
             fitting = (o for o in others if role != Role.APP or _can_copy(app, actual[o].facts, actual[name].facts))
             if source := next(fitting, None):
                 parts, what = PARTS[role]
-                step = {"op": "ship", "app": app.name, "release": live[0][0], "source": source, "parts": parts}
+                step = CopyRelease(op="ship", source=source, app=app.name, release=live[0][0], parts=parts)
                 yield Change(name, RELEASE, "ship", f"{what} {live[0][0]} of {app.name}, as on {source}", step=step)
 
 

@@ -19,6 +19,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import RETIRE, Change, Plan
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.plan_steps import RunTask
 
 UNIT = "valkey-server.service"
 PORT, ENDPOINT_PORT = 6379, 16379
@@ -66,12 +67,12 @@ def convert_shared_cache(plan: Plan, layout: Layout, actual: Mapping[str, Actual
 
 def _rescheduled(change: Change) -> Change:
     """Changes that are marked `first` run on all servers at once."""
-    if change.component == "nftables" or (change.component, change.step.get("op")) == ("endpoints", "files"):
+    if change.component == "nftables" or (change.component, change.step["op"]) == ("endpoints", "files"):
         return replace(change, component=HOLD, first=True)
     if change.component == "valkey":
         effect = EFFECT if change.target == UNIT else "none"
         return replace(change, component=MOVE, first=True, effect=effect)
-    if change.step.get("op") == "remove":
+    if change.step["op"] == "remove":
         # Until its turn, a daemon that crashes needs its old files.
         return replace(change, component=RETIRE)
     return change
@@ -93,8 +94,10 @@ def _with_steps(changes: list[Change], layout: Layout, server: Server, is_shared
 
 
 def _task(server: Server, phase: str, name: str, command: str) -> Change:
-    step = {"op": "task", "component": "valkey", "name": name, "command": command, "within": SECONDS}
-    return Change(server.name, phase, "run", name, first=True, step={**step, "key": f"valkey/{name}", "stamp": ""})
+    step = RunTask(
+        op="task", component="valkey", name=name, command=command, within=SECONDS, key=f"valkey/{name}", stamp=""
+    )
+    return Change(server.name, phase, "run", name, first=True, step=step)
 
 
 def _check(layout: Layout, server: Server) -> str:

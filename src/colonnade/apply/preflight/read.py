@@ -8,7 +8,6 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import replace
 from time import time
-from typing import Any
 
 from colonnade.apply.preflight.connections import connections_to_try, temporary_listeners
 from colonnade.apply.preflight.facts import Connection, Result, ServerFacts
@@ -16,7 +15,9 @@ from colonnade.apply.preflight.packages import missing_packages
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.observe.routes import has_route
-from colonnade.onhost.connect import connect
+from colonnade.onhost.connect import connect, try_targets
+from colonnade.onhost.listen import listen
+from colonnade.onhost.preflight import Inspection, inspect_server
 from colonnade.remote.agent import ask, open_agent
 from colonnade.remote.connection import AgentProcess, Remote
 from colonnade.remote.fleet import Fleet
@@ -31,7 +32,7 @@ async def read_facts(design: Design, fleet: Fleet, actual: Mapping[str, Actual])
         login = await remote.connection.run("echo $(date +%s.%N) $SSH_CLIENT")
         at, client, *_ = (*str(login.stdout).strip().rpartition("\n")[2].split(), "")
         clock = clock_offset(float(at), asked_at, time())
-        answer = await ask(remote, "preflight", packages=missing_packages(design, actual, name))
+        answer = await ask(remote, inspect_server, packages=missing_packages(design, actual, name))
         return _facts(remote, actual[name], answer, clock, client)
 
     return await fleet.run_or_raise(read, [name for name in design.servers if name in actual])
@@ -42,10 +43,10 @@ def clock_offset(at: float, asked_at: float, answered_at: float) -> float:
     return at - min(max(at, asked_at), answered_at)
 
 
-def _facts(remote: Remote, actual: Actual, answer: dict[str, Any], clock: float, client: str) -> ServerFacts:
+def _facts(remote: Remote, actual: Actual, answer: Inspection, clock: float, client: str) -> ServerFacts:
     peer = remote.connection.get_extra_info("peername")
     return ServerFacts(
-        actual=replace(actual, ports={int(port): tuple(holder) for port, holder in answer["ports"].items()}),
+        actual=replace(actual, ports={int(port): (unit, process) for port, (unit, process) in answer["ports"].items()}),
         system=answer["system"],
         boot=answer["boot"],
         clock=clock,
@@ -64,14 +65,14 @@ async def try_connections(design: Design, fleet: Fleet, facts: Mapping[str, Serv
     sources = sorted({connection.source for connection in chosen})
     async with AsyncExitStack() as stack:
 
-        async def listen(remote: Remote) -> AgentProcess:
+        async def start_listener(remote: Remote) -> AgentProcess:
             listeners = temporary_listeners(remote.server, facts[remote.server.name], chosen)
-            process = await stack.enter_async_context(open_agent(remote, "listen", listeners=listeners))
+            process = await stack.enter_async_context(open_agent(remote, listen, listeners=listeners))
             await process.line()
             return process
 
         listeners = await fleet.run_or_raise(
-            listen, [name for name, server_facts in facts.items() if server_facts.is_new]
+            start_listener, [name for name, server_facts in facts.items() if server_facts.is_new]
         )
         tried = await asyncio.gather(
             *(_try(design, fleet, facts, [c for c in chosen if c.source == source]) for source in sources)
@@ -82,10 +83,10 @@ async def try_connections(design: Design, fleet: Fleet, facts: Mapping[str, Serv
 
 
 async def _vrrp_senders(listener: AgentProcess) -> list[str]:
-    """Ends it."""
+    """Ends the listener, and returns the servers whose VRRP packets it got."""
     listener.process.stdin.write_eof()
     line = await listener.line()
-    senders: list[str] = json.loads(line)["vrrp"] if line else []
+    senders: list[str] = json.loads(line) if line else []
     return senders
 
 
@@ -106,7 +107,7 @@ async def _try(
     by_name = design.layout.site.by_name
     targets = [(c.address or by_name[c.target].address, c.protocol, c.port, facts[c.target].is_new) for c in chosen]
     if source := chosen[0].source:
-        answers = await ask(fleet.remotes[source], "connect", targets=targets)
+        answers = await ask(fleet.remotes[source], try_targets, targets=targets)
     else:
         answers = await asyncio.gather(*(asyncio.to_thread(connect, *target) for target in targets))
     return {connection: Result(*answer) for connection, answer in zip(chosen, answers, strict=True)}

@@ -17,6 +17,7 @@ from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Site
+from colonnade.onhost.content import read_texts
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -63,7 +64,7 @@ async def _applied_databases(inventory: Inventory, fleet: Fleet) -> dict[str, Da
     for app in inventory.applied_uploads:
         path = f"{UPLOADS_CONFIG}/{app}.json"
         for server in [name for name, state in inventory.actual.items() if state.files.get(path)][:1]:
-            settings = json.loads((await ask(fleet.remotes[server], "content", paths=[path]))[path])
+            settings = json.loads((await ask(fleet.remotes[server], read_texts, paths=[path]))[path] or "")
             volume = _volume(settings["storage"], settings["options"]["bucket"], "uploads-*", 0)
             databases[app + UPLOADS] = Database(volume=volume)
     return databases

@@ -14,7 +14,7 @@ from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.output.plan import as_text, summary
 from colonnade.model.plan import Plan
-from colonnade.model.progress import Progress, UploadProgress
+from colonnade.model.progress import Progress, TransferProgress
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session, load_session
 from colonnade.spec.environments import LAB
@@ -36,7 +36,7 @@ def terminal() -> Operator:
         show_plan=lambda preview: log(as_text(preview.site, preview.plan, preview.seconds, preview.servers)),
         show_summary=lambda plan: log(summary(plan)),
         apply_progress=_apply_progress,
-        upload_progress=_upload_progress,
+        transfer_progress=_transfer_progress,
     )
 
 
@@ -48,11 +48,11 @@ def _apply_progress(plan: Plan) -> AbstractContextManager[Progress]:
 
 
 @contextmanager
-def _upload_progress() -> Iterator[UploadProgress]:
+def _transfer_progress() -> Iterator[TransferProgress]:
     # Not before it is entered: a deploy of what is live already sends nothing.
-    from colonnade.cli.output.upload_progress import UploadTable
+    from colonnade.cli.output.transfer_progress import TransferTable
 
-    with UploadTable() as progress:
+    with TransferTable() as progress:
         yield progress
 
 

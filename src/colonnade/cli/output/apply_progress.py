@@ -12,7 +12,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 
-from colonnade.cli.output.upload_progress import EVERY
+from colonnade.cli.output.transfer_progress import EVERY
 from colonnade.model.plan import Plan
 from colonnade.model.progress import Progress
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from colonnade.components.app.app_servers import release_command
 from colonnade.components.app.environment import placeholders
@@ -11,11 +11,15 @@ from colonnade.components.app.sandbox import account, root, unit_properties
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.model.app import App
 
+if TYPE_CHECKING:
+    from colonnade.onhost.collect import CollectUnit
+    from colonnade.onhost.migrate import MigrateUnit
+
 MIGRATION_STOP = 5
 """Seconds from SIGTERM to SIGKILL. A tool that waits for its statement keeps its locks for so long after its limit."""
 
 
-def migrate_unit(app: App, release: str) -> dict[str, Any]:
+def migrate_unit(app: App, release: str) -> MigrateUnit:
     unit = f"colonnade-{app.name}-migrate"
     properties = unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)
     return {
@@ -26,11 +30,11 @@ def migrate_unit(app: App, release: str) -> dict[str, Any]:
     }
 
 
-def collect_unit(app: App, release: str) -> dict[str, Any]:
+def collect_unit(app: App, release: str) -> CollectUnit:
     return {
         "user": account(app.name),
-        "static": app.static,
-        "command": app.collect,
+        "static": str(app.static),
+        "command": str(app.collect),
         "variables": placeholders(app),
         "properties": unit_properties(app, f"colonnade-{app.name}-collect", f"releases/{release}", secrets=False),
     }

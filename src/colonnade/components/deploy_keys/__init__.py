@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable
 from functools import cache
-from importlib.resources import files
 
 from colonnade.components.deploy_keys.grant import grant
 from colonnade.components.shared.managed import MANAGED
@@ -16,14 +15,10 @@ from colonnade.model.deploy_key import deploy_account
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, User
 from colonnade.model.site import Server, host_port
+from colonnade.model.sources import source_files
 
 ROOT = "/etc/colonnade/deploy-keys"
 LOGIN, SERVE = f"{ROOT}/login", f"{ROOT}/serve"
-# Of onhost/: deploy_key.py and all that it imports.
-MODULES = (
-    *("collect", "deploy_key", "deploy_requests", "document_versions", "file_lists", "layers", "lock", "migrate"),
-    *("opened_files", "release", "release_state", "shared", "waiting", "worker_ports"),
-)
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -54,13 +49,12 @@ def authorized_keys(layout: Layout, server: Server, app: App) -> str:
 
 @cache
 def _programs() -> tuple[Resource, ...]:
-    sources = ("version.py", *(f"onhost/{name}.py" for name in MODULES))
     return (
         Package("sudo"),
         *(Directory(f"{ROOT}{path}") for path in ("", "/accounts", "/colonnade", "/colonnade/onhost")),
         File(LOGIN, program("deploy_keys", "login.sh"), mode=0o755),
         File(SERVE, program("deploy_keys", "serve.py"), mode=0o755),
-        *(File(f"{ROOT}/colonnade/{path}", files("colonnade").joinpath(path).read_text()) for path in sources),
+        *(File(f"{ROOT}/{path}", text) for path, text in source_files("colonnade.onhost.deploy_key").items()),
     )
 
 

@@ -9,7 +9,6 @@ import resource
 from collections.abc import Mapping
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, replace
-from typing import Any
 
 from colonnade.drill.capacity.ramp import Limits, Step, judge_step
 from colonnade.drill.capacity.usage import Usage, usage_between
@@ -22,6 +21,7 @@ from colonnade.drill.site_load import load
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.lab import quota
+from colonnade.onhost.usage import Counters, read_counters
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 
@@ -81,11 +81,11 @@ class Offer:
         addresses = tuple(address for address in usual.addresses if address not in self.dead_addresses)
         return replace(usual, streams=streams, visitors=(), addresses=addresses)
 
-    async def _counters(self) -> dict[str, Any]:
-        answers, _ = await self.fleet.run_on(lambda remote: asyncio.wait_for(ask(remote, "usage"), READING))
+    async def _counters(self) -> dict[str, Counters]:
+        answers, _ = await self.fleet.run_on(lambda remote: asyncio.wait_for(ask(remote, read_counters), READING))
         return answers
 
-    def _usage(self, before: Mapping[str, Any], after: Mapping[str, Any]) -> dict[str, Usage]:
+    def _usage(self, before: Mapping[str, Counters], after: Mapping[str, Counters]) -> dict[str, Usage]:
         lab = self.target.lab
         quotas = {machine.name: quota.cores_of(machine) for machine in lab.all} if lab else {}
         names = (name for name in before if name in after)

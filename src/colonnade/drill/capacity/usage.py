@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+
+from colonnade.onhost.usage import Counters
 
 
 @dataclass(frozen=True)
@@ -21,8 +22,8 @@ class Usage:
     """Cores, by the unit's name without `.service`."""
 
 
-def usage_between(before: Mapping[str, Any], after: Mapping[str, Any], quota: float | None, in_lab: bool) -> Usage:
-    """From two answers of onhost/usage.py."""
+def usage_between(before: Counters, after: Counters, quota: float | None, in_lab: bool) -> Usage:
+    """Returns what a server has used between two readings."""
     seconds, cores = after["at"] - before["at"], quota or after["cores"]
     computer = 1 - (after["idle"] - before["idle"]) / max(1, after["ticks"] - before["ticks"])
     # A real server also loses time to its hypervisor, which no control group counts.

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.remote.agent import follow
+from colonnade.onhost.fault import undo_all_faults
+from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
@@ -21,9 +21,7 @@ async def undo_leftovers(fleet: Fleet) -> Mapping[str, tuple[str, ...]]:
 
 
 async def _undo(remote: Remote) -> tuple[str, ...]:
-    heard: list[dict[str, Any]] = []
-    await follow(remote, "fault", heard.append, do="leftovers")
-    results = heard[-1]["found"]
+    results = await ask(remote, undo_all_faults)
     stuck = [name for name, result in results.items() if not result["undone"]]
     if stuck:
         hint = f"see there: systemctl status 'colonnade-undo-{stuck[0]}.*'"

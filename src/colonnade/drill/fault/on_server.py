@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections.abc import Callable, Iterator
 from contextlib import AsyncExitStack
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import dataclass
+from typing import Generic, ParamSpec, TypeVar
 
 import asyncssh
 
@@ -14,6 +15,7 @@ from colonnade.drill.fault.result import Injected, NotInjected, Reverted, identi
 from colonnade.errors import UserError
 from colonnade.model.fault import Fault
 from colonnade.model.site import Access
+from colonnade.onhost.fault import inject_fault, undo_fault
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote, connect
 from colonnade.remote.fleet import Fleet
@@ -30,23 +32,17 @@ RETURN_SECONDS = 300.0
 PAUSE = 0.5
 LOST = (OSError, TimeoutError, asyncssh.Error)
 
+P = ParamSpec("P")
+T = TypeVar("T")
 
-@dataclass
-class FaultAnswers:
-    """What the server said, and when it was heard. Its clock and ours run alike but begin elsewhere."""
 
-    heard: list[tuple[float, dict[str, Any]]] = field(default_factory=list)
+@dataclass(frozen=True)
+class Answer(Generic[T]):
+    """What the server said. Its clock and ours run alike but begin elsewhere."""
 
-    def hear(self, answer: dict[str, Any]) -> None:
-        self.heard.append((time.monotonic(), answer))
-
-    @property
-    def last(self) -> dict[str, Any]:
-        return self.heard[-1][1]
-
-    def local_time(self, there: float) -> float:
-        """A time of the server's clock by ours; late by the latency of its fastest answer."""
-        return there + min(arrived - float(answer["now"]) for arrived, answer in self.heard)
+    result: T
+    offset: float
+    """Added to a time of the server's clock, it gives ours, late by the latency of the server's fastest answer."""
 
 
 async def inject(fleet: Fleet, fault: Fault, within: float) -> Injected | NotInjected:
@@ -57,13 +53,12 @@ async def inject(fleet: Fleet, fault: Fault, within: float) -> Injected | NotInj
     remote = fleet.remotes.get(fault.server)
     if remote is None:
         return NotInjected(fault, fleet.failures[fault.server].problem)
-    request = {"needs": fault.needs, "inject": fault.inject, "undo": fault.undo}
     delay = DELAY if fault.isolates else 0.0
-    times = {"within": within + delay, "delay": delay}
-    answers = await _ask(remote, INJECT_SECONDS, do="inject", id=identity(fault), **times, **request)
-    if not answers.last["made"]:
-        return NotInjected(fault, answers.last["reason"])
-    at = answers.local_time(answers.last["at"])
+    request = (identity(fault), fault.needs, fault.inject, fault.undo, within + delay, delay)
+    answer = await _ask(remote, INJECT_SECONDS, inject_fault, *request)
+    if not answer.result["made"]:
+        return NotInjected(fault, answer.result["reason"])
+    at = answer.result["at"] + answer.offset
     return Injected(fault, at, at + within)
 
 
@@ -72,24 +67,34 @@ async def undo(fleet: Fleet, access: Access, injected: Injected) -> Reverted:
     fault = injected.fault
     async with AsyncExitStack() as stack:
         remote = await _connect(stack, fleet.remotes[fault.server], access, injected)
-        answers = await _ask(remote, UNDO_SECONDS, do="undo", id=identity(fault), undo=fault.undo)
-    last, record = answers.last, answers.last["injected"]
+        answer = await _ask(remote, UNDO_SECONDS, undo_fault, identity(fault), fault.undo)
+    last, record = answer.result, answer.result["injected"]
     if not last["undone"]:
         hint = f"the server keeps retrying; to revert it by hand, run there: {fault.undo}"
         raise UserError(fault.server, f"{fault.component} {fault.name} is still active", hint, detail=last["reason"])
-    return Reverted(
-        answers.local_time(last["at"]), last["itself"], answers.local_time(record["at"]) if record else None
-    )
+    return Reverted(last["at"] + answer.offset, last["itself"], record["at"] + answer.offset if record else None)
 
 
-async def _ask(remote: Remote, seconds: float, **request: Any) -> FaultAnswers:
-    answers = FaultAnswers()
+async def _ask(
+    remote: Remote,
+    seconds: float,
+    step: Callable[P, Iterator[tuple[float, T | None]]],
+    *args: P.args,
+    **kwargs: P.kwargs,
+) -> Answer[T]:
+    offsets, results = list[float](), list[T]()
+
+    def hear(line: tuple[float, T | None]) -> None:
+        now, result = line
+        offsets.append(time.monotonic() - now)
+        results.extend([] if result is None else [result])
+
     try:
         async with asyncio.timeout(seconds):
-            await follow(remote, "fault", answers.hear, **request)
+            await follow(remote, hear, step, *args, **kwargs)
     except LOST as error:
         raise unreachable(remote.server, f"no answer about the fault: {error or type(error).__name__}", "") from error
-    return answers
+    return Answer(results[-1], min(offsets))
 
 
 async def _connect(stack: AsyncExitStack, remote: Remote, access: Access, injected: Injected) -> Remote:

@@ -13,6 +13,7 @@ import asyncssh
 from colonnade.drill.sql.link import Carried, Link, start
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
+from colonnade.onhost.relay import relay
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.connection import Remote, connect
 
@@ -69,7 +70,7 @@ class SqlRelay:
         async with connect(self.server, self.access) as remote:
             try:
                 self._remote = remote
-                self._link = link = await start(remote, self.command, payload("relay", {"target": self.target}))
+                self._link = link = await start(remote, self.command, payload(relay, self.target))
                 await asyncio.wait_for(link.ready.wait(), READY_SECONDS)
                 if self._requested.is_set():
                     self.up.set()

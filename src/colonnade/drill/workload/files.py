@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from itertools import count
-from typing import Any
+from typing import TypeVar
 
 from colonnade.components.app.api import account
 from colonnade.components.uploads.api import uploads_mount
@@ -17,6 +17,7 @@ from colonnade.drill.waiting import pause
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role, Server
+from colonnade.onhost.drill_files import list_intact, remove_files, write_file
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import LOST, Remote, connect
 from colonnade.remote.fleet import open_fleet
@@ -28,6 +29,7 @@ PAUSE = 0.25
 LIMIT = 65.0
 AGAIN = 1.0
 
+T = TypeVar("T")
 Record = Callable[[Operation], None]
 Copies = dict[str, frozenset[str]]
 """Names of the complete files, by app server."""
@@ -49,9 +51,9 @@ async def written_files(target: DrillTarget, clock: Clock, record: Record) -> As
                 yield copies
             finally:
                 until.set()
-        copies.update(await _on_each(target, "intact"))
+        copies.update({name: frozenset(files) for name, files in (await _on_each(target, list_intact)).items()})
     finally:
-        await _on_each(target, "remove")
+        await _on_each(target, remove_files)
 
 
 async def _write(target: DrillTarget, server: Server, clock: Clock, record: Record, until: asyncio.Event) -> None:
@@ -74,21 +76,19 @@ async def _write_one(remote: Remote, app: App, name: str, clock: Clock) -> Opera
     started = clock.now()
     try:
         async with asyncio.timeout(LIMIT):
-            answer = await _ask(remote, app, "write", name=name)
+            result, detail = await ask(remote, write_file, _folder(app), account(app.name), name)
     except (TimeoutError, UserError, *LOST) as error:
-        answer = {"result": Result.UNKNOWN, "detail": str(error) or f"no answer in {LIMIT:.0f} s"}
-    result, detail = Result(answer["result"]), answer["detail"]
+        result, detail = Result.UNKNOWN, str(error) or f"no answer in {LIMIT:.0f} s"
     client = f"files@{remote.server.name}"
-    return Operation(client, "files.write", name, None, started, started, clock.now(), result, detail)
+    return Operation(client, "files.write", name, None, started, started, clock.now(), Result(result), detail)
 
 
-async def _on_each(target: DrillTarget, op: str) -> Mapping[str, frozenset[str]]:
-    """The answers of the app servers that gave one."""
+async def _on_each(target: DrillTarget, step: Callable[[str, str], T]) -> Mapping[str, T]:
+    """Runs a step on all app servers, and returns the answers of the servers that gave one."""
     async with open_fleet(target.site.with_role(Role.APP), target.site.access) as fleet:
-        answers, _ = await fleet.run_on(lambda remote: _ask(remote, target.app, op))
-    return {name: frozenset(answer or ()) for name, answer in answers.items()}
+        answers, _ = await fleet.run_on(lambda remote: ask(remote, step, _folder(target.app), account(target.app.name)))
+    return answers
 
 
-async def _ask(remote: Remote, app: App, op: str, **more: str) -> Any:
-    folder = f"{uploads_mount(app)}/{FOLDER}"
-    return await ask(remote, "drill_files", op=op, folder=folder, user=account(app.name), **more)
+def _folder(app: App) -> str:
+    return f"{uploads_mount(app)}/{FOLDER}"

@@ -15,6 +15,7 @@ from colonnade.model.probe import Output
 from colonnade.model.site import Role, Server
 from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
 from colonnade.observe.prometheus import curl, query, samples
+from colonnade.onhost.probe import run_commands as run_on_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -49,7 +50,7 @@ async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
 
 async def run_commands(remote: Remote, commands: Sequence[str]) -> dict[str, Output]:
     """Run the commands, and return the output of each. Raises UserError if the server takes too long."""
-    question = ask(remote, "probe", commands=commands, timeout=COMMAND_SECONDS, at_once=AT_ONCE)
+    question = ask(remote, run_on_server, commands=commands, timeout=COMMAND_SECONDS, at_once=AT_ONCE)
     try:
         outputs = await asyncio.wait_for(question, ANSWER_SECONDS)
     except TimeoutError:

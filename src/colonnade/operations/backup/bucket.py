@@ -8,6 +8,7 @@ from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
+from colonnade.onhost.try_bucket import Bucket, try_bucket
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 
@@ -24,20 +25,19 @@ async def bucket_error(site: Site, vault: Vault, remote: Remote) -> UserError | 
     Its exit code is UNREACHABLE if the storage gave no answer.
     """
     options = site.option(BackupOptions)
-    failure = await ask(
-        remote,
-        "try_bucket",
-        name=options.bucket,
-        folder=site.name,
-        host=options.host,
-        port=options.port,
-        region=options.region,
-        style=options.style,
-        access_key=(vault.value(options.access_key or "") or "").strip(),
-        secret_key=(vault.value(options.secret_key or "") or "").strip(),
+    bucket: Bucket = {
+        "name": str(options.bucket),
+        "folder": site.name,
+        "host": options.host,
+        "port": options.port,
+        "region": options.region,
+        "style": options.style,
+        "access_key": (vault.value(options.access_key or "") or "").strip(),
+        "secret_key": (vault.value(options.secret_key or "") or "").strip(),
         # A new server may have none yet.
-        cas=options.ca or certifi.contents(),
-    )
+        "cas": options.ca or certifi.contents(),
+    }
+    failure = await ask(remote, try_bucket, bucket)
     if failure is None:
         return None
     where = f"{options.bucket} at {options.endpoint}"

@@ -10,6 +10,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
+from colonnade.onhost.content import read_texts
 from colonnade.operations.backup.bucket import bucket_error
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -41,6 +42,6 @@ async def _is_new(layout: Layout, fleet: Fleet, plan: Plan) -> bool:
     options, servers = layout.site.option(BackupOptions), fleet.reached(backup_servers(layout.site))
     if not (options.bucket and servers and any(CONFIG in change.target.split() for change in plan.changes)):
         return False
-    files = await fleet.run_or_raise(lambda remote: ask(remote, "content", paths=[CONFIG]), servers)
+    files = await fleet.run_or_raise(lambda remote: ask(remote, read_texts, paths=[CONFIG]), servers)
     lines = list(bucket_lines(layout, options))
     return not any(all(f"{line}\n" in (texts[CONFIG] or "") for line in lines) for texts in files.values())

@@ -7,6 +7,7 @@ from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.plan import Plan
 from colonnade.model.resources import File
+from colonnade.onhost.content import read_texts
 from colonnade.operations.backup.listing import WrongPassphrase, read_backups
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
@@ -21,7 +22,7 @@ async def require_same_passphrase(design: Design, fleet: Fleet, plan: Plan) -> N
     if not any(BACKUP_CONFIG in change.target.split() for change in plan.changes):
         return
     keepers = fleet.reached(backup_servers(site))
-    present = await fleet.run_or_raise(lambda remote: ask(remote, "content", paths=[BACKUP_CONFIG]), keepers)
+    present = await fleet.run_or_raise(lambda remote: ask(remote, read_texts, paths=[BACKUP_CONFIG]), keepers)
     if not any(replaces_passphrase(present[name][BACKUP_CONFIG] or "", _wanted(design, name)) for name in keepers):
         return
     try:

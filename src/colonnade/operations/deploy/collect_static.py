@@ -10,13 +10,13 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
-from typing import Any
 
 from colonnade.components.app.api import collect_unit
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log
 from colonnade.model.site import Server
+from colonnade.onhost.collect import Collected, collect_static, remove_collected
 from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.operations.deploy.build import static_files as static
 from colonnade.operations.deploy.build.archive import Member
@@ -24,7 +24,7 @@ from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.failed_output import shown
 from colonnade.operations.deploy.build.layer import layer
 from colonnade.operations.deploy.kept_output import KeptOutput
-from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time, only_answer
+from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time
 from colonnade.remote.agent import ask
 
 LIMIT = 600
@@ -73,14 +73,14 @@ class Collection:
 
     async def _collect(self, server: Server, release: str, kept: KeptOutput) -> Path:
         app = self.servers.app
-        answer = await self._ask(
-            server, "collect", release=release, limit=LIMIT, most=MOST, **collect_unit(app, release)
-        )
+        remote, within = self.servers.fleet.remotes[server.name], LIMIT + QUICK
+        work = ask(remote, collect_static, app.name, release, collect_unit(app, release), LIMIT, MOST)
+        answer = await in_time(server, "collect", within, work)
         try:
             require_success(app, server, answer)
             return await asyncio.to_thread(kept.add, await self._fetch(server), answer["opened"])
         finally:
-            await self._ask(server, "clear")
+            await in_time(server, "collect", within, ask(remote, remove_collected, app.name))
 
     async def _fetch(self, server: Server) -> bytes:
         status, archive, error = await self.servers.read_collected(server)
@@ -88,12 +88,8 @@ class Collection:
             raise UserError(server.name, "the collected files could not be read", detail=error.decode(errors="replace"))
         return archive
 
-    async def _ask(self, server: Server, op: str, **request: Any) -> Any:
-        answer = ask(self.servers.fleet.remotes[server.name], "collect", op=op, app=self.servers.app.name, **request)
-        return only_answer(server, await in_time(server, "collect", LIMIT + QUICK, answer))
 
-
-def require_success(app: App, server: Server, answer: dict[str, Any]) -> None:
+def require_success(app: App, server: Server, answer: Collected) -> None:
     """UserError that says what to try. No server has lost its release by then."""
     where, printed = f"apps.{app.spec_name}.collect", answer["printed"]
     if answer["bytes"] > MOST:

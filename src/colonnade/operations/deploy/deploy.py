@@ -1,26 +1,25 @@
-"""Builds a release of each app and deploys it. `operations/deploy/releases.py` has the steps on the servers."""
+"""Deploys a release of each app. An operator and a deploy key take the same steps; connect.py has the difference."""
 
 from __future__ import annotations
 
+import secrets
 import tempfile
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, replace
 from pathlib import Path
 from time import perf_counter
 
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import silent
-from colonnade.operations.database_servers import find_replica
-from colonnade.operations.deploy.build.bundle import Bundle, build
-from colonnade.operations.deploy.build_targets import build_targets
+from colonnade.model.progress import TransferProgress, silent
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.connect import Deployer, bucket_servers, open_apps
 from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.run_record import recorded_run
-from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
 
 
@@ -37,44 +36,56 @@ class Deployed:
     """Files that stayed on this computer because they look private."""
 
 
-def bundles(session: Session, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
-    """Packages stay in the user's cache."""
-    targets = build_targets(session)
-    return [(app, build(app, session.log, targets, secret=session.vault.value)) for app in apps]
-
-
 async def deploy(
-    session: Session,
+    deployer: Deployer,
     built: Iterable[tuple[App, Bundle]],
     *,
     reachable: bool = False,
     again: bool = False,
     on_live: Callable[[Deployed], None] = silent,
 ) -> None:
-    """One app after the other. UserError ends it; the apps before stay live."""
-    started, layout = perf_counter(), session.layout()
-    async with open_operation(session, "deploy") as fleet:
-        for app, bundle in built:
-            servers = AppServers(layout, fleet, app)
-            servers.require(reachable)
-            releases = Releases(servers, session.visitor_cas, session.log, again=again)
-            async with recorded_run(session.site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
-                with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-                    live = await releases.deploy(bundle, Path(folder), session.operator.upload_progress())
+    """Deploys one app after the other. A UserError ends the deploy; the apps before it stay live."""
+    started, site, built = perf_counter(), deployer.site, list(built)
+    async with open_apps(deployer, "deploy", [app for app, _ in built], reachable) as all_releases:
+        for (app, bundle), releases in zip(built, all_releases, strict=True):
+            fleet = releases.servers.fleet
+            async with recorded_run(site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
+                live = await make_live(releases, bundle, deployer.operator.transfer_progress(), again=again)
                 run.subject = f"release {live}" if live else "its release was live already"
             seconds = round(perf_counter() - started, 1)
-            if live:
-                await _save_release(session, fleet, app, bundle)
+            # Without a bucket, a copy of the release would be lost with the site's own servers.
+            if live and site.option(BackupOptions).bucket:
+                await _save_in_bucket(deployer, fleet, app, bundle)
             on_live(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
 
 
-async def _save_release(session: Session, fleet: Fleet, app: App, bundle: Bundle) -> None:
-    """Only where there is a bucket: what the site's own servers keep is lost with them. A failure ends no deploy."""
-    if not session.site.option(BackupOptions).bucket:
-        return
-    try:
-        replica = await find_replica(session, fleet)
-        with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-            await ReleaseStore(replica, Path(folder)).save(app.name, bundle)
-    except UserError as error:
-        session.log(f"warning: the release is live, but not in the backups: {error}")
+async def make_live(
+    releases: Releases, bundle: Bundle, sending: AbstractContextManager[TransferProgress], *, again: bool = False
+) -> str | None:
+    """Sends, migrates and rolls out one release, and returns its name. Returns None if it was live already.
+
+    With `again`, what is live already becomes a new release.
+    """
+    state = await releases.settle_unfinished(will_migrate=True)
+    if state.complete(bundle.release):
+        if not again:
+            return None
+        bundle = replace(bundle, release=secrets.token_hex(6))
+    record = await releases.ship(bundle, state, sending, again=again)
+    async with releases.intend(state, "deploy", record) as intent:
+        record["irreversible"] = await Migration(releases.servers, releases.log).run(state, intent)
+        await releases.roll_out(state, intent, releases.servers.app.canary if intent.base else 0, judge_pages=True)
+    return bundle.release
+
+
+async def _save_in_bucket(deployer: Deployer, fleet: Fleet, app: App, bundle: Bundle) -> None:
+    """Saves the release through the first database server that can. A failure is only a warning."""
+    failure = "no database server can be reached"
+    for remote in await bucket_servers(deployer, fleet):
+        try:
+            with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+                await ReleaseStore(remote, Path(folder)).save(app.name, bundle)
+            return
+        except UserError as error:
+            failure = str(error)
+    deployer.operator.log(f"warning: the release is live, but not in the backups: {failure}")

@@ -8,12 +8,11 @@ import shutil
 from collections.abc import Mapping
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any
 
 from colonnade.apply.send_program import program_archive
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
-from colonnade.model.plan import PROGRAMS, Plan
+from colonnade.model.plan import Plan, SendProgram
 from colonnade.operations.deploy.build import uv
 from colonnade.operations.deploy.build.wheels import Target
 
@@ -22,10 +21,11 @@ ELF_MACHINES = {"x86_64": 62, "aarch64": 183}
 
 
 def fetch_programs(plan: Plan, actual: Mapping[str, Actual]) -> None:
-    """Everything that the plan sends, before it changes anything. UserError when a hash is not the expected one."""
-    changes = (change for change in plan.changes if change.component == PROGRAMS)
-    for change in {(change.step["sha256"], change.step["machine"]): change for change in changes}.values():
+    """Fetches each program that the plan sends. Raises UserError when a hash is not the expected one."""
+    for change in plan.changes:
         step = change.step
+        if step["op"] != "program":
+            continue
         if not step["requirement"]:
             _require_processor(Path(step["executable"]), step["machine"])
         if not (archive := program_archive(step["sha256"])).exists():
@@ -39,7 +39,7 @@ def _require_processor(executable: Path, machine: str) -> None:
         raise UserError(str(executable), f"is not for {machine}, the servers' processor", "name a build that is")
 
 
-def _fetch(step: Mapping[str, Any], target: Target, archive: Path) -> None:
+def _fetch(step: SendProgram, target: Target, archive: Path) -> None:
     archive.parent.mkdir(parents=True, exist_ok=True)
     with TemporaryDirectory(dir=archive.parent) as folder:
         if step["requirement"]:

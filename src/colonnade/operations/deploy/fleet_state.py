@@ -11,6 +11,7 @@ from typing import Any
 
 from colonnade.model.document_versions import from_fields, read_document
 from colonnade.model.site import Role, Server
+from colonnade.onhost.release_state import Survey, Units
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,11 +99,11 @@ class ServerAppState:
         return next((number for choice in (runs, rests, other) for number in choice), 1)
 
 
-def _workers(answer: Mapping[str, Any]) -> dict[str, Worker]:
+def _workers(answer: Units) -> dict[str, Worker]:
     return {unit: Worker(*values) for unit, values in answer.items()}
 
 
-def from_answer(server: Server, answer: Mapping[str, Any]) -> ServerAppState:
+def from_answer(server: Server, answer: Survey) -> ServerAppState:
     read = partial(read_document, server.name)
     return ServerAppState(
         server,

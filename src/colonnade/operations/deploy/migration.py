@@ -7,11 +7,12 @@ import math
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import Any
 
 from colonnade.components.app.api import migrate_unit
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Server
+from colonnade.onhost.migrate import MigrationState, run_migration
+from colonnade.onhost.release import forget_migration, mark_migrated, write_intent
 from colonnade.operations.deploy.fleet_state import AppState, Intent
 from colonnade.operations.deploy.migration_reports import (
     blocked_by,
@@ -22,8 +23,8 @@ from colonnade.operations.deploy.migration_reports import (
     may_repeat,
     pause_after,
 )
-from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time, only_answer
-from colonnade.remote.agent import ask
+from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time
+from colonnade.remote.agent import StepFailed, ask
 
 # systemd ends it at the limit; then come the stops of the migration and of its guard, and the answer.
 AFTER_LIMIT = 30.0
@@ -53,7 +54,7 @@ class Migration:
                 failure = await self._await_earlier(state.server, intent.target) or failure
         if failure:
             seen = replace(intent, migrating_on="", migrating_until=0)
-            await self.servers.run_on(self.servers.all, "intend", intent=seen.document())
+            await self.servers.run_on(self.servers.all, write_intent, seen.document())
         return failure
 
     def _judge_unreachable(self, app_state: AppState, intent: Intent) -> UserError | None:
@@ -66,7 +67,7 @@ class Migration:
                 f"bring it back, or wait until the migration's limit is over: {left:.0f} s",
                 exit_code=Exit.UNREACHABLE,
             )
-        return self._failure(intent.migrating_on, {"reports": [], "printed": ""}, is_earlier=True)
+        return self._failure(intent.migrating_on, {"running": False, "reports": [], "printed": ""}, is_earlier=True)
 
     async def _await_earlier(self, server: Server, release: str) -> UserError | None:
         answer = await self._follow(server, release, self.servers.app.migrate_limit, start=False)
@@ -77,7 +78,7 @@ class Migration:
         return self._failure(server.name, answer, is_earlier=True)
 
     async def run(self, app_state: AppState, intent: Intent) -> bool:
-        """Whether there is no way back from it. UserError with what it printed when it fails."""
+        """Runs the migration if the release needs it, and returns whether it is irreversible."""
         app, release = self.servers.app, intent.target
         if not app.migrate:
             return False
@@ -89,23 +90,23 @@ class Migration:
         server = self.servers.apps[0]
         until = time.time() + app.migrate_limit + AFTER_LIMIT
         updated = replace(intent, migrating_on=server.name, migrating_until=until)
-        await self.servers.run_on(self.servers.all, "intend", intent=updated.document())
+        await self.servers.run_on(self.servers.all, write_intent, updated.document())
         answer = await self._migrate(server, release)
         irreversible = bool(answer["irreversible"])
-        await self.servers.run_on(self.servers.apps, "migrated", release=release, irreversible=irreversible)
+        await self.servers.run_on(self.servers.apps, mark_migrated, release, irreversible)
         self.log(f"migrated on {server.name}{', with no way back' if irreversible else ''}")
         return irreversible
 
     async def _forget_earlier_run(self, release: str) -> None:
         try:
-            await self.servers.run_on(self.servers.apps, "forget_migration", release=release)
+            await self.servers.run_on(self.servers.apps, forget_migration, release)
         except UserError as error:
             if "this key cannot ask for" not in error.problem + error.detail:
                 raise
             problem = f"migrate must run again for {release}, and this server cannot do that for a deploy key yet"
             raise UserError(error.where, problem, "colonnade apply, then deploy again") from error
 
-    async def _migrate(self, server: Server, release: str) -> Any:
+    async def _migrate(self, server: Server, release: str) -> MigrationState:
         """Tries again only after the guard has cancelled a run, and has reported that nothing can be repeated."""
         app, attempt = self.servers.app, 0
         deadline = time.monotonic() + app.migrate_limit
@@ -125,18 +126,20 @@ class Migration:
             self.log(f"migrate held visitors up, and is tried again in {pause:.0f} s: {blocked}")
             await asyncio.sleep(pause)
 
-    def _failure(self, server: str, answer: Any, *, is_earlier: bool = False) -> UserError:
-        problem, hint = describe_failure(self.servers.app, answer["reports"], answer.get("timed_out"), time.time())
+    def _failure(self, server: str, answer: MigrationState, *, is_earlier: bool = False) -> UserError:
+        problem, hint = describe_failure(
+            self.servers.app, answer["reports"], answer.get("timed_out", False), time.time()
+        )
         if is_earlier:
             problem = f"in the interrupted deploy, {problem}"
         return UserError(server, problem, hint, detail=answer["printed"])
 
     async def _forget_plans(self) -> None:
-        """The pools' connections have statements that were prepared for the tables as they were."""
+        """Reconnects the pools: their connections have statements that were prepared for the tables as they were."""
         await self.servers.reconnect_pools()
 
-    async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> Any:
-        """Until it has ended."""
+    async def _follow(self, server: Server, release: str, limit: int, *, start: bool) -> MigrationState:
+        """Logs who waits for whom until the migration has ended, and returns how it ended."""
         seen = 0
         while (answer := await self._ask(server, release, limit, start=start and not seen, seen=seen))["running"]:
             for report in answer["reports"][seen:]:
@@ -146,22 +149,15 @@ class Migration:
             seen = len(answer["reports"])
         return answer
 
-    async def _ask(self, server: Server, release: str, limit: int, *, start: bool, seen: int) -> Any:
+    async def _ask(self, server: Server, release: str, limit: int, *, start: bool, seen: int) -> MigrationState:
         app = self.servers.app
         within = limit + AFTER_LIMIT + QUICK
-        answer = ask(
-            self.servers.fleet.remotes[server.name],
-            "migrate",
-            app=app.name,
-            release=release,
-            start=start,
-            limit=limit,
-            seen=seen,
-            **migrate_unit(app, release),
-        )
+        remote, unit = self.servers.fleet.remotes[server.name], migrate_unit(app, release)
         try:
-            answered = await in_time(server, "the migration", within, answer)
+            answer = ask(remote, run_migration, app.name, release, unit, start, limit, seen)
+            return await in_time(server, "the migration", within, answer)
+        except StepFailed:
+            raise
         except UserError as error:
             problem, hint = f"{error.problem}; migrate may still run there", "deploy again: that waits for it"
             raise MigrationUnseen(error.where, problem, hint, detail=error.detail, exit_code=error.exit_code) from error
-        return only_answer(server, answered)

@@ -1,23 +1,90 @@
-"""Returns an app to a release that the servers still have."""
+"""Returns an app to a release that the servers still have. An operator and a deploy key take the same steps."""
 
 from __future__ import annotations
 
+from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.site import Role
+from colonnade.operations.deploy.connect import Deployer, open_apps
+from colonnade.operations.deploy.fleet_state import AppState, irreversible_since, last_live, previous
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.run_record import recorded_run
-from colonnade.operations.session import Session
 
 
 async def rollback(
-    session: Session, app: App, release: str | None = None, *, across: bool = False, reachable: bool = False
+    deployer: Deployer, app: App, release: str | None = None, *, across: bool = False, reachable: bool = False
 ) -> str:
-    """The release that is live afterwards; by default the one before. `across`: even an irreversible migration."""
-    async with open_operation(session, "rollback") as fleet:
-        servers = AppServers(session.layout(), fleet, app)
-        servers.require(reachable)
-        async with recorded_run(session.site, fleet, "rollback", app=app.name) as run:
-            live = await Releases(servers, session.visitor_cas, session.log).rollback(release, across)
-            run.subject = f"release {live}"
-        return live
+    """Rolls the app back, and returns the release that is live then. `across` passes an irreversible migration."""
+    async with (
+        open_apps(deployer, "rollback", [app], reachable) as (releases,),
+        recorded_run(deployer.site, releases.servers.fleet, "rollback", app=app.name) as run,
+    ):
+        live = await return_to(releases, release, across=across)
+        run.subject = f"release {live}"
+    return live
+
+
+async def return_to(releases: Releases, release: str | None, *, across: bool) -> str:
+    """Rolls out a kept release, by default the release before the live one, and returns its name."""
+    app, state = releases.servers.app, await releases.settle_unfinished()
+    chosen = release or _release_before(app, state)
+    _require_kept(state, chosen)
+    _require_runtime(app, state, chosen)
+    _require_reversible(state, chosen, across)
+    if state.complete(chosen):
+        return chosen
+    await _copy_missing_static_files(releases.servers, state, chosen)
+    record = {"release": chosen, "revision": state.kept[chosen].get("revision")}
+    async with releases.intend(state, "rollback", record) as intent:
+        await releases.roll_out(state, intent, 0, judge_pages=False)
+    return chosen
+
+
+def _release_before(app: App, state: AppState) -> str:
+    """Returns the release before an unfinished deploy, or else the release that was live before this one."""
+    if state.intent:
+        return state.intent.base
+    chosen = previous(state.history, state.live, state.kept)
+    if chosen is None:
+        raise UserError(app.name, "there is no release to roll back to", "see colonnade releases")
+    return chosen
+
+
+def _require_kept(state: AppState, release: str) -> None:
+    if release in state.kept:
+        return
+    holders = [own.server.name for own in state.with_release(Role.APP) if release in own.releases]
+    problem = f"this release is only on {' and '.join(holders)}" if holders else "no app server has this release"
+    kept = ", ".join(last_live(state.history, state.kept))
+    hint = f"one that all of them keep: {kept}" if kept else "colonnade deploy"
+    raise UserError(release, f"{problem}; nothing was changed", hint)
+
+
+def _require_runtime(app: App, state: AppState, release: str) -> None:
+    """Raises UserError if the release's workers would not start with the spec as it is now."""
+    before = state.kept[release].get("runtime", app.runtime)
+    if before != app.runtime:
+        needed = {"image": "dockerfile or image", "command": "command", "python": "asgi or wsgi"}[before]
+        problem = f"this release runs with {needed}, and the spec has something else; nothing was changed"
+        hint = f"put {needed} back into [apps.{app.spec_name}], colonnade apply, then colonnade rollback"
+        raise UserError(release, problem, hint)
+
+
+def _require_reversible(state: AppState, release: str, across: bool) -> None:
+    if (crossed := irreversible_since(state.history, release)) and not across:
+        raise UserError(
+            release,
+            f"the migration of {', '.join(crossed)} is marked irreversible",
+            "to roll back anyway: colonnade rollback --across-irreversible",
+            exit_code=Exit.NEEDS_CONFIRMATION,
+        )
+
+
+async def _copy_missing_static_files(servers: AppServers, state: AppState, release: str) -> None:
+    """Copies the release's static files to web servers that are newer than the release."""
+    webs = state.with_release(Role.WEB)
+    holders = [web.server for web in webs if release in web.releases]
+    for web in webs if holders else ():
+        if release not in web.releases:
+            await servers.copy_static(release, holders[0], web.server)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from colonnade.errors import UserError
 from colonnade.model.progress import Log
 from colonnade.model.site import Role
+from colonnade.onhost.release import set_links
 from colonnade.operations.deploy.fleet_state import AppState
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import NeverHealthyOnServer, ServerUpdate, ServerUpdates
@@ -49,7 +50,7 @@ class RollingUpdate:
     async def _forward(self, app_state: AppState) -> None:
         """Web servers have the static files of both releases before a page of the new one is made."""
         links = {"next": self.target, "last": self.base}
-        await self.servers.run_on(self.servers.webs, "point", links=links)
+        await self.servers.run_on(self.servers.webs, set_links, links)
         waiting = [state.server for state in app_state.remaining(self.target)]
         turn = ServerUpdate(self.target, self.servers.app.start, judge_pages=self.judge_pages)
         canary = replace(turn, hold=self.hold, next=waiting[1] if self.hold and waiting[1:] else None)
@@ -81,4 +82,4 @@ class RollingUpdate:
     async def _point(self, release: str) -> None:
         """For servers that are web servers only; the others' turn has done it."""
         webs = [server for server in self.servers.webs if not server.has(Role.APP)]
-        await self.servers.run_on(webs, "point", links={"current": release})
+        await self.servers.run_on(webs, set_links, {"current": release})

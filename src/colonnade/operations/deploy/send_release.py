@@ -11,12 +11,13 @@ from typing import Any
 
 from colonnade.components.app.api import account
 from colonnade.errors import UserError
-from colonnade.model.progress import UploadProgress
+from colonnade.model.progress import TransferProgress
 from colonnade.model.site import Role, Server
+from colonnade.onhost.release import add_release, fill_layer, find_missing_files, find_unknown_groups
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer
 from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.server_steps import AppServers, only_answer
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.remote.agent import send
 
 # Seconds in which nothing more arrives: a server unpacks while it receives, and flushes its disk at the end.
@@ -24,25 +25,25 @@ STALLED = 300.0
 
 
 @dataclass(frozen=True)
-class Upload:
+class Shipment:
     servers: AppServers
     bundle: Bundle
     record: dict[str, Any]
     """Who, when and what, kept with the release."""
     scratch: Path
-    on_progress: UploadProgress
+    on_progress: TransferProgress
     state: AppState
     _packed: dict[str, asyncio.Task[Path]] = field(default_factory=dict)
     """Servers that lack the same get the same archive."""
 
     async def run(self, only: tuple[Server, ...] = ()) -> None:
         servers = only or self.servers.all
-        done = await asyncio.gather(*(self._upload_to(server) for server in servers), return_exceptions=True)
+        done = await asyncio.gather(*(self._send_to(server) for server in servers), return_exceptions=True)
         for failure in done:
             if isinstance(failure, BaseException):
                 raise failure
 
-    async def _upload_to(self, server: Server) -> None:
+    async def _send_to(self, server: Server) -> None:
         layers = self._layers(server)
         lacking = await self._lacking(server, layers)
         needed = [layer for layer in layers if layer.name in lacking]
@@ -51,19 +52,18 @@ class Upload:
         for layer, archive in zip(needed, archives, strict=True):
             await self._fill(server, layer, archive, on_sent)
         parts = {layer.kind: layer.name for layer in layers}
-        await self.servers.on(server, "place", release=self.bundle.release, layers=parts, record=self.record)
+        await self.servers.on(server, add_release, self.bundle.release, parts, self.record)
 
     async def _lacking(self, server: Server, layers: Iterable[Layer]) -> dict[str, list[str]]:
         """Keys of files by layer. Of the list of files, which may have megabytes, only what is new is sent."""
         groups = {layer.name: layer.groups for layer in layers}
         group_names = {name: [*groups[name]] for name in groups}
-        unknown = await self.servers.on(server, "unknown", STALLED, layers=group_names)
+        unknown = await self.servers.waiting(STALLED).on(server, find_unknown_groups, group_names)
         if not unknown:
             return {}
         new = {group: groups[name][group] for name in unknown for group in unknown[name]}
         names = {name: [*groups[name]] for name in unknown}
-        lacking: dict[str, list[str]] = await self.servers.on(server, "lacking", STALLED, layers=names, groups=new)
-        return lacking
+        return await self.servers.waiting(STALLED).on(server, find_missing_files, names, new)
 
     def _layers(self, server: Server) -> list[Layer]:
         """UserError where the release was built for app servers of another kind."""
@@ -90,7 +90,6 @@ class Upload:
         remote, app = self.servers.fleet.remotes[server.name], self.servers.app.name
         # Static files are for every visitor, and nginx has to read them.
         group = None if layer.kind == "static" else account(app)
-        request = {"op": "fill", "app": app, "name": layer.name, "group": group, "kind": layer.kind}
         loop = asyncio.get_running_loop()
 
         def on_piece(size: int) -> None:
@@ -99,11 +98,10 @@ class Upload:
 
         try:
             async with asyncio.timeout(STALLED) as deadline:
-                answer = await send(remote, "release", archive, on_piece, **request)
+                await send(remote, archive, on_piece, fill_layer, app, layer.name, layer.kind, group)
         except TimeoutError as error:
-            text = f"the upload has made no progress for {STALLED:.0f} s"
+            text = f"the transfer has made no progress for {STALLED:.0f} s"
             raise UserError(server.name, text, "deploy again when its network and disk are healthy") from error
-        only_answer(server, answer)
 
     async def _pack(self, layer: Layer, keys: list[str]) -> Path:
         name = f"{layer.name}-{hashlib.sha256(' '.join(keys).encode()).hexdigest()[:16]}.tar.gz"

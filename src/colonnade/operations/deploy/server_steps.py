@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass, replace
+from typing import Concatenate, ParamSpec, Self, TypeVar
 
 from colonnade.apply.drain.execute import drain_servers, undrain_servers, without_operator_drains
-from colonnade.apply.new_servers.execute import copy_files
+from colonnade.apply.new_servers.execute import copy_release
 from colonnade.components.app.api import end_command, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
 from colonnade.components.pgbouncer.api import RECONNECT
@@ -17,8 +17,10 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
-from colonnade.model.plan import RELEASE, Change
+from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server
+from colonnade.onhost import workers
+from colonnade.onhost.release_state import survey
 from colonnade.operations.deploy.fleet_state import AppState, ServerAppState, from_answer
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
@@ -29,12 +31,17 @@ QUICK = 30.0
 # systemd kills what does not stop within the app's own `drain`; then come the start and the answer.
 AROUND_STOP = 30.0
 
+P = ParamSpec("P")
+R = TypeVar("R")
+
 
 @dataclass(frozen=True)
 class AppServers:
     layout: Layout
     fleet: Fleet
     app: App
+    seconds: float = QUICK
+    """The time limit of each step."""
 
     @property
     def apps(self) -> tuple[Server, ...]:
@@ -51,8 +58,8 @@ class AppServers:
     @property
     def generations(self) -> tuple[tuple[str, ...], ...]:
         """Names of the workers' instances: those of one generation serve, the others rest or end."""
-        workers = range(1, self.app.workers + 1)
-        return tuple(tuple(instance(worker, generation) for worker in workers) for generation in (0, 1))
+        numbers = range(1, self.app.workers + 1)
+        return tuple(tuple(instance(worker, generation) for worker in numbers) for generation in (0, 1))
 
     @property
     def processes(self) -> tuple[str, ...]:
@@ -60,15 +67,15 @@ class AppServers:
         return process_units(self.app)
 
     def units(self, generation: int) -> tuple[str, ...]:
-        """What runs a release on an app server."""
-        workers = range(1, self.app.workers + 1)
-        return (*(unit(self.app, worker, generation) for worker in workers), *self.processes)
+        """Returns the units that run a release on an app server."""
+        numbers = range(1, self.app.workers + 1)
+        return (*(unit(self.app, worker, generation) for worker in numbers), *self.processes)
 
     def _answering(self, role: Role) -> tuple[Server, ...]:
         return tuple(server for server in self.layout.with_role(role) if server.name in self.fleet.remotes)
 
     def require(self, reachable: bool) -> None:
-        """A server that is away would come back with the release it has: the user has to know."""
+        """Raises UserError for a server that is away: it would come back with the release that it has."""
         servers = (*self.layout.with_role(Role.APP), *self.layout.with_role(Role.WEB))
         away = list(dict.fromkeys(server.name for server in servers if server.name not in self.fleet.remotes))
         if not self.apps or (away and not reachable):
@@ -83,39 +90,47 @@ class AppServers:
         return AppState(await self.survey_of(self.all))
 
     async def survey_of(self, servers: Iterable[Server]) -> tuple[ServerAppState, ...]:
-        async def survey_server(remote: Remote) -> Any:
-            runs = remote.server.has(Role.APP)
-            units = {"generations": self.generations if runs else (), "processes": self.processes if runs else ()}
-            answer = await self._ask(remote, "survey", QUICK, **units)
-            if answer is None:
-                raise UserError(remote.server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
-            return from_answer(remote.server, answer)
+        async def survey_server(remote: Remote) -> ServerAppState:
+            server = remote.server
+            generations, processes = (self.generations, self.processes) if server.has(Role.APP) else ((), ())
+            if (answer := await self._ask(remote, survey, generations, processes)) is None:
+                raise UserError(server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
+            return from_answer(server, answer)
 
-        return tuple((await self._run_on(survey_server, servers)).values())
+        return tuple((await self.fleet.run_or_raise(survey_server, [server.name for server in servers])).values())
 
-    async def run_on(self, servers: Iterable[Server], op: str, within: float = QUICK, **request: Any) -> dict[str, Any]:
-        """The same step on some servers at once: answers by server. UserError of the first that fails."""
-        return await self._run_on(lambda remote: self._ask(remote, op, within, **request), servers)
+    def waiting(self, seconds: float) -> Self:
+        """Returns these servers with another time limit for each step."""
+        return replace(self, seconds=seconds)
 
-    async def on(self, server: Server, op: str, within: float = QUICK, **request: Any) -> Any:
-        return (await self.run_on((server,), op, within, **request))[server.name]
+    async def run_on(
+        self, servers: Iterable[Server], step: Callable[Concatenate[str, P], R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> dict[str, R]:
+        """Runs a step for this app on some servers at once. Returns the results by server, or raises an error."""
+        names = [server.name for server in servers]
+        return await self.fleet.run_or_raise(lambda remote: self._ask(remote, step, *args, **kwargs), names)
+
+    async def on(
+        self, server: Server, step: Callable[Concatenate[str, P], R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R:
+        return (await self.run_on((server,), step, *args, **kwargs))[server.name]
 
     async def start(self, server: Server, generation: int, release: str, *, fresh: bool) -> None:
-        """The workers of a generation, where they do not run it already, and the processes beside them."""
-        request = {"names": self.generations[generation], "processes": self.processes, "fresh": fresh}
-        await self.on(server, "turn", self.app.drain + AROUND_STOP, release=release, **request)
+        """Makes the release current on a server, and starts its processes and a generation of workers."""
+        patient = self.waiting(self.app.drain + AROUND_STOP)
+        await patient.on(server, workers.start_release, release, self.generations[generation], self.processes, fresh)
 
     async def start_workers(self, server: Server, generation: int, release: str) -> None:
-        """The workers alone: the server's current release stays."""
-        await self.on(server, "begin", names=self.generations[generation], release=release)
+        """Starts the workers alone: the server's current release stays."""
+        await self.on(server, workers.start_workers, release, self.generations[generation])
 
     async def retire(self, server: Server, generation: int, *, kill: bool) -> None:
-        """Does not wait for them to exit."""
+        """Asks the workers to end, and does not wait for that."""
         end = end_command(self.app, generation)
-        await self.on(server, "retire", names=self.generations[generation], end=end, kill=kill)
+        await self.on(server, workers.retire_workers, self.generations[generation], end, kill)
 
     def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
-        """Of these workers, one at each web server."""
+        """Returns the drain of these workers at each web server."""
         return tuple(worker_drains(self.layout, server, self.app, (generation,)))
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
@@ -131,32 +146,22 @@ class AppServers:
         await self.fleet.require(RECONNECT, "PgBouncer could not reconnect", [server.name for server in self.apps])
 
     async def read_collected(self, server: Server) -> Result:
-        """An archive of what `collect` made."""
+        """Fetches an archive of what `collect` made."""
         return await self.fleet.remotes[server.name].run(pack_collected(self.app))
 
     async def copy_static(self, release: str, source: Server, target: Server) -> None:
-        step = {"app": self.app.name, "release": release, "source": source.name, "parts": ("static",)}
-        await copy_files(
-            self.fleet, Change(target.name, RELEASE, "ship", f"static files of release {release}", step=step)
-        )
+        step = CopyRelease(op="ship", source=source.name, app=self.app.name, release=release, parts=("static",))
+        await copy_release(self.fleet, target.name, step, f"static files of release {release}")
 
-    async def _run_on(self, work: Any, servers: Iterable[Server]) -> dict[str, Any]:
-        return await self.fleet.run_or_raise(work, [server.name for server in servers])
-
-    async def _ask(self, remote: Remote, op: str, within: float, **request: Any) -> Any:
-        answer = ask(remote, "release", op=op, app=self.app.name, **request)
-        within *= self.layout.site.access.patience
-        return only_answer(remote.server, await in_time(remote.server, op, within, answer))
+    async def _ask(
+        self, remote: Remote, step: Callable[Concatenate[str, P], R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R:
+        within = self.seconds * self.layout.site.access.patience
+        return await in_time(remote.server, step.__name__, within, ask(remote, step, self.app.name, *args, **kwargs))
 
 
-async def in_time(server: Server, what: str, within: float, answer: Any) -> Any:
+async def in_time(server: Server, what: str, within: float, answer: Awaitable[R]) -> R:
     try:
         return await asyncio.wait_for(answer, within)
     except TimeoutError as error:
         raise UserError(server.name, f"{what} took longer than {within:.0f} s", "see colonnade status") from error
-
-
-def only_answer(server: Server, answer: Mapping[str, Any]) -> Any:
-    if "problem" in answer:
-        raise UserError(server.name, answer["problem"], "see colonnade status", detail=answer["detail"])
-    return answer["answer"]

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
+from colonnade.onhost.workers import read_logs, read_states
 from colonnade.operations.deploy.fleet_state import ServerAppState, Worker
 from colonnade.operations.deploy.health_gate import HealthGate, NeverHealthy, Unhealthy
 from colonnade.operations.deploy.server_steps import AppServers
@@ -100,7 +101,7 @@ class ServerUpdates:
         units = self.servers.units(generation)
 
         async def broken() -> str:
-            answer = await self.servers.on(server, "look", units=units)
+            answer = await self.servers.on(server, read_states, units)
             workers = {unit: Worker(*values) for unit, values in answer.items()}
             return next((f"{unit} keeps exiting" for unit, w in workers.items() if w.restarts >= RESTARTS), "")
 
@@ -110,7 +111,7 @@ class ServerUpdates:
             await self._stay_healthy(names, turn)
         except Unhealthy as unhealthy:
             kind = NeverHealthyOnServer if isinstance(unhealthy, NeverHealthy) else UserError
-            printed = await self.servers.on(server, "why", units=units, since=since)
+            printed = await self.servers.on(server, read_logs, units, since)
             detail = printed or "(it printed nothing)"
             problem = f"release {turn.release}: {unhealthy}"
             raise kind(server.name, problem, unhealthy.hint, detail=detail) from unhealthy

@@ -14,6 +14,9 @@ from colonnade.model.document_versions import from_fields
 from colonnade.model.plan import LastApply
 from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import AppliedSpec, History
+from colonnade.onhost.apply import carry_out
+from colonnade.onhost.content import read_last_apply
+from colonnade.onhost.plan_steps import RecordApply
 from colonnade.remote.agent import ask, follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -44,16 +47,16 @@ def newest_history(records: Iterable[Mapping[str, Any] | None]) -> History:
 async def read_history(site: Site, fleet: Fleet) -> History:
     """Read the history of applies from the etcd servers, most of which every apply has reached for its lock."""
     voters = fleet.reached(site.with_role(Role.ETCD))
-    records, _ = await fleet.run_on(lambda remote: ask(remote, "last_apply"), voters)
+    records, _ = await fleet.run_on(lambda remote: ask(remote, read_last_apply), voters)
     return newest_history(records.values())
 
 
 async def record_apply(fleet: Fleet, servers: Collection[str], spec: str, history: History) -> None:
     """Record a complete apply on the servers. A server that cannot be reached any more keeps its older record."""
     last = {"colonnade": VERSION, "spec": spec, "history": [asdict(applied) for applied in history]}
-    step = {"op": "record-apply", "last_apply": last}
+    step: RecordApply = {"op": "record-apply", "last_apply": last}
 
     async def record(remote: Remote) -> None:
-        await follow(remote, "apply", lambda answer: None, steps=[step])
+        await follow(remote, lambda answer: None, carry_out, steps=[step])
 
     await fleet.run_on(record, [name for name in servers if name in fleet.remotes])

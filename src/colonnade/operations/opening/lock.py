@@ -18,6 +18,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.postgres import RECORD, require_supported
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
+from colonnade.onhost.lock import Holder, hold_lock
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
@@ -65,11 +66,11 @@ async def majority_lock(site: Site, fleet: Fleet, verb: str, wait: float = 0) ->
         # One whose connection was lost meanwhile has no voice; the majority decides.
         agents, _ = await fleet.run_on(partial(_start, stack), fleet.reached(voters))
 
-        async def take(remote: Remote) -> dict[str, str]:
+        async def take(remote: Remote) -> Holder:
             return await _take(remote, agents[remote.server.name], holder(verb), wait)
 
         # One after the other: of two who come at once one gets the first, and with it the others.
-        answers: list[dict[str, str]] = []
+        answers: list[Holder] = []
         errors: list[UserError] = []
         for name in agents:
             answered, failed = await fleet.run_on(take, [name])
@@ -97,9 +98,9 @@ async def _start(stack: AsyncExitStack, remote: Remote) -> Process:
     return process
 
 
-async def _take(remote: Remote, agent: Process, who: str, wait: float) -> dict[str, str]:
-    agent.stdin.write(request_line(remote, "lock", {"holder": who, "wait": wait}))
+async def _take(remote: Remote, agent: Process, who: str, wait: float) -> Holder:
+    agent.stdin.write(request_line(remote, hold_lock, who, wait))
     if not (line := await agent.stdout.readline()):
         raise agent_error(remote, "lock", await agent.stderr.read())
-    answer: dict[str, str] = json.loads(line)
+    answer: Holder = json.loads(line)
     return answer

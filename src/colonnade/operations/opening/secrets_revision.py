@@ -5,13 +5,12 @@ An older secrets file would bring revoked passwords back, and an older colonnade
 
 from __future__ import annotations
 
-from typing import Any
-
 from colonnade.errors import UserError
 from colonnade.model.document_versions import read_document
 from colonnade.model.revision import PATH, objection
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
+from colonnade.onhost.content import Revisions, read_revisions
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -33,8 +32,8 @@ async def require_newest(site: Site, vault: Vault, fleet: Fleet) -> None:
 async def revisions(fleet: Fleet) -> dict[str, str]:
     """Return the secrets revision of each server that answers. A server has none before its first apply."""
 
-    async def read(remote: Remote) -> Any:
-        return await ask(remote, "revisions", path=PATH)
+    async def read(remote: Remote) -> Revisions:
+        return await ask(remote, read_revisions, path=PATH)
 
     answers, _ = await fleet.run_on(read)
     for name, answer in answers.items():

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
 from colonnade.model.design import Design
 from colonnade.model.site import Server
+from colonnade.onhost.needs_restart import Outdated, find_outdated
+from colonnade.onhost.updates import Updates, find_updates
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.patch.restarts import packages_of_units, units_to_restart
 from colonnade.operations.patch.server_updates import ServerUpdates, from_answers
@@ -20,8 +21,8 @@ async def read_updates(
 ) -> dict[str, ServerUpdates]:
     """Ask all servers at once for their updates. Raises UserError if a server does not answer."""
 
-    async def read(remote: Remote) -> Any:
-        return await ask(remote, "updates", download=download, begun=BEGUN)
+    async def read(remote: Remote) -> Updates:
+        return await ask(remote, find_updates, download=download, begun=BEGUN)
 
     names = [server.name for server in servers]
     updates = await fleet.run_or_raise(read, names)
@@ -29,11 +30,11 @@ async def read_updates(
     return {name: from_answers(updates[name], restarts[name]) for name in names}
 
 
-async def read_restarts(design: Design, fleet: Fleet, names: Iterable[str]) -> dict[str, Any]:
+async def read_restarts(design: Design, fleet: Fleet, names: Iterable[str]) -> dict[str, Outdated]:
     """Ask each server whether it needs a reboot, and which of its units run old files and have to restart."""
 
-    async def read(remote: Remote) -> Any:
-        answer = await ask(remote, "needs_restart", packages=packages_of_units(design.servers[remote.server.name]))
+    async def read(remote: Remote) -> Outdated:
+        answer = await ask(remote, find_outdated, packages=packages_of_units(design.servers[remote.server.name]))
         return {**answer, "units": units_to_restart(answer["units"])}
 
     return await fleet.run_or_raise(read, names)

@@ -9,6 +9,7 @@ from colonnade.components import discover
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import File, Unit
+from colonnade.onhost.plan_steps import RestartUnit
 
 # What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
 REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")
@@ -47,7 +48,7 @@ def units_to_restart(outdated: Iterable[str]) -> tuple[str, ...]:
 def upgrade_changes(design: ServerDesign, packages: int, reboot: str) -> tuple[Change, ...]:
     """Return changes that install the updates, then ask the new daemons whether they accept their files."""
     server = design.server.name
-    checks = [[file.path, file.check] for _, file in design.all(File) if file.check]
+    checks = [(file.path, file.check) for _, file in design.all(File) if file.check]
     return (
         Change(server, PREPARE, "upgrade", f"{packages} packages", step={"op": "upgrade", "reboot": bool(reboot)}),
         Change(server, PREPARE, "check", "configuration files", step={"op": "check", "checks": checks}),
@@ -65,5 +66,5 @@ def restart_changes(design: ServerDesign, outdated: Collection[str]) -> tuple[Ch
 
 
 def _restart(server: str, component: str, unit: Unit) -> Change:
-    step = {"op": "restart", "name": unit.name, **readiness(unit)}
+    step: RestartUnit = {"op": "restart", **readiness(unit)}
     return Change(server, component, "restart", unit.name, step=step)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
+from colonnade.onhost.needs_restart import Outdated
+from colonnade.onhost.updates import Updates
 from colonnade.operations.patch.restarts import needs_reboot
 
 
@@ -48,7 +48,7 @@ class ServerUpdates:
         return self.reboot or next(packages, "")
 
 
-def from_answers(updates: Mapping[str, Any], restarts: Mapping[str, Any]) -> ServerUpdates:
+def from_answers(updates: Updates, restarts: Outdated) -> ServerUpdates:
     """Combine a server's answers about its updates and about its restarts."""
     return ServerUpdates(
         updates=tuple(Update(*update) for update in updates["updates"]),

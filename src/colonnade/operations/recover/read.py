@@ -18,6 +18,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.probe import run_commands
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -86,7 +87,7 @@ async def still_running(site: Site, fleet: Fleet, names: Iterable[str]) -> list[
 
 
 async def _answers(remote: Remote, questions: Mapping[str, str]) -> dict[str, str]:
-    outputs = await ask(remote, "probe", commands=list(questions.values()), timeout=SECONDS) if questions else []
+    outputs = await ask(remote, run_commands, commands=list(questions.values()), timeout=SECONDS) if questions else []
     if any(code == TIMED_OUT for code, _ in outputs):
         raise UserError(remote.server.name, f"does not answer within {SECONDS} s", "run the command again")
     return {name: text.strip() for name, (_, text) in zip(questions, outputs, strict=True)}

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
-from pathlib import Path
 
 from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import Exit, UserError
@@ -34,9 +32,8 @@ async def rehearse(
         for app, bundle in built:
             servers = AppServers(layout, fleet, app)
             servers.require(reachable)
-            with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-                releases = Releases(servers, session.visitor_cas, session.log)
-                await releases.ship(bundle, await servers.survey(), Path(folder), session.operator.upload_progress())
+            releases = Releases(servers, session.visitor_cas, session.log)
+            await releases.ship(bundle, await servers.survey(), session.operator.transfer_progress())
             server = fleet.remotes[servers.apps[0].name]
             session.log(f"{server.server.name} migrates the copy: {app.migrate}")
             results.append(await rehearse_migration(layout, app, bundle.release, server, copy))

@@ -8,8 +8,10 @@ from datetime import datetime
 from enum import StrEnum
 
 from colonnade.model.app import App
+from colonnade.onhost.release import forget_all_migrations
 from colonnade.operations.deploy.fleet_state import live_at
 from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.rollback import return_to
 from colonnade.operations.deploy.server_steps import AppServers
 
 
@@ -55,11 +57,11 @@ async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> l
 async def forget_migrations(all_servers: Iterable[AppServers]) -> None:
     """Removes the marks of migrations that have run. The rest of an interrupted deploy would skip its migration."""
     for servers in all_servers:
-        await servers.run_on(servers.all, "unmigrated")
+        await servers.run_on(servers.all, forget_all_migrations)
 
 
 async def match_release(releases: Releases, change: AppRelease, choice: Choice) -> None:
     if change.fitting(choice) is Choice.NOW:
         await releases.migrate()
         return
-    await releases.rollback(change.then, across=True)
+    await return_to(releases, change.then, across=True)

@@ -8,10 +8,10 @@ from __future__ import annotations
 import math
 from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
-from typing import Any
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
+from colonnade.onhost.processes_with_passwords import find_units_with
 from colonnade.operations.apply import apply_under_lock
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rotate.texts import command, effect, name, step
@@ -140,8 +140,8 @@ def _old_passwords(session: Session, contents: Contents) -> list[str]:
 async def units_with_passwords(fleet: Fleet, site: Site, passwords: Collection[str]) -> dict[str, list[str]]:
     """Return the units that have one of the passwords, by server. Raises the error of a server that does not answer."""
 
-    async def find_units(remote: Remote) -> Any:
-        return await ask(remote, "processes_with_passwords", passwords=list(passwords))
+    async def find_units(remote: Remote) -> list[str]:
+        return await ask(remote, find_units_with, passwords=list(passwords))
 
     names = fleet.reached(site.with_role(Role.APP))
     units_on = await fleet.run_or_raise(find_units, names if passwords else [])

@@ -10,16 +10,16 @@ from dataclasses import dataclass
 from os import utime
 from pathlib import Path, PurePosixPath
 from tempfile import TemporaryDirectory
-from typing import Any
+from typing import TypeVar
 
 from colonnade.components.app.api import account
 from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import Log, UploadProgress, silent
-from colonnade.onhost.uploads import RESERVED
-from colonnade.onhost.uploads import files as list_folder
-from colonnade.remote.agent import COMMAND, agent_error, ask, payload, send
+from colonnade.model.progress import Log, TransferProgress, silent
+from colonnade.onhost import uploads as on_server
+from colonnade.onhost.uploads import RESERVED, list_folder, list_uploads, receive_uploads, send_uploads
+from colonnade.remote.agent import COMMAND, StepFailed, agent_error, ask, payload, send
 from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite
 
@@ -28,6 +28,7 @@ AT_ONCE = 4
 BYTES, FILES = 32 << 20, 200
 """Of one archive, unless it is one file. After an interruption no more is sent twice."""
 
+T = TypeVar("T")
 Files = Mapping[str, tuple[int, int]]
 """Path below the folder: size, and time of the last change."""
 
@@ -42,7 +43,7 @@ class Listing:
     """Bytes."""
 
     @classmethod
-    def of(cls, answer: Mapping[str, Any]) -> Listing:
+    def of(cls, answer: on_server.Listing) -> Listing:
         files = {name: (size, changed) for name, (size, changed) in answer["files"].items()}
         return cls(files, answer["links"], answer["free"])
 
@@ -54,7 +55,7 @@ class Transfer:
     remote: Remote
     app: App
     folder: Path
-    on_progress: UploadProgress
+    on_progress: TransferProgress
     log: Log = silent
 
     async def import_files(self) -> int:
@@ -72,8 +73,7 @@ class Transfer:
 
         async def send_batch(batch: tuple[str, ...], archive: Path, sent: Callable[[int], None]) -> None:
             await asyncio.to_thread(pack, self.folder, batch, archive)
-            answer = await send(self.remote, "uploads", archive, sent, op="receive", **self._request)
-            self._require(answer)
+            await self._naming_app(send(self.remote, archive, sent, receive_uploads, *self._place))
 
         await self._in_batches(names, source.files, send_batch)
         return count_arrived(names, source, local_listing(self.folder), await self._site_listing(), self.app.name)
@@ -84,7 +84,7 @@ class Transfer:
         names = self._to_copy(source, local_listing(self.folder), str(self.folder))
 
         async def fetch(batch: tuple[str, ...], archive: Path, on_progress: Callable[[int], None]) -> None:
-            request = payload("uploads", {"op": "send", "names": batch, **self._request})
+            request = payload(send_uploads, *self._place, batch)
             status, error = await self.remote.save(COMMAND, archive, on_progress, stdin=request)
             if status != 0:
                 raise agent_error(self.remote, "uploads", error)
@@ -103,16 +103,18 @@ class Transfer:
         return missing(source.files, target.files)
 
     @property
-    def _request(self) -> dict[str, Any]:
-        return {"folder": uploads_mount(self.app), "user": account(self.app.name)}
+    def _place(self) -> tuple[str, str]:
+        """The folder on the server, and the user who may write there."""
+        return uploads_mount(self.app), account(self.app.name)
 
     async def _site_listing(self) -> Listing:
-        return Listing.of(self._require(await ask(self.remote, "uploads", op="files", **self._request)))
+        return Listing.of(await self._naming_app(ask(self.remote, list_uploads, *self._place)))
 
-    def _require(self, answer: dict[str, Any]) -> dict[str, Any]:
-        if problem := answer.get("problem"):
-            raise UserError(self.remote.server.name, f"uploads of {self.app.name}: {problem}", "see colonnade status")
-        return answer
+    async def _naming_app(self, answer: Awaitable[T]) -> T:
+        try:
+            return await answer
+        except StepFailed as error:
+            raise UserError(error.where, f"uploads of {self.app.name}: {error.problem}", error.hint) from error
 
     async def _in_batches(
         self,

@@ -21,7 +21,7 @@ async def copy_uploads(session: Session, app: App, folder: Path, *, to_site: boo
         for error in fleet.failures.values():
             session.log(f"warning: {error}")
         server = mounted_server(app, await run_probes(session.layout(), fleet, components=("uploads",)))
-        with session.operator.upload_progress() as progress:
+        with session.operator.transfer_progress() as progress:
             transfer = Transfer(fleet.remotes[server], app, folder, progress, session.log)
             return await (transfer.import_files() if to_site else transfer.export_files())
 

@@ -9,11 +9,11 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 from zlib import crc32
 
 from colonnade.errors import UserError
-from colonnade.onhost.layers import FOLDER
+from colonnade.onhost.layers import FOLDER, Entry
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member, stamp
 
@@ -72,11 +72,11 @@ class Layer:
         return [[p.member.name, p.key, p.member.executable, p.time, p.member.target] for p in self.parts]
 
     @cached_property
-    def groups(self) -> dict[str, list[list[Any]]]:
+    def groups(self) -> dict[str, list[Entry]]:
         """The entries with their sizes, in groups named after their content. A changed file changes one of them."""
-        groups = defaultdict[int, list[list[Any]]](list)
+        groups = defaultdict[int, list[Entry]](list)
         for entry, part in zip(self.entries, self.parts, strict=True):
-            groups[crc32(entry[0].encode(errors="surrogateescape")) % GROUPS].append([*entry, part.size])
+            groups[crc32(entry[0].encode(errors="surrogateescape")) % GROUPS].append(cast(Entry, (*entry, part.size)))
         return {hashlib.sha256(json.dumps(group).encode()).hexdigest()[:16]: group for group in groups.values()}
 
     def pack(self, path: Path, keys: Collection[str]) -> Path:

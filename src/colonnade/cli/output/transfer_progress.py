@@ -1,4 +1,4 @@
-"""Progress of an upload: a live line for each server on a terminal, elsewhere one line for all, now and then."""
+"""Progress of a transfer: a live line for each server on a terminal, elsewhere one line for all, now and then."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 
-from colonnade.model.progress import UploadProgress
+from colonnade.model.progress import TransferProgress
 
 # Seconds between two lines where they all stay.
 EVERY = 10.0
 
 
-class UploadTable:
+class TransferTable:
     """Which bytes each server has, and how many it is to get."""
 
     def __init__(self) -> None:
@@ -39,7 +39,7 @@ class UploadTable:
         with suppress(BrokenPipeError):
             print(as_line(self._bytes), file=sys.stderr, flush=True)
 
-    def __enter__(self) -> UploadProgress:
+    def __enter__(self) -> TransferProgress:
         if self._live:
             self._live.__enter__()
         return self.on_progress

@@ -8,8 +8,8 @@ import sys
 import pytest
 from rich.console import Console
 
-from colonnade.cli.output import upload_progress as sending
-from colonnade.cli.output.upload_progress import UploadTable, as_line, as_table
+from colonnade.cli.output import transfer_progress as sending
+from colonnade.cli.output.transfer_progress import TransferTable, as_line, as_table
 
 HALF = {"app1": (7_300_000, 15_100_000), "app2": (15_100_000, 15_100_000), "web1": (800, 2_100)}
 
@@ -35,7 +35,7 @@ def test_in_a_pipe_the_end_is_told_and_a_long_upload_now_and_then(
 ) -> None:
     clock = 100.0
     monkeypatch.setattr(sending, "monotonic", lambda: clock)
-    with UploadTable() as sent:
+    with TransferTable() as sent:
         for has in range(0, 1_000_000, 1000):
             sent("app1", has, 1_000_000)
         assert capsys.readouterr().err == ""
@@ -48,7 +48,7 @@ def test_in_a_pipe_the_end_is_told_and_a_long_upload_now_and_then(
 
 
 def test_nothing_is_told_of_servers_that_have_it_all(capsys: pytest.CaptureFixture[str]) -> None:
-    with UploadTable():
+    with TransferTable():
         pass
     assert capsys.readouterr() == ("", "")
 
@@ -62,7 +62,7 @@ def test_a_terminal_sees_the_same_line_again(monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setenv("TERM", "xterm")
     terminal = Terminal()
     monkeypatch.setattr(sys, "stderr", terminal)
-    with UploadTable() as sent:
+    with TransferTable() as sent:
         sent("app1", 500_000, 1_000_000)
         sent("app1", 1_000_000, 1_000_000)
     assert terminal.getvalue().rstrip("\x1b[?25h\n ").endswith("✓ app1  1.0 MB")

@@ -1,0 +1,42 @@
+"""Finds the modules of colonnade that a program on a server needs."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+# Far faster than parsing. A program that lacks a module fails in the tests.
+IMPORT = re.compile(r"^ *from (colonnade[\w.]*) import (?:\(([^)]*)\)|(.*))$", re.MULTILINE)
+
+
+@cache
+def needed_modules(program: str) -> tuple[str, ...]:
+    """Returns the module and all that it imports, packages too. Each comes after the modules that it imports."""
+    seen, ordered = set[str](), list[str]()
+
+    def visit(name: str) -> None:
+        if name in seen or not (path := source_path(name)):
+            return
+        seen.add(name)
+        visit(name.rpartition(".")[0] or name)
+        for module, several, single in IMPORT.findall(path.read_text()):
+            for imported in (module, *(f"{module}.{item.strip()}" for item in (several or single).split(","))):
+                visit(imported.partition(" as ")[0])
+        ordered.append(name)
+
+    visit(program)
+    return tuple(ordered)
+
+
+def source_path(module: str) -> Path | None:
+    """Returns the module's file, or None if the name is not a module's."""
+    base = ROOT.joinpath(*module.split("."))
+    return next((path for path in (base.with_suffix(".py"), base / "__init__.py") if path.is_file()), None)
+
+
+def source_files(program: str) -> dict[str, str]:
+    """Returns the text of each needed module by its path, such as `colonnade/errors.py`."""
+    paths = filter(None, map(source_path, needed_modules(program)))
+    return {path.relative_to(ROOT).as_posix(): path.read_text() for path in sorted(paths)}

@@ -1,0 +1,171 @@
+"""The steps of a plan that a server carries out, and its answers. `apply/plan.py` makes them; apply.py runs them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Literal, NotRequired, TypedDict
+
+
+class Ownership(TypedDict):
+    owner: str
+    group: str
+    mode: str
+    """In octal digits."""
+
+
+class NewFile(Ownership):
+    path: str
+    content: str
+    prepare: NotRequired[str | None]
+    check: str | None
+    secret: bool
+
+
+class Readiness(TypedDict):
+    """How to wait for a unit. model/resources.py explains the fields, at `Unit`."""
+
+    name: str
+    ready: str | None
+    within: float
+    progress: NotRequired[str | None]
+    conditional: bool
+
+
+class InstallPackages(TypedDict):
+    op: Literal["install"]
+    component: str
+    names: list[str]
+
+
+class UpgradePackages(TypedDict):
+    op: Literal["upgrade"]
+    reboot: bool
+
+
+class CheckFiles(TypedDict):
+    op: Literal["check"]
+    checks: list[tuple[str, str]]
+    """Each is a path, and the command that checks the file."""
+
+
+class AddUser(TypedDict):
+    op: Literal["user"]
+    component: str
+    name: str
+    home: str
+    shell: str
+    groups: list[str]
+
+
+class MakeDirectory(Ownership):
+    op: Literal["directory"]
+    component: str
+    path: str
+
+
+class WriteFiles(TypedDict):
+    op: Literal["files"]
+    component: str
+    files: list[NewFile]
+
+
+class RemoveFiles(TypedDict):
+    op: Literal["remove"]
+    component: str
+    paths: list[str]
+
+
+class StartUnit(Readiness):
+    op: Literal["unit"]
+    action: Literal["start", "restart", "reload"]
+    component: str
+    enable: bool
+    stamps: list[str]
+    reverts: list[str]
+    """Files that get their former content back if the unit does not become ready."""
+
+
+class StopUnit(TypedDict):
+    op: Literal["unit"]
+    action: Literal["stop"]
+    component: str
+    name: str
+    forget: bool
+    """Whether the unit leaves the manifest."""
+
+
+class RestartUnit(Readiness):
+    op: Literal["restart"]
+
+
+class RunTask(TypedDict):
+    op: Literal["task"]
+    component: str
+    name: str
+    command: str
+    within: float
+    key: str
+    stamp: str
+
+
+class SetMarker(TypedDict):
+    op: Literal["marker"]
+    path: str
+    present: bool
+    then: str | None
+    """A program that acts on the marker."""
+
+
+class RememberServers(TypedDict):
+    op: Literal["remember"]
+    component: str
+    servers: list[dict[str, Any]]
+
+
+class RecordApply(TypedDict):
+    op: Literal["record-apply"]
+    last_apply: dict[str, Any]
+
+
+class RemoveSite(TypedDict):
+    op: Literal["retire"]
+    data: list[str]
+    name: str
+    address: str
+
+
+class ArchiveData(TypedDict):
+    op: Literal["archive-data"]
+    data: list[str]
+
+
+ServerStep = (
+    InstallPackages
+    | UpgradePackages
+    | CheckFiles
+    | AddUser
+    | MakeDirectory
+    | WriteFiles
+    | RemoveFiles
+    | StartUnit
+    | StopUnit
+    | RestartUnit
+    | RunTask
+    | SetMarker
+    | RememberServers
+    | RecordApply
+    | RemoveSite
+    | ArchiveData
+)
+Steps = Sequence[ServerStep]
+
+
+class Answer(TypedDict, total=False):
+    """Either `activity`, a line about work that takes long, or the result of the step with this number."""
+
+    activity: str
+    step: int
+    ok: bool
+    seconds: float
+    problem: str
+    detail: str

@@ -1,0 +1,61 @@
+"""The two ways to reach an app's servers: as an operator, or with a deploy key."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterable, Sequence
+from contextlib import asynccontextmanager, suppress
+
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.site import Role
+from colonnade.observe.visitor_cas import visitor_cas
+from colonnade.operations.database_servers import find_replica
+from colonnade.operations.deploy.build.bundle import Bundle, build
+from colonnade.operations.deploy.build_targets import build_targets
+from colonnade.operations.deploy.deploy_key import DeployKey, build_secret
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.session import Session
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+Deployer = Session | DeployKey
+
+
+def bundles(deployer: Deployer, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
+    """Builds a release of each app. Packages stay in the user's cache."""
+    log = deployer.operator.log
+    if isinstance(deployer, DeployKey):
+        return [(app, build(app, log, asyncio.run(deployer.targets(app)), secret=build_secret)) for app in apps]
+    targets = build_targets(deployer)
+    return [(app, build(app, log, targets, secret=deployer.vault.value)) for app in apps]
+
+
+@asynccontextmanager
+async def open_apps(
+    deployer: Deployer, verb: str, apps: Sequence[App], reachable: bool
+) -> AsyncIterator[list[Releases]]:
+    """Connects, locks the site, and gives the releases of each app. Without `reachable`, all servers must answer."""
+    opened = deployer.open_apps(verb, apps) if isinstance(deployer, DeployKey) else _as_operator(deployer, verb, apps)
+    async with opened as all_servers:
+        for servers in all_servers:
+            servers.require(reachable)
+        log = deployer.operator.log
+        yield [Releases(servers, visitor_cas(deployer.site, servers.layout.vault), log) for servers in all_servers]
+
+
+@asynccontextmanager
+async def _as_operator(session: Session, verb: str, apps: Sequence[App]) -> AsyncIterator[Sequence[AppServers]]:
+    layout = session.layout()
+    async with open_operation(session, verb) as fleet:
+        yield [AppServers(layout, fleet, app) for app in apps]
+
+
+async def bucket_servers(deployer: Deployer, fleet: Fleet) -> list[Remote]:
+    """Returns the database servers through which a release can be saved. Only an operator can ask for a replica."""
+    if isinstance(deployer, Session):
+        with suppress(UserError):
+            return [await find_replica(deployer, fleet)]
+    return [fleet.remotes[name] for name in reversed(fleet.reached(deployer.site.with_role(Role.DB)))]
