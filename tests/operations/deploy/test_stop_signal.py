@@ -16,11 +16,12 @@ from colonnade.operations.deploy.build.image_tree import ImageTree
 # Both have process substitution.
 SHELL = f"{busybox} sh" if (busybox := shutil.which("busybox")) else "/bin/bash"
 PROGRAM = """
-import signal, sys, time
+import os, signal, sys, time
 
 def stop(number, frame):
     time.sleep(0.1)
-    print(signal.Signals(number).name, flush=True)
+    # The signal may come while print is still at work.
+    os.write(1, f"{signal.Signals(number).name}\\n".encode())
     sys.exit(0)
 
 for number in (signal.SIGTERM, signal.SIGINT, signal.SIGQUIT, signal.SIGWINCH):
