@@ -27,15 +27,15 @@ check-changed: setup ## what your changes touch: ruff, and the tests closest to 
 test: setup ## the gate: check, slow and browser tests, and one site in the lab; without root, all that can run
 	@scripts/test gate
 
-test-area: setup ## one area of tests/areas.py, such as AREA=backups (root)
-	@scripts/test areas "$(AREA)"
+test-area: setup ## areas of tests/areas.py, such as AREA=backups (root)
+	@scripts/test areas $(or $(AREA),"")
 
 test-long: setup ## all areas, for hours (root)
 	@scripts/test areas
 
 test-all: test test-long ## the gate, then all areas (root)
 
-which-area: setup ## the area that CI runs for HEAD, or for COMMIT=…
+which-area: setup ## the areas that CI runs for HEAD, or for COMMIT=…
 	@scripts/test which $(COMMIT)
 
 golden: setup ## write the generated docs and the golden files anew; read their diff before you commit them

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatch
+
+LONGEST = 25
+"""Minutes that an area may take on two cores: split an area that grows beyond that."""
+BUDGET = 35
+"""Minutes that CI spends on areas, after the gate."""
 
 
 @dataclass(frozen=True)
@@ -13,6 +18,8 @@ class Area:
     """Files and folders below tests/, in the order in which they run. Neighbours from one folder share its site."""
     sources: str = ""
     """Beginnings of the paths below src/colonnade/ whose change calls for it."""
+    minutes: int = LONGEST
+    """As `make test-area` printed them on two cores. An area that nobody has timed counts as the longest."""
 
     @property
     def paths(self) -> list[str]:
@@ -29,40 +36,63 @@ def _in(folder: str, names: str) -> str:
     return " ".join(f"{folder}/test_{name}.py" for name in names.split()) + " "
 
 
-GATE = Area(_in("lab/gate", "apply http deploy failures rotation restore django"))
+GATE = Area(
+    _in("lab/gate", "apply http deploy failures rotation restore django"),
+    # What every site, or every command, goes through.
+    "__init__ errors version model/ spec/ cli/common cli/main cli/output components/__init__ components/shared/ "
+    "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
+    "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
+    "apply/side_effects onhost/__init__ onhost/apply onhost/content onhost/lock onhost/plan_steps onhost/probe "
+    "onhost/read.py onhost/replace_files onhost/shared operations/__init__ operations/deploy/__init__ "
+    "operations/opening operations/operator operations/scripts operations/selection operations/session "
+    "operations/site_state operations/status",
+)
 
-# Each takes at most 25 minutes on two cores: split one that grows beyond that.
 AREAS = {
     "alerts": Area(
         _in("lab/guestbook", "doctor alerts"),
-        "components/*/diagnostics components/exporters components/slo observe/doctor",
+        "components/*/diagnostics components/exporters components/slo observe/doctor cli/doctor "
+        "components/shared/lost_server",
+        minutes=23,
     ),
     "apps": Area(
         _in("lab", "day_to_day open_connections"),
-        "components/app components/pgbouncer observe",
+        "components/app components/pgbouncer observe cli/exec cli/logs cli/psql cli/run_once cli/trace "
+        "onhost/run_attached operations/deploy/run_command",
     ),
     "backups": Area(
         _in("lab/backups", "beside rehearsal damage restore"),
-        "components/pgbackrest operations/backup operations/restore operations/rehearse operations/database_servers",
+        "components/pgbackrest operations/backup operations/restore operations/rehearse operations/database_servers "
+        "cli/backup cli/restore",
+        minutes=16,
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
-        "components/haproxy components/nginx components/local_proxy apply/drain "
-        "operations/deploy/health_gate operations/deploy/worker_rotation operations/drain",
+        "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
+        "operations/deploy/worker_rotation operations/drain cli/drain onhost/release onhost/worker "
+        "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
+        "operations/deploy/server_ components/shared/generations components/shared/haproxy components/shared/leases",
+        minutes=10,
     ),
     "bare": Area(
-        "lab/bare " + _in("lab", "cloud_images interrupted install"), "onhost/packages apply/preflight remote"
+        "lab/bare " + _in("lab", "cloud_images interrupted install"),
+        "onhost/packages apply/preflight remote onhost/connect onhost/listen onhost/preflight onhost/units "
+        "onhost/waiting",
+        minutes=12,
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
         "operations/backup/*bucket operations/readiness operations/try_alerts onhost/try_bucket "
-        "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release",
+        "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
+        "onhost/try_receivers",
+        minutes=21,
     ),
     "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
-    "certificates": Area(_in("lab/certificates", "orders outages"), "components/public_certificates"),
+    "certificates": Area(_in("lab/certificates", "orders outages"), "components/public_certificates", minutes=11),
     "ci": Area(
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/deploy_ operations/deploy/*key model/deploy_key",
+        "components/deploy_keys onhost/deploy_ operations/deploy/*key model/deploy_key onhost/release "
+        "operations/deploy/connect",
     ),
     "damage": Area(
         _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
@@ -72,18 +102,25 @@ AREAS = {
     "copies": Area(
         _in("operations/dumps", "whole_dumps whole_follow vacuum_alerts")
         + _in("lab/backups", "dumps old_transactions"),
-        "components/databases/programs/read_dump components/databases/alerts operations/dumps",
+        "components/databases/programs/read_dump components/databases/alerts operations/dumps cli/db",
     ),
     "corruption": Area(
         _in("daemons", "corruption") + _in("lab/healing", "corruption"),
         "components/patroni/corruption components/patroni/programs/corruption components/patroni/programs/pages "
         "components/patroni/programs/copy_anew components/patroni/programs/rewind",
     ),
-    "dashboard": Area(_in("lab", "dashboard"), "components/dashboard observe/dashboard observe/html"),
-    "disasters": Area(
-        _in("lab/disasters", "recover"), "operations/recover components/etcd/programs/join apply/markers"
+    "dashboard": Area(
+        _in("lab", "dashboard"),
+        "components/dashboard observe/dashboard observe/html cli/dashboard onhost/watch",
+        minutes=7,
     ),
-    "drills": Area(_in("lab/guestbook", "faults undoing workloads drills"), "drill"),
+    "disasters": Area(
+        _in("lab/disasters", "recover"), "operations/recover components/etcd/programs/join apply/markers cli/recover"
+    ),
+    "drills": Area(
+        _in("lab/guestbook", "faults undoing workloads drills"),
+        "drill cli/drill onhost/drill_files onhost/fault onhost/relay",
+    ),
     "edge": Area(
         _in("golden", "edge_rules private_apps") + _in("lab", "edge"),
         "spec/edge components/haproxy/edge_rules components/haproxy/files/etc/haproxy/rules components/haproxy/logins "
@@ -95,7 +132,8 @@ AREAS = {
     ),
     "failover": Area(
         _in("lab/guestbook", "site hang_detector fast_failover former_primary") + _in("lab", "hang_detector_disk"),
-        "components/patroni components/valkey apply/execute apply/steps operations/apply",
+        "components/patroni components/valkey apply/execute apply/steps operations/apply apply/safety "
+        "apply/unit_changes",
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/dumps/copy_data"),
@@ -105,18 +143,25 @@ AREAS = {
     ),
     "images": Area(
         _in("lab", "images guestbook_image"),
-        "operations/deploy/build/image operations/deploy/build/layer onhost/layers",
+        "operations/deploy/build/image operations/deploy/build/layer onhost/layers onhost/file_lists "
+        "operations/deploy/send_release",
+        minutes=15,
     ),
     "builds": Area(
         _in("lab", "foreign_images container_engines"),
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
+        minutes=11,
     ),
-    "lua": Area("lua", "components/local_proxy/files/etc/colonnade/endpoints/*.lua"),
+    "lua": Area(
+        "lua",
+        "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",
+        minutes=1,
+    ),
     "machines": Area(
         _in("golden", "accepted awkward_text") + _in("lab", "machines disk firewall thirty_machines"),
         "lab/ components/nftables components/base design",
     ),
-    "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members"),
+    "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members", minutes=18),
     "migrations": Area(
         _in("operations/deploy/migrations", "guard") + _in("lab/sessions", "migrations"),
         "operations/deploy/migration onhost/migrate components/app/*migration",
@@ -126,7 +171,7 @@ AREAS = {
         "components/patroni/programs/failover.py",
     ),
     "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
-    "notifications": Area(_in("lab/guestbook", "watching"), "components/alertmanager"),
+    "notifications": Area(_in("lab/guestbook", "watching"), "components/alertmanager", minutes=19),
     "limits": Area(
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
@@ -134,9 +179,10 @@ AREAS = {
     "observing": Area(
         _in("lab/observing", "app_metrics slow events forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "
-        "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events",
+        "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events "
+        "onhost/sum_paths",
     ),
-    "patch": Area(_in("lab/guestbook", "patch"), "operations/patch"),
+    "patch": Area(_in("lab/guestbook", "patch"), "operations/patch cli/patch onhost/needs_restart onhost/updates"),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
@@ -155,26 +201,38 @@ AREAS = {
     "reboots": Area(_in("lab/guestbook", "patch_interrupted") + _in("lab/trio", "patch"), "operations/patch"),
     "recipes": Area(
         _in("operations/deploy", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
-        "operations/deploy/build init",
+        "operations/deploy/build init cli/init",
     ),
-    "recipes-uploads": Area(_in("lab", "recipes_with_uploads"), "operations/deploy/build/static_files onhost/collect"),
+    "recipes-uploads": Area(
+        _in("lab", "recipes_with_uploads"),
+        "operations/deploy/build/static_files onhost/collect onhost/opened_files operations/deploy/collect_static "
+        "operations/deploy/kept_output",
+    ),
     "recovery": Area(
         _in("operations/recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
         "operations/recover components/etcd/hashes components/etcd/scripts",
+        minutes=11,
     ),
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
-    "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew"),
+    "renewals": Area(_in("lab/certificates", "renewals"), "components/public_certificates/programs/renew", minutes=20),
     "restores": Area(
         _in("operations/restore", "programs"),
         "components/pgbackrest/programs/choose_ components/pgbackrest/programs/fetch- "
         "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox operations/backup/server_programs",
     ),
-    "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
+    "rules": Area(
+        _in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus", minutes=3
+    ),
     "scaling": Area(
         _in("lab/scaling", "scaling") + _in("lab", "two_debians"),
-        "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance",
+        "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance "
+        "apply/debian_versions cli/maintenance cli/scale",
+        minutes=16,
     ),
-    "secrets": Area(_in("lab", "rotation intruder"), "spec/secrets components/tls operations/rotat"),
+    "secrets": Area(
+        _in("lab", "rotation intruder"),
+        "spec/secrets components/tls operations/rotat cli/rotate cli/secrets onhost/processes_with_passwords",
+    ),
     "sessions": Area(
         _in("lab/sessions", "sessions pools top"),
         "components/local_proxy/*login components/shared/postgres/c components/patroni/diagnostics/pooling",
@@ -184,7 +242,9 @@ AREAS = {
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
     "trio": Area(
-        _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"), "components/etcd design/ports"
+        _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),
+        "components/etcd design/ports",
+        minutes=12,
     ),
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
@@ -192,14 +252,26 @@ AREAS = {
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads onhost/uploads operations/uploads",
+        "components/uploads onhost/uploads operations/uploads apply/send_program cli/uploads onhost/install_program "
+        "operations/deploy/fetch_programs",
     ),
 }
 
 
-def choose(changed: Iterable[str], turn: int) -> str:
-    """The area that covers most of the changed files. Equal ones take turns, so all do if none covers any."""
-    paths = list(changed)
-    covered = {name: sum(map(area.covers, paths)) for name, area in AREAS.items()}
-    best = [name for name, count in covered.items() if count == max(covered.values())]
-    return best[turn % len(best)]
+def choose(commits: Sequence[Collection[str]], turn: int) -> list[str]:
+    """Returns the most touched areas that fit into the budget together. Each commit is the paths that it changed.
+
+    If no commit touches any area, the areas take turns.
+    """
+    touches = {name: [sum(map(area.covers, paths)) for paths in commits] for name, area in AREAS.items()}
+
+    def rank(name: str) -> tuple[int, int, int]:
+        """Commits count before files, or one move of many files would decide. Of equal areas the shorter is first."""
+        return -sum(map(bool, touches[name])), -sum(touches[name]), AREAS[name].minutes
+
+    chosen, left = list[str](), BUDGET
+    for name in sorted((name for name in AREAS if any(touches[name])), key=rank):
+        if AREAS[name].minutes <= left:
+            chosen.append(name)
+            left -= AREAS[name].minutes
+    return chosen or [list(AREAS)[turn % len(AREAS)]]
