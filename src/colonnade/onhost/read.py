@@ -41,6 +41,7 @@ class MeasuredFacts(TypedDict):
     database_disk: int
     open_files: int
     name_servers: list[str]
+    postgres_version: int | None
 
 
 class ServerState(TypedDict):
