@@ -7,21 +7,34 @@ from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher, unified_diff
 from pathlib import Path
 
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
-from tests.sites import GOLDEN, designed
+from tests.sites import GOLDEN, NAMES, design_of, designed, example, with_options
 
 COMMAND = ".venv/bin/python scripts/golden"
 COMPLETE = "guestbook"
+# The example `trio` with consistent reads. Only its differences from `trio` are stored.
+CONSISTENT = "consistent-reads"
+STORED = (*NAMES, CONSISTENT)
+# A longer difference is harder to read than the whole file.
+LONGEST_DIFFERENCE = 100
 # What a component has beside the texts of files: packages, users, owners and modes, units, tasks.
 RESOURCES = "/resources"
 # Named by all servers it would be the longest name of all.
 EVERYWHERE = "all"
 
 
+def golden_design(name: str) -> Design:
+    if name != CONSISTENT:
+        return designed(name)
+    trio = example("trio")
+    return design_of(with_options(trio, trio.option(PatroniOptions).model_copy(update={"reads": "consistent"})))
+
+
 def rendered(example: str) -> dict[str, str]:
     """`app1+app2/etc/hosts`: text, of every file but keys and certificates."""
-    design = designed(example)
+    design = golden_design(example)
     having: dict[tuple[str, str], list[str]] = {}
     for name, server in design.servers.items():
         for path, text in _texts(server):
@@ -35,7 +48,7 @@ def reviewed(example: str) -> dict[str, str]:
     if example == COMPLETE:
         return files
     complete: dict[str, list[str]] = {}
-    for path, text in rendered(COMPLETE).items():
+    for path, text in rendered("trio" if example == CONSISTENT else COMPLETE).items():
         complete.setdefault(_on_server(path), []).append(text)
     return dict(
         _compared(path, text, complete.get(_on_server(path), []))
@@ -49,11 +62,11 @@ def _on_server(path: str) -> str:
 
 
 def _compared(path: str, text: str, others: list[str]) -> tuple[str, str]:
-    """The shortest difference to a file of the same path."""
+    """Returns the shortest difference to a file of the same path, or the whole text."""
     if not others:
         return path, text
     lines = min((list(_difference(other.splitlines(), text.splitlines())) for other in others), key=len)
-    return f"{path}.diff", "\n".join(lines) + "\n"
+    return (path, text) if len(lines) > LONGEST_DIFFERENCE else (f"{path}.diff", "\n".join(lines) + "\n")
 
 
 def _difference(complete: list[str], text: list[str]) -> Iterator[str]:

@@ -6,25 +6,25 @@ import re
 
 import pytest
 
-from tests.golden.rendering import COMMAND, difference, rendered, reviewed, stored
-from tests.sites import NAMES, ROOT
+from tests.golden.rendering import COMMAND, STORED, difference, rendered, reviewed, stored
+from tests.sites import ROOT
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", STORED)
 def test_files_are_the_reviewed_ones(name: str) -> None:
     changes = difference(stored(name), reviewed(name))
     if changes:
         pytest.fail(f"{changes}\n\nIf this is what you want: {COMMAND}, and read git diff.", pytrace=False)
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", STORED)
 def test_files_tell_nothing_of_this_computer(name: str) -> None:
     for path, text in rendered(name).items():
         assert str(ROOT) not in text, path
         assert "PRIVATE KEY" not in text, path
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", STORED)
 def test_haproxy_gives_up_what_a_lost_server_does_not_acknowledge(name: str) -> None:
     """HAProxy 3.0 takes tcp-ut from a server's own line alone: from default-server it is lost without a word."""
     for path, text in rendered(name).items():

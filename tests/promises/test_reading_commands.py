@@ -1,4 +1,7 @@
-"""A command that only reads changes no file that a team shares: a colleague with an older colonnade can go on."""
+"""A command that only reads changes no file that a team shares: a colleague with an older colonnade can go on.
+
+These tests end at the first connection. tests/lab/upgrade checks what comes after a login.
+"""
 
 from __future__ import annotations
 

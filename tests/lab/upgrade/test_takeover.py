@@ -17,6 +17,7 @@ from tests.lab.upgrade.old_site import has_command, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
 from tests.promises.releases import RELEASES
+from tests.promises.test_reading_commands import shared_files
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 
@@ -51,6 +52,7 @@ def take_over(old: LabSite, resets: float) -> None:
         moment = ask(old, NOW)
         backups = backup_list(old)
 
+    read_without_changes(site)
     apply_under_load(site, resets)
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
@@ -75,6 +77,14 @@ def take_over(old: LabSite, resets: float) -> None:
         site.run("backup", "now", "-e", "lab")
     if has_uploads:
         assert run(site, "c", "cat", "media/photo") == "kept\n"
+
+
+def read_without_changes(site: LabSite) -> None:
+    """A colleague with the older colonnade can go on after this version has only looked."""
+    before = shared_files(site.spec.parent)
+    for command in ("plan", "releases", "status"):
+        assert site.run(command, "-e", "lab", check=False).stdout, command
+    assert shared_files(site.spec.parent) == before
 
 
 def keys(site: LabSite, *options: str) -> set[str]:
