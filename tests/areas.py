@@ -71,7 +71,7 @@ AREAS = {
         "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
         "operations/deploy/worker_rotation operations/drain cli/drain onhost/release onhost/worker "
         "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
-        "operations/deploy/server_ components/shared/generations components/shared/haproxy components/shared/leases",
+        "operations/deploy/server_ components/shared/generations components/shared/haproxy",
         minutes=10,
     ),
     "bare": Area(

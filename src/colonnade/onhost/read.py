@@ -41,7 +41,7 @@ class MeasuredFacts(TypedDict):
     database_disk: int
     open_files: int
     name_servers: list[str]
-    postgres_version: int | None
+    postgres_version: str
 
 
 class ServerState(TypedDict):
