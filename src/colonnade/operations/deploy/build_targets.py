@@ -12,7 +12,10 @@ from colonnade.spec.environments import LAB
 
 
 def build_targets(session: Session) -> tuple[Target, ...]:
-    """Servers that were never measured count as Debian 13 on x86_64; a lab has this computer's processor."""
+    """Returns each Python and processor that app servers have.
+
+    A server that was never measured counts as Debian 13 on x86_64; a lab has this computer's processor.
+    """
     measured = known_facts(session.loaded.state, {})
     facts = [measured[server.name] for server in session.site.with_role(Role.APP) if server.name in measured]
     machine = platform.machine() if session.loaded.environment == LAB else DEBIAN_13.machine

@@ -58,7 +58,10 @@ class Collection:
     """Runs it whatever is kept."""
 
     async def run(self, bundle: Bundle) -> Bundle:
-        """The bundle with what `collect` made: an earlier output where nothing has changed that the command reads."""
+        """Returns the bundle with what `collect` made.
+
+        An earlier output serves if nothing has changed that the command reads.
+        """
         app = self.servers.app
         if app.collect is None:
             return bundle
@@ -90,7 +93,7 @@ class Collection:
 
 
 def require_success(app: App, server: Server, answer: Collected) -> None:
-    """UserError that says what to try. No server has lost its release by then."""
+    """Raises UserError if `collect` failed or made too much. No server has lost its release by then."""
     where, printed = f"apps.{app.spec_name}.collect", answer["printed"]
     if answer["bytes"] > MOST:
         problem = f"it made more than {MOST >> 20} MB in {app.static} on {server.name}, and was ended"
@@ -103,7 +106,7 @@ def require_success(app: App, server: Server, answer: Collected) -> None:
 
 
 def completed(app: App, bundle: Bundle, collected: tuple[Member, ...]) -> Bundle:
-    """On app servers the static folder is a link to the layer that web servers have, too."""
+    """Adds the collected files to the bundle. On app servers the static folder is a link to the web servers' layer."""
     assets = layer("static", static.served(collected))
     folder = PurePosixPath(str(app.static))
     up = "../" * len(folder.parts)

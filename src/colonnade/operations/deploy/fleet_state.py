@@ -59,7 +59,7 @@ class Generation:
 
 
 def runs(workers: Mapping[str, Worker], release: str) -> bool:
-    """Each was started with it."""
+    """Returns whether each worker is active and was started with the release."""
     return all(worker.state == "active" and worker.release == release for worker in workers.values())
 
 
@@ -79,7 +79,7 @@ class ServerAppState:
     machine: str
 
     def runs(self, release: str) -> bool:
-        """It is current, one generation of workers serves it, and no other release is served."""
+        """Returns whether the release is current, one generation serves it, and no other release is served."""
         serving = [generation for generation in self.generations if generation.serves]
         return (
             self.current == release and len(serving) == 1 and serving[0].runs(release) and runs(self.processes, release)
@@ -91,7 +91,9 @@ class ServerAppState:
         return next((number for number, generation in enumerate(self.generations) if generation.serves), 0)
 
     def generation_for(self, release: str, base: str) -> int:
-        """One that runs it already, else one that does not serve, else what an interrupted deploy has started."""
+        """Chooses the generation that runs the release already, else one that does not serve, else that of an
+        interrupted deploy.
+        """
         numbers = range(len(self.generations))
         runs = (number for number in numbers if self.generations[number].runs(release))
         rests = (number for number in numbers if not self.generations[number].serves)
@@ -151,11 +153,11 @@ class AppState:
         return next((release for release, _ in counted.most_common(1)), "")
 
     def remaining(self, release: str) -> tuple[ServerAppState, ...]:
-        """App servers that do not run it."""
+        """Returns the app servers that do not run the release."""
         return tuple(state for state in self.with_release(Role.APP) if not state.runs(release))
 
     def complete(self, release: str) -> bool:
-        """It runs everywhere, and nothing was left unfinished."""
+        """Returns whether the release runs everywhere, and nothing was left unfinished."""
         return (
             not self.intent
             and not self.remaining(release)
@@ -194,7 +196,7 @@ class AppState:
         return any(state.releases.get(release, {}).get("irreversible") for state in self.all)
 
     def unfinished(self, release: str) -> bool:
-        """Its deploy came to no end."""
+        """Returns whether a deploy of the release came to no end."""
         return self.intent is not None and self.intent.target == release
 
     @property
@@ -212,27 +214,27 @@ def _merged(records: Iterable[Mapping[str, Any]]) -> Mapping[str, Any]:
 
 
 def previous(history: Iterable[Mapping[str, Any]], live: str, kept: Iterable[str]) -> str | None:
-    """The release that was live before, the last of those that are kept."""
+    """Returns the kept release that was live last before the live release."""
     other_releases = set(kept) - {live}
     return next((name for name in _latest_first(history) if name in other_releases), None)
 
 
 def live_at(history: Iterable[Mapping[str, Any]], moment: datetime) -> str:
-    """What was live then; empty when nothing was, or when it is longer ago than the servers remember."""
+    """Returns the release that was live at a moment. Returns nothing if none was, or if the servers do not remember."""
     text = f"{moment:%Y-%m-%dT%H:%M:%SZ}"
     earlier = (str(line["release"]) for line in history if line["result"] == "live" and line["at"] <= text)
     return next(iter(reversed(tuple(earlier))), "")
 
 
 def last_live(history: Iterable[Mapping[str, Any]], kept: Iterable[str]) -> list[str]:
-    """Kept releases, the one that was live last first; those that never were at the end."""
+    """Sorts the kept releases by when they were live, the latest first. Releases that never were live come last."""
     releases = list(kept)
     ranked = [name for name in _latest_first(history) if name in releases]
     return [*ranked, *(name for name in releases if name not in ranked)]
 
 
 def irreversible_since(history: Iterable[Mapping[str, Any]], release: str) -> list[str]:
-    """Releases whose migration, after this one was last live, said that there is no way back."""
+    """Returns the releases whose migration said that there is no way back, since this release was last live."""
     releases: list[str] = []
     for line in reversed(tuple(history)):
         if line["release"] == release and line["result"] == "live":

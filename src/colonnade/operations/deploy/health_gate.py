@@ -52,7 +52,7 @@ class HealthGate:
     context: ssl.SSLContext
 
     def names(self, server: Server, instances: Collection[str]) -> tuple[str, ...]:
-        """Some workers of a server."""
+        """Returns the names by which the local proxy knows these workers."""
         return tuple(f"{server.name}-{instance}" for instance in instances)
 
     async def wait_healthy(
@@ -69,7 +69,7 @@ class HealthGate:
             await self._compare_pages(failed, live, addresses)
 
     async def stay_healthy(self, names: tuple[str, ...], hold: float) -> None:
-        """Workers that are healthy are so for this many seconds. Unhealthy otherwise."""
+        """Watches healthy workers for `hold` seconds. Raises Unhealthy if one fails twice in a row."""
         addresses, deadline, before = self._addresses(), monotonic() + hold, ""
         # A bad answer at the very end is looked into like any other.
         while monotonic() < deadline or before:
@@ -81,7 +81,7 @@ class HealthGate:
             before = problem
 
     def _addresses(self) -> Iterator[str]:
-        """One lost balancer must not look like an unhealthy release."""
+        """Yields the balancers' addresses in turn: one lost balancer must not look like an unhealthy release."""
         return alternate_balancers(self.layout.site)
 
     async def _first_healthy(
@@ -117,7 +117,7 @@ class HealthGate:
         }
 
     async def _request_pages(self, name: str, path: str, addresses: Iterator[str]) -> list[int]:
-        """The statuses of its own answers."""
+        """Requests a page several times, and returns the statuses with which this worker answered."""
         statuses = []
         with suppress(OSError):
             for _ in range(VISITS):
@@ -127,14 +127,14 @@ class HealthGate:
         return statuses
 
     async def _compare_pages(self, failed: dict[str, str], live: tuple[str, ...], addresses: Iterator[str]) -> None:
-        """A page that fails in the live release too is no reason to keep that one."""
+        """Raises Unhealthy for a failed page, unless the page fails in the live release too."""
         for path, problem in failed.items():
             before = await self._request_pages(live[0], path, addresses) if live else []
             if not before or min(before) < SERVER_ERROR:
                 raise Unhealthy(problem + (", and the live release does not" if before else ""))
 
     async def _round(self, names: tuple[str, ...], address: str) -> str:
-        """The problem of the first unhealthy worker; nothing if all are healthy."""
+        """Asks each worker once, and returns the problem of the first unhealthy worker, or nothing."""
         answers = await asyncio.gather(*(self._ask(name, address) for name in names))
         return next((problem for problem in answers if problem), "")
 
@@ -149,7 +149,7 @@ class HealthGate:
         return verdict(name, path, answer.status, answered_by(answer))
 
     async def _get(self, name: str, address: str, path: str) -> Answer:
-        """The worker's answer; another one's where the endpoints consider it unhealthy."""
+        """Requests a page from one worker. Another worker answers if the local proxy considers this one unhealthy."""
         host, password = self.layout.site.host_of(self.app), gate_password(self.layout)
         own = own_headers(self.layout.site, self.layout.vault)
         for tls in self.layout.tls_variants(self.app):
@@ -161,12 +161,12 @@ class HealthGate:
 
 
 def answered_by(answer: Answer) -> str:
-    """The worker that did."""
+    """Returns the name of the worker that has answered."""
     return answer.headers.get(GATE_HEADER.lower(), "").removesuffix(PLAIN)
 
 
 def verdict(name: str, path: str, status: int, by: str) -> str:
-    """Another worker answers for one that the endpoints consider unhealthy."""
+    """Returns what is wrong with an answer, or nothing. Another worker answers for a worker that is out of rotation."""
     if by == name and 200 <= status < CLIENT_ERROR:
         return ""
     if by == name:

@@ -41,7 +41,7 @@ class KeptOutput:
         return path
 
     def add(self, archive: bytes, opened: list[str] | None) -> Path:
-        """`opened` is None if the server could not tell: then every file of the app counts."""
+        """Keeps an output, and returns its folder. If `opened` is None, every file of the app counts as read."""
         output, (source,) = gzip.decompress(archive), self.bundle.of("app")
         if any(name.encode() in output for name in (self.bundle.release, source.name)):
             # COLONNADE_RELEASE or the path of the app's folder, which are others in the next release.
@@ -64,7 +64,7 @@ class KeptOutput:
         return self.cache / f"collected-{self._digest(read)}"
 
     def _digest(self, *parts: Any) -> str:
-        """Of everything but the content of the app's files."""
+        """Hashes everything but the content of the app's files."""
         (source,) = self.bundle.of("app")
         names = [(part.member.name, part.member.target) for part in source.parts]
         packages = [layer.name for layer in self.bundle.of("site")]

@@ -30,7 +30,9 @@ class ReleaseStore:
     scratch: Path
 
     async def save(self, app: str, bundle: Bundle) -> None:
-        """Layers that are there already are not sent again; those that no release needs any more are deleted.
+        """Saves a release in the bucket.
+
+        Sends only the layers that are missing, and deletes those that no release needs.
 
         Raises UserError when the bucket has backups of another database: that one's release may still be needed.
         """
@@ -52,7 +54,7 @@ class ReleaseStore:
                 await self._keep("rm", name)
 
     async def load(self, app: str) -> Bundle | None:
-        """None where the app was never deployed."""
+        """Fetches the app's saved release. Returns None if the app was never deployed."""
         problem, hint = "the saved releases cannot be read", f"colonnade deploy --app {app}"
         if f"{app}.json" not in (await self.remote.require(f"{KEEP} ls", problem, hint=hint)).decode().split():
             return None
@@ -86,7 +88,7 @@ class ReleaseStore:
 
 
 def _require_plain_names(app: str, index: dict[str, Any]) -> None:
-    """They become paths and commands of root, and a deploy key may have written them."""
+    """Refuses unusual names. They become paths and commands of root, and a deploy key may have written them."""
     names = (index["release"], *(layer[field] for layer in index["layers"] for field in ("name", "kind")))
     keys = (entry[1] for layer in index["layers"] for entry in layer["entries"] if entry[1] != FOLDER)
     if not (all(re.fullmatch(r"\w+", name) for name in names) and all(re.fullmatch(KEY, key) for key in keys)):
@@ -100,7 +102,7 @@ def _index(bundle: Bundle) -> dict[str, Any]:
 
 
 def _part(folder: Path, name: str, key: str, executable: bool, time: int, target: str | None) -> Part:
-    """From an entry of `Layer.entries`."""
+    """Makes a part from an entry of `Layer.entries`."""
     if target is not None:
         return Part(Member(name, b"", executable, target), key, 0, time)
     if key == FOLDER:

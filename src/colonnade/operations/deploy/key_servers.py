@@ -17,14 +17,14 @@ from colonnade.remote.fleet import Fleet
 
 
 async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: str) -> dict[str, bytes]:
-    """What it printed on each of these servers."""
+    """Runs a granted script on these servers, and returns what it printed on each."""
     return await fleet.run_or_raise(lambda remote: cast(KeyRemote, remote).require_step(step, problem), names)
 
 
 @dataclass(frozen=True)
 class KeyServers(AppServers):
     def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
-        """Names of steps are in the place of its commands."""
+        """Returns drains that have the names of granted scripts in place of their commands."""
         drain, undrain, drained = (
             drain_step(verb, server.name, generation) for verb in ("drain", "undrain", "drained")
         )

@@ -87,5 +87,5 @@ def _blocker(blocker: GuardReport, now: float) -> str:
 
 
 def _line(statement: str | None) -> str:
-    """Without what would steer a terminal."""
+    """Returns the statement on one line, without what would steer a terminal."""
     return "".join(filter(str.isprintable, " ".join((statement or "").split())))

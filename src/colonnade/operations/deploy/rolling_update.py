@@ -39,7 +39,7 @@ class RollingUpdate:
         return self.updates.base
 
     async def run(self, app_state: AppState) -> None:
-        """UserError that names the server and the reason, once the fleet is back on its old release."""
+        """Updates all servers. After a failure, brings them back to the old release and raises UserError."""
         try:
             await self._forward(app_state)
         except UserError as failure:
@@ -48,7 +48,7 @@ class RollingUpdate:
             raise
 
     async def _forward(self, app_state: AppState) -> None:
-        """Web servers have the static files of both releases before a page of the new one is made."""
+        """Updates one app server after the other. Web servers first serve the static files of both releases."""
         links = {"next": self.target, "last": self.base}
         await self.servers.run_on(self.servers.webs, set_links, links)
         waiting = [state.server for state in app_state.remaining(self.target)]
@@ -63,7 +63,7 @@ class RollingUpdate:
         await asyncio.gather(*(self.updates.wait_healthy(s.server, s.serving, turn, time.time()) for s in settled))
 
     async def _back(self, failure: UserError) -> None:
-        """The one that failed first: it is drained, and is not waited for."""
+        """Brings the updated servers back, the failed server first. Workers that were never healthy are killed."""
         errors, turn = [], ServerUpdate(self.base, PATIENCE * self.servers.app.start)
         for server in reversed(self.updates.begun):
             kill = isinstance(failure, NeverHealthyOnServer) and failure.where == server.name
@@ -80,6 +80,6 @@ class RollingUpdate:
             raise RollbackFailed(failure.where, failure.problem, hint, detail=failure.detail) from failure
 
     async def _point(self, release: str) -> None:
-        """For servers that are web servers only; the others' turn has done it."""
+        """Makes the release current on servers that are only web servers. App servers did that in their turn."""
         webs = [server for server in self.servers.webs if not server.has(Role.APP)]
         await self.servers.run_on(webs, set_links, {"current": release})

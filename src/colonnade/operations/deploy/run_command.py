@@ -27,13 +27,16 @@ class Invocation:
 
 
 def in_release(app: App, command: Iterable[str]) -> Invocation:
-    """A command with everything that a worker has. In an image without its ENTRYPOINT, as `docker exec` runs it."""
+    """Prepares a command with everything that a worker has.
+
+    In an image it runs without the ENTRYPOINT, as in `docker exec`.
+    """
     inside = (ENTER, *command) if app.image else tuple(command)
     return Invocation(inside, lambda unit: unit_properties(app, unit, LIVE))
 
 
 def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
-    """The shell command for the server. The program that runs the unit stops it when the client disconnects."""
+    """Returns the shell command for the server. The program that runs the unit stops it when the client disconnects."""
     # Variables come from files that systemd reads: nothing secret is in a command line.
     flags = [f"--property={unit_property}" for unit_property in invocation.properties(unit)]
     wait = ("--pty",) if terminal else ("--pipe",)
@@ -43,7 +46,7 @@ def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
 
 
 def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
-    """App servers; the one that is named."""
+    """Returns the named app server, or all app servers."""
     servers = site.with_role(Role.APP)
     if name is None:
         return servers
@@ -54,7 +57,7 @@ def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
 
 
 def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str:
-    """The first server whose workers of the app all answer. UserError when there is none."""
+    """Returns the first server whose workers of the app all answer. Raises UserError if there is none."""
     for name, server_readings in readings.items():
         workers = [r for r in server_readings if r.component == "app" and r.name.startswith(f"colonnade-{app.name}@")]
         if workers and all(reading.status is Status.OK for reading in workers):

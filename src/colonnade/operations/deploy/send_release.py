@@ -55,7 +55,10 @@ class Shipment:
         await self.servers.on(server, add_release, self.bundle.release, parts, self.record)
 
     async def _lacking(self, server: Server, layers: Iterable[Layer]) -> dict[str, list[str]]:
-        """Keys of files by layer. Of the list of files, which may have megabytes, only what is new is sent."""
+        """Returns the keys of the missing files by layer.
+
+        Sends only the new parts of the list of files, which may have megabytes.
+        """
         groups = {layer.name: layer.groups for layer in layers}
         group_names = {name: [*groups[name]] for name in groups}
         unknown = await self.servers.waiting(STALLED).on(server, find_unknown_groups, group_names)
@@ -66,7 +69,10 @@ class Shipment:
         return await self.servers.waiting(STALLED).on(server, find_missing_files, names, new)
 
     def _layers(self, server: Server) -> list[Layer]:
-        """UserError where the release was built for app servers of another kind."""
+        """Returns the layers for a server.
+
+        Raises UserError if the release was built for app servers of another kind.
+        """
         state = next(state for state in self.state.all if state.server == server)
         layers = self.bundle.of(*kinds(server, collects=self.servers.app.collect is not None))
         fitting = [layer for layer in layers if layer.fits(state.python, state.machine)]
@@ -112,6 +118,9 @@ class Shipment:
 
 
 def kinds(server: Server, *, collects: bool) -> tuple[str, ...]:
-    """Layers for a server. The app's folder has a link to files that were collected."""
+    """Returns the kinds of layers that a server gets.
+
+    App servers need collected files too: the app's folder links to them.
+    """
     apps = ("app", "site", "root") if server.has(Role.APP) else ()
     return (*apps, *(("static",) if server.has(Role.WEB) or collects else ()))

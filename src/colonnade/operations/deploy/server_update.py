@@ -71,7 +71,7 @@ class ServerUpdates:
             await self.servers.retire(server, 1 - new, kill=turn.kill)
 
     async def _start_early(self, server: Server, turn: ServerUpdate) -> None:
-        """What `run` will find there already. Background processes keep their release until then."""
+        """Starts the next server's workers ahead of its turn. Its processes keep their release until then."""
         self._begin(server)
         (state,) = await self.servers.survey_of((server,))
         new = state.generation_for(turn.release, self.base)
@@ -84,7 +84,7 @@ class ServerUpdates:
             self.begun.append(server)
 
     async def _hold_back(self, state: ServerAppState, new: int, turn: ServerUpdate) -> tuple[Drain, ...]:
-        """The drains that keep requests from the new workers."""
+        """Keeps requests from the new workers, and returns the drains that do so."""
         generation, beside = state.generations[new], state.generations[1 - new].release
         drains = await self._rotation(state.server).in_rotation(new, 1 - new if beside else new)
         # A release that failed beside it has not kept the old one from serving.
@@ -117,7 +117,10 @@ class ServerUpdates:
             raise kind(server.name, problem, unhealthy.hint, detail=detail) from unhealthy
 
     async def _stay_healthy(self, names: tuple[str, ...], turn: ServerUpdate) -> None:
-        """Both come to their end: what has been started must be known on the way back."""
+        """Watches the workers while the next server's workers start.
+
+        Both run to their end, so that a way back knows of both.
+        """
         work = [self.gate.stay_healthy(names, turn.hold)]
         if turn.next:
             work.append(self._start_early(turn.next, turn))

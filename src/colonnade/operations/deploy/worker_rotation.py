@@ -19,9 +19,12 @@ class WorkerRotation:
     """False where nothing serves yet: no other worker could take the requests."""
 
     async def in_rotation(self, generation: int, present: int) -> tuple[Drain, ...]:
-        """Its drains, where no operator has taken the server out: there it stays out, whichever workers it has.
+        """Returns the generation's drains at the web servers where no operator has drained the server.
 
-        What an operator did shows in the generation that is present."""
+        At the others it drains the generation for good.
+
+        What an operator did shows in the generation that is present.
+        """
         if not self.enabled:
             return ()
         present_drains = await self.servers.without_operator_drains(self.servers.drains(self.server, present))

@@ -22,18 +22,18 @@ SITE_SETTINGS = "colonnade_settings.py"
 
 
 def missing_driver(app: App, present: frozenset[str]) -> tuple[str, ...]:
-    """What Django needs for PostgreSQL."""
+    """Returns the driver that Django needs for PostgreSQL, if the requirements lack it."""
     return (DRIVER,) if (app.path / SITE_SETTINGS).is_file() and not present & DRIVERS else ()
 
 
 def missing_server(app: App, present: frozenset[str]) -> tuple[str, ...]:
-    """What to add to requirements that already name `present`; nothing for an app that is a command."""
+    """Returns what to add to requirements that already name `present`; nothing for an app that is a command."""
     if app.command is not None:
         return ()
     return tuple(pin for pin in PACKAGES[app.server] if normalised(pin) not in present)
 
 
 def normalised(requirement: str) -> str:
-    """The project's name as package indexes compare it: `Flask_Login>=1 ; x` is `flask-login`."""
+    """Returns the project's name as package indexes compare it: `Flask_Login>=1 ; x` is `flask-login`."""
     name = re.match(r"[A-Za-z0-9][A-Za-z0-9._-]*", requirement)
     return re.sub(r"[-_.]+", "-", name.group()).lower() if name else ""

@@ -33,7 +33,7 @@ class Member:
     """An empty folder."""
 
     def read(self) -> bytes:
-        """The bytes that identify the member: a file's content, a link's target."""
+        """Returns the bytes that identify the member: a file's content, a link's target."""
         if self.target is not None:
             return self.target.encode()
         if isinstance(self.content, bytes):
@@ -47,7 +47,7 @@ COMPRESSION_LEVEL = 1
 
 
 def write(path: Path, members: Iterable[Member], level: int = COMPRESSION_LEVEL) -> Path:
-    """Write the archive beside its place, then rename: a reader never sees half of one.
+    """Writes the archive beside its place, then renames it: a reader never sees half an archive.
 
     One member after the other is in memory, for an image may have gigabytes.
     """
@@ -64,7 +64,7 @@ def write(path: Path, members: Iterable[Member], level: int = COMPRESSION_LEVEL)
 
 
 def unpack(members: Iterable[Member], folder: Path) -> None:
-    """Write the members to a folder as they are in an archive."""
+    """Writes the members to a folder as they are in an archive."""
     for member in members:
         path = folder / member.name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -76,7 +76,7 @@ def unpack(members: Iterable[Member], folder: Path) -> None:
 
 
 def extract(archive: Path | IO[bytes], folder: Path) -> None:
-    """An archive that a server sent: files and folders, without links. UserError if one would lie outside the folder.
+    """Unpacks the files and folders that a server sent. Raises UserError for a path outside the folder.
 
     tarfile's own `filter="data"` is missing in the Python of Debian 12.
     """
@@ -101,12 +101,12 @@ def _extract(tar: tarfile.TarFile, member: tarfile.TarInfo, path: Path) -> None:
 
 
 def compress(data: bytes) -> bytes:
-    """A precompressed variant, at the best level since it is made once and served often."""
+    """Compresses at the best level, because the result is made once and served often."""
     return gzip.compress(data, 9, mtime=0)
 
 
 def stamp(data: bytes) -> int:
-    """A modification time that follows from the content, in 2001 to 2010.
+    """Returns a modification time that follows from the content, in 2001 to 2010.
 
     nginx builds ETag from time and size. With one fixed time, an edit that keeps the size would look unchanged to
     browsers; with the time of the unpacking, two web servers would disagree on the same file.
@@ -137,5 +137,5 @@ def _add(tar: tarfile.TarFile, member: Member) -> None:
 
 
 def executable(path: Path) -> bool:
-    """Whether its owner may run the file; the rest of the mode depends on the umask of a checkout."""
+    """Returns whether its owner may run the file; the rest of the mode depends on the umask of a checkout."""
     return bool(path.stat().st_mode & 0o100)

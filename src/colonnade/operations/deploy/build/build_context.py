@@ -22,7 +22,10 @@ from colonnade.spec.user_text import read_text
 
 @contextmanager
 def build_context(root: Path, dockerfile: str, cache: Path) -> Iterator[Path]:
-    """In the cache, which is more often on the project's disk than /tmp is. The engine applies the ignore files."""
+    """Gives a copy of the project for the engine, which applies the ignore files.
+
+    The copy is in the cache, which is more often on the project's disk than /tmp is.
+    """
     root = root.resolve()
     names = (*dockerignore.FILES, *(f"{dockerfile}{name}" for name in dockerignore.FILES))
     texts = {name: read_text(root / name, "surrogateescape") for name in names if (root / name).is_file()}

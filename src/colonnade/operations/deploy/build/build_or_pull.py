@@ -21,7 +21,7 @@ ACROSS = "BUILDPLATFORM"
 def build_or_pull(
     app: App, image: ContainerImage, machine: str, cache: Path, secrets: dict[str, str], log: Callable[[str], None]
 ) -> tuple[Engine, dict[str, Any]]:
-    """The engine that has the image, and what it says of it."""
+    """Builds or finds the image. Returns the engine that has it, and the engine's description of it."""
     where, platform = image.key(app.spec_name), engines.PLATFORMS.get(machine, machine)
     if image.dockerfile:
         engine, name = _build(app, image, machine, cache, secrets, log)
@@ -36,7 +36,7 @@ def build_or_pull(
 
 
 def check_image(app: App, image: ContainerImage, machine: str) -> None:
-    """UserError where this computer could not build it. Builds nothing."""
+    """Raises UserError if this computer could not build the image. Builds nothing."""
     where = image.key(app.spec_name)
     engines.installed(where)
     if image.dockerfile:
@@ -72,7 +72,7 @@ def _builds_across(app: App, image: ContainerImage) -> bool:
 
 
 def _find(image: ContainerImage, where: str, machine: str, platform: str) -> tuple[Engine, str]:
-    """On this computer, else in its registry. A copy for other processors does not count."""
+    """Finds the image on this computer, or else in its registry. A copy for other processors does not count."""
     candidates, name = engines.installed(where), str(image.name)
     for engine in candidates:
         if (engine.describe(name, platform) or {}).get("Architecture") == platform:

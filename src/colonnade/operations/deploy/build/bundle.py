@@ -58,7 +58,7 @@ def build(
     cache: Path | None = None,
     secret: Callable[[str], str | None] = lambda name: None,
 ) -> Bundle:
-    """Build the app for each kind of app server, or find it built: one release, whichever server it runs on.
+    """Builds the app for each kind of app server, or finds it built: one release, whichever server it runs on.
 
     `secret` has values for the build of an image.
     """
@@ -115,7 +115,7 @@ def _packages(
 
 
 def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bundle:
-    """Web servers get the static files of the first image, whatever their processor."""
+    """Makes the bundle of an app with an image. Web servers get the static files of the first image."""
     _prune(cache)
     static = (layer for layer in next(iter(images.values())) if layer.kind != ROOT)
     roots = (replace(layer, machine=machine) for machine in images for layer in images[machine] if layer.kind == ROOT)
@@ -125,14 +125,14 @@ def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bu
 
 
 def private_files_note(private: tuple[str, ...]) -> str:
-    """One line, however many files there are."""
+    """Names the files that were left out in one line, however many there are."""
     named = ", ".join(private[:SHOWN])
     more = f" and {len(private) - SHOWN} more" if len(private) > SHOWN else ""
     return f"not shipped, since they look private: {named}{more} (to ship one, add !NAME to {ignore.FILE})"
 
 
 def identity(app: App, source: tuple[Member, ...], installed: tuple[str, ...], python: str) -> str:
-    """12 hexadecimal digits that change with any file of the app, any version it runs with, Python, or the runtime."""
+    """Returns 12 hexadecimal digits that change with any file of the app, any package, Python, or the runtime."""
     # What `collect` makes follows from these and, on the servers, from the same Python and packages.
     collects = (app.collect, app.env) if app.collect else ()
     parts = (digests(source), app.static, installed, python, collects, app.runtime)

@@ -21,7 +21,7 @@ def default_cache() -> Path:
 
 @contextmanager
 def new_folder(path: Path) -> Iterator[Path]:
-    """An empty folder to fill. It gets its place at the end: an interruption never leaves half of one there."""
+    """Gives an empty folder to fill, and moves it to `path` at the end. An interruption leaves nothing there."""
     path.parent.mkdir(parents=True, exist_ok=True)
     half = Path(tempfile.mkdtemp(dir=path.parent, prefix="half-"))
     try:
@@ -34,7 +34,7 @@ def new_folder(path: Path) -> Iterator[Path]:
 
 
 def link_or_copy(source: str, target: str) -> None:
-    """A second name takes no room and no time. Between two disks there is none."""
+    """Gives a file a second name, which takes no room and no time. Between two disks it copies the file."""
     try:
         os.link(source, target)
     except OSError:
@@ -42,5 +42,5 @@ def link_or_copy(source: str, target: str) -> None:
 
 
 def digests(members: Iterable[Member]) -> list[tuple[str, bool, str]]:
-    """Name, whether it can be executed, and SHA-256 of each file."""
+    """Returns for each file its name, whether it is executable, and its SHA-256."""
     return [(m.name, m.executable, hashlib.sha256(m.read()).hexdigest()) for m in members]

@@ -22,7 +22,10 @@ from colonnade.operations.deploy.build.wheels import Target
 
 
 def check(app: App, target: Target, log: Callable[[str], None], cache: Path | None = None) -> None:
-    """UserError for what would fail a build. Imports nothing of the app. Asks the index again after a change only."""
+    """Raises UserError for what would fail a build.
+
+    Imports nothing of the app, and asks the index only after a change.
+    """
     if app.image:
         check_image(app, app.image, target.machine)
         return
@@ -60,7 +63,7 @@ def _refuse_groups(folder: Path, project: dict[str, Any], missing: list[str]) ->
 
 
 def _imported(folder: Path, files: tuple[Member, ...]) -> list[str]:
-    """Packages that neither Python nor the folder has."""
+    """Returns the packages that the files import, and that neither Python nor the folder has."""
     try:
         nodes = [node for file in files for node in ast.walk(ast.parse(file.read()))]
     except (SyntaxError, ValueError):

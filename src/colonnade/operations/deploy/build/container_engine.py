@@ -36,12 +36,15 @@ class Engine:
     program: str
 
     def ask(self, *words: str) -> str | None:
-        """What it prints; None when it fails."""
+        """Runs the engine and returns its output, or None if it fails."""
         done = subprocess.run((self.program, *words), capture_output=True, text=True, check=False)
         return done.stdout if done.returncode == 0 else None
 
     def run(self, where: str, *words: str, log: Callable[[str], None] = lambda _: None) -> None:
-        """UserError with its own output when it fails. Steps of a Dockerfile are logged as they begin."""
+        """Runs the engine, and logs each step of a Dockerfile as it begins.
+
+        A failure raises UserError with the output.
+        """
         lines = list[str]()
         with subprocess.Popen(
             (self.program, *words),
@@ -65,12 +68,12 @@ class Engine:
             )
 
     def _default_variables(self) -> dict[str, str]:
-        """A later docker is not asked for BuildKit: without its plugin buildx it would build nothing then."""
+        """Turns BuildKit on for an older docker. A later docker without its plugin buildx would then build nothing."""
         version = re.search(r"\d+", self.ask("--version") or "") if self.program == "docker" else None
         return {"DOCKER_BUILDKIT": "1"} if version and int(version[0]) < BUILDKIT_SINCE else {}
 
     def describe(self, image: str, platform: str) -> dict[str, Any] | None:
-        """Its id, processor and configuration; None where this engine does not have it.
+        """Returns the image's id, processor and configuration, or None if this engine does not have the image.
 
         `Reference` is added: the words by which `files` finds it.
         """
@@ -85,7 +88,7 @@ class Engine:
 
     @contextmanager
     def files(self, reference: Sequence[str], where: str) -> Iterator[IO[bytes]]:
-        """A tar archive of all its files."""
+        """Gives a tar archive of all files of the image."""
         # It is never started; an image without CMD needs a command all the same.
         container = (self.ask("create", "--network=host", *reference, "true") or "").strip()
         if not container:
@@ -151,7 +154,9 @@ def emulator_hint() -> str:
 
 @contextmanager
 def secret_options(secrets: dict[str, str]) -> Iterator[tuple[str, ...]]:
-    """The build reads them from files that only you can read, and that are gone afterwards."""
+    """Gives the options that pass secrets to a build, in files that only this user can read and that are removed
+    afterwards.
+    """
     with TemporaryDirectory(prefix="colonnade-") as folder:
         for name, value in secrets.items():
             path = Path(folder, name)

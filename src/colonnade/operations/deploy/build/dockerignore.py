@@ -31,7 +31,7 @@ def parse(text: str) -> tuple[Rule, ...]:
 
 
 def excludes_all(rules: tuple[Rule, ...], path: tuple[str, ...]) -> bool:
-    """Whether the path and everything below it is excluded. The last rule that matches decides."""
+    """Returns whether the path and everything below it is excluded. The last rule that matches decides."""
     for rule in reversed(rules):
         if rule.is_exception and _may_reach(rule.parts, path):
             return False
@@ -41,7 +41,7 @@ def excludes_all(rules: tuple[Rule, ...], path: tuple[str, ...]) -> bool:
 
 
 def _covers(pattern: tuple[str, ...], path: tuple[str, ...]) -> bool:
-    """Whether it matches the path or a folder above it."""
+    """Returns whether the pattern matches the path or a folder above it."""
     if not pattern or not path:
         return not pattern
     if pattern[0] == ANY_FOLDERS:
@@ -50,7 +50,7 @@ def _covers(pattern: tuple[str, ...], path: tuple[str, ...]) -> bool:
 
 
 def _may_reach(pattern: tuple[str, ...], path: tuple[str, ...]) -> bool:
-    """Whether it may match the path, a folder above it, or anything below it."""
+    """Returns whether the pattern may match the path, a folder above it, or anything below it."""
     for part, name in zip(pattern, path, strict=False):
         if not _is_plain(part):
             return True
@@ -60,5 +60,5 @@ def _may_reach(pattern: tuple[str, ...], path: tuple[str, ...]) -> bool:
 
 
 def _is_plain(part: str) -> bool:
-    """Whether Go and Python read it alike."""
+    """Returns whether Go and Python read this part of a pattern alike."""
     return not any(special in part for special in (ANY_FOLDERS, "[", "\\"))

@@ -10,7 +10,7 @@ DYNAMIC = frozenset({"globals", "locals", "vars", "exec", "setattr", "__getattr_
 
 
 def missing_entry_point(source: bytes, name: str) -> tuple[str, ...] | None:
-    """The names that the module does define, when `name` is surely not one of them; None when it may be there."""
+    """Returns the names that the module defines if `name` is surely not among them, and otherwise None."""
     try:
         module = ast.parse(source)
     except (SyntaxError, ValueError):
@@ -22,7 +22,7 @@ def missing_entry_point(source: bytes, name: str) -> tuple[str, ...] | None:
 
 
 def _names(module: ast.Module) -> Iterator[str]:
-    """Everything that is given a name anywhere in it: more than the module's own names, never fewer."""
+    """Yields everything that is given a name anywhere in the module: more than its own names, never fewer."""
     for node in ast.walk(module):
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef):
             yield node.name

@@ -16,7 +16,7 @@ CAUSE = re.compile(
 
 
 def shown(lines: Iterable[str]) -> str:
-    """The last lines, below the one that names the cause if that is further down or above them."""
+    """Returns the last lines, below the line that names the cause if that line is not the first of them."""
     printed = [COLOURS.sub("", line).rstrip() for line in lines]
     cause = next((line.strip() for line in printed if CAUSE.search(line)), None)
     last = printed[-SHOWN:]

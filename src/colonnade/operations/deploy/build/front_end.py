@@ -25,7 +25,10 @@ NODE = "node_modules"
 
 
 def built(app: App, source: Source, cache: Path, log: Callable[[str], None]) -> tuple[Path, tuple[Member, ...]]:
-    """The folder and files of the app with what `build` has made. Kept until the files or the command change."""
+    """Runs `build`, and returns the app's folder and files with its output.
+
+    The result is kept until the files or the command change.
+    """
     if app.build is None:
         return app.path, source.members
     # Front ends read what they publish from .env.production and the like. The files themselves are not shipped.
@@ -45,7 +48,7 @@ def _key(app: App, source: tuple[Member, ...]) -> str:
 
 
 def _fill(app: App, source: tuple[Member, ...], variables: tuple[Member, ...], path: Path) -> None:
-    """In a copy, so that the user's folder stays as it is."""
+    """Runs `build` in a copy, so that the user's folder stays as it is."""
     with new_folder(path) as copy:
         unpack((*source, *variables), copy)
         if (rules := app.path / ignore.FILE).is_file():
@@ -62,7 +65,7 @@ def _fill(app: App, source: tuple[Member, ...], variables: tuple[Member, ...], p
 
 
 def _package_folders(root: Path, copy: Path, source: tuple[Member, ...]) -> Iterator[Path]:
-    """Each node_modules below `root`, relative to it, whose place the copy has too, but for those that are shipped."""
+    """Yields each node_modules below `root` that is not shipped and whose parent the copy has too."""
     for folder, folders, _ in os.walk(root):
         directory = Path(folder).relative_to(root)
         if NODE in folders and not any(
@@ -73,7 +76,7 @@ def _package_folders(root: Path, copy: Path, source: tuple[Member, ...]) -> Iter
 
 
 def _run(app: App, folder: Path) -> None:
-    """With the operator's own variables: front ends have registries and settings that only they know."""
+    """Runs `build` with the operator's own variables: front ends have registries and settings that only they know."""
     try:
         done = subprocess.run(
             ("/bin/sh", "-c", str(app.build)),

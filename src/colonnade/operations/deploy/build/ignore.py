@@ -37,7 +37,7 @@ ALWAYS = (
 
 
 def rules(root: Path) -> tuple[Rule, ...]:
-    """The rules for the tree at `root`."""
+    """Returns the rules for the tree at `root`."""
     path = root / FILE
     try:
         return parse((*ALWAYS, *(_lines(path) if path.is_file() else ())))
@@ -46,7 +46,10 @@ def rules(root: Path) -> tuple[Rule, ...]:
 
 
 def _lines(path: Path) -> list[str]:
-    """A pattern that only looks like a file's name would ship that file."""
+    """Reads the lines of an ignore file.
+
+    Refuses a pattern that only looks like a file's name, which would ship that file.
+    """
     lines = read_text(path).split("\n")
     for number, line in enumerate(lines, 1):
         pattern = "" if line.startswith("#") else line.rstrip(" ")
@@ -58,7 +61,7 @@ def _lines(path: Path) -> list[str]:
 
 
 def parse(lines: Iterable[str]) -> tuple[Rule, ...]:
-    """Lines of .gitignore's syntax; comments and empty ones are no rules."""
+    """Parses lines in the syntax of .gitignore."""
     # Here, not above: `check` reads no folder unless it has to, and pathspec takes long to load.
     from pathspec.patterns.gitignore.spec import GitIgnoreSpecPattern
 
@@ -66,25 +69,27 @@ def parse(lines: Iterable[str]) -> tuple[Rule, ...]:
 
 
 def deciding(rules: tuple[Rule, ...], path: str, is_folder: bool) -> Rule | None:
-    """The last rule that matches the path, which is relative to the tree with `/` between its parts."""
+    """Returns the last rule that matches the path, which is relative to the tree with `/` between its parts."""
     return next((rule for rule in reversed(rules) if _matches(rule, path, is_folder)), None)
 
 
 def ignored(rules: tuple[Rule, ...], path: str, is_folder: bool) -> bool:
-    """Whether a rule leaves the path out."""
+    """Returns whether a rule leaves the path out."""
     rule = deciding(rules, path, is_folder)
     return rule is not None and bool(rule.include)
 
 
 def _matches(rule: Rule, path: str, is_folder: bool) -> bool:
-    """Whether it matches the path itself. pathspec's rules also match all that is below a folder: `!/src/` would keep
-    `src/.git`."""
+    """Returns whether the rule matches the path itself.
+
+    pathspec's rules also match all that is below a folder: `!/src/` would keep `src/.git`.
+    """
     name = f"{path}/" if is_folder else path
     return any(_is_whole(match, name, is_folder) for match in (rule.regex.finditer(name) if rule.regex else ()))
 
 
 def _is_whole(match: re.Match[str], name: str, is_folder: bool) -> bool:
-    """`ps_d` is the slash after a folder that matches."""
+    """Returns whether the match reaches the end of the name. `ps_d` is the slash after a folder that matches."""
     if match.groupdict().get("ps_d"):
         return match.end("ps_d") == len(name)
     # `a/**` is what is in the folder, and not the folder.
@@ -92,7 +97,7 @@ def _is_whole(match: re.Match[str], name: str, is_folder: bool) -> bool:
 
 
 def is_environment(folder: Path) -> bool:
-    """Whether it is a virtual environment, which may have any name; False for another user's folder."""
+    """Returns whether the folder is a virtual environment, under any name. Another user's folder is none."""
     try:
         return (folder / "pyvenv.cfg").exists()
     except PermissionError:

@@ -67,7 +67,7 @@ def layers(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree
 
 
 def _static(app: App, path: str, config: ImageConfig, tree: ImageTree) -> Iterator[Member]:
-    """Links as what they lead to."""
+    """Yields the image's static files, and for each link the file that it leads to."""
     where, folder = f"apps.{app.spec_name}.static", tree.resolve(config.absolute(path))
     if not tree.has_folder(folder):
         raise UserError(where, f"the image has no folder /{folder}", "name one that it has; see what its WORKDIR is")
@@ -78,7 +78,7 @@ def _static(app: App, path: str, config: ImageConfig, tree: ImageTree) -> Iterat
 
 
 def _make_writable(app: App, path: str, config: ImageConfig, tree: ImageTree) -> None:
-    """A link to where the program may write, and its content to begin with."""
+    """Replaces a folder by a link to where the program may write, and keeps the folder's first content."""
     name = config.absolute(path)
     if RUNTIME.match(f"/{name}"):
         return  # The unit has an empty folder there.
@@ -100,7 +100,7 @@ def _replace_user_switchers(tree: ImageTree) -> None:
 
 
 def _add_own(config: ImageConfig, tree: ImageTree) -> None:
-    """What starts its program, and places for what the server puts into it."""
+    """Adds the scripts that start the image's program, and places for what the server puts into the image."""
     for name in ACCOUNTS:
         original = tree.members.get(f"etc/{name}")
         tree.put(Member(f".colonnade/{name}", original.content if original else b""))

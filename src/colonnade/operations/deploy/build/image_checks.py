@@ -31,7 +31,7 @@ LARGE = 1_000_000_000
 
 
 def size_warning(size: int) -> str | None:
-    """`size` is in bytes, as the container engine reports it."""
+    """Returns a warning for a large image. `size` is in bytes, as the container engine reports it."""
     if size <= LARGE:
         return None
     hint = "a slim base, and a last stage without compilers, make it smaller"
@@ -39,7 +39,7 @@ def size_warning(size: int) -> str | None:
 
 
 def check_program(app: App, config: ImageConfig, tree: ImageTree, where: str) -> None:
-    """UserError where nothing starts, or what starts needs root."""
+    """Raises UserError if the image starts nothing, or if what it starts needs root."""
     if not (config.entrypoint or config.command or app.command):
         hint = 'write CMD […] in the Dockerfile, or command = "…" in the spec'
         raise UserError(where, "the image has neither CMD nor ENTRYPOINT: nothing starts", hint)
@@ -67,7 +67,7 @@ def root_supervisor(app: App, config: ImageConfig, tree: ImageTree) -> str | Non
 
 
 def start_lines(app: App, config: ImageConfig, tree: ImageTree) -> list[str]:
-    """What runs whenever a worker starts: the command itself and the scripts that it names, without comments."""
+    """Returns the lines that run at a worker's start: the command and the scripts that it names, without comments."""
     words = (*config.entrypoint, *(() if app.command else config.command))
     folders = (config.folder, *dict(config.env).get("PATH", PATH).split(":"))
     paths = (config.absolute(str(PurePosixPath(folder, word))) for word in words for folder in folders)
@@ -104,7 +104,7 @@ def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
 
 
 def ignored_as(context: Path, name: str) -> str:
-    """As .dockerignore counts it: from the folder that is built, which may be another one than WORKDIR."""
+    """Returns the pattern for .dockerignore, which counts from the folder that is built and not from WORKDIR."""
     return name if (context / name).exists() else f"**/{PurePosixPath(name).name}"
 
 

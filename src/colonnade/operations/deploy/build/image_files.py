@@ -29,7 +29,10 @@ INDEX = "index.json"
 
 
 def image_files(cache: Path, app: str, image: str, archive: Callable[[], AbstractContextManager[IO[bytes]]]) -> Path:
-    """A folder with the image's files by their hash, and an index. `app` and `image` are names for the cache."""
+    """Returns a folder with the image's files by their hash, and an index.
+
+    `app` and `image` are names for the cache.
+    """
     path = cache / f"image-{_digest(app)}-{_digest(image)}"
     if not path.is_dir():
         earlier = _earlier(path)
@@ -42,7 +45,7 @@ def image_files(cache: Path, app: str, image: str, archive: Callable[[], Abstrac
 
 
 def members(path: Path) -> dict[str, Member]:
-    """What is in the folder, by name."""
+    """Returns the files in a folder of `image_files`, by name."""
     return {name: _member(path, name, *entry) for name, *entry in json.loads((path / INDEX).read_text())}
 
 
@@ -73,7 +76,7 @@ class Store:
 
 
 def _entries(stream: IO[bytes], store: Store) -> Iterator[list[Any]]:
-    """Name, hash of the content, whether it can be executed, target of a link."""
+    """Yields for each file its name, the hash of its content, whether it is executable, and the target of a link."""
     files = dict[str, list[Any]]()
     with tarfile.open(fileobj=stream, mode="r|") as tar:
         for info in tar:
@@ -102,7 +105,7 @@ def _is_in(name: str, folders: tuple[str, ...]) -> bool:
 
 
 def _unchecked(data: bytes) -> bytes:
-    """A compiled module that is valid whatever the time of its source is (PEP 552): on servers files have others."""
+    """Makes a compiled module valid whatever the time of its source is (PEP 552): files on servers have other times."""
     is_timed = data[4:8] == bytes(4)
     return data[:4] + b"\1\0\0\0" + bytes(8) + data[16:] if is_timed else data
 
@@ -112,12 +115,12 @@ def _digest(text: str) -> str:
 
 
 def _earlier(path: Path) -> tuple[Path, ...]:
-    """Of the same app."""
+    """Returns the folders of the same app's earlier images."""
     return tuple(path.parent.glob(f"{path.name.rpartition('-')[0]}-*"))
 
 
 def _remove(earlier: tuple[Path, ...]) -> None:
-    """An image takes hundreds of megabytes."""
+    """Removes earlier images that are not in use: each takes hundreds of megabytes."""
     for path in earlier:
         with suppress(FileNotFoundError):
             if time.time() - path.stat().st_mtime > IN_USE:

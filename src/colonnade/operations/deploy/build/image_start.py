@@ -43,7 +43,7 @@ class ImageConfig:
 
     @classmethod
     def read(cls, document: dict[str, Any], entrypoint: str | None) -> ImageConfig:
-        """From the engine's description. `entrypoint` replaces the image's."""
+        """Reads the engine's description of an image. `entrypoint` replaces the image's."""
         config = document.get("Config") or {}
         pairs = (pair.partition("=") for pair in config.get("Env") or ())
         given = config.get("Entrypoint") or () if entrypoint is None else shlex.split(entrypoint)
@@ -58,11 +58,11 @@ class ImageConfig:
         )
 
     def absolute(self, path: str) -> str:
-        """As the tree names it. Relative paths count from WORKDIR."""
+        """Returns the path as the tree names it. Relative paths count from WORKDIR."""
         return str(PurePosixPath("/", self.folder, path)).strip("/")
 
     def run_script(self, tree: ImageTree) -> str:
-        """Through the ENTRYPOINT; CMD where there are no arguments."""
+        """Returns the script that starts a command through the ENTRYPOINT, or CMD if there are no arguments."""
         output = _lines("pipe-output") if self.opens_output(tree) else ""
         default = f"[ $# -gt 0 ] || set -- {shlex.join(self.command)}\n" if self.command else ""
         start = shlex.join((ENTER, *self.entrypoint))
@@ -74,7 +74,7 @@ class ImageConfig:
         return f'#!{SHELL}\n{RELEASE_TEXT}{output}{own}exec {start} "$@"\n'
 
     def opens_output(self, tree: ImageTree) -> bool:
-        """Whether something in the image opens its output by name, as nginx, Apache and PHP-FPM do."""
+        """Returns whether something in the image opens its output by name, as nginx, Apache and PHP-FPM do."""
         if OUTPUT.search(" ".join((*self.entrypoint, *self.command)).encode()):
             return True
         return any(
@@ -84,7 +84,9 @@ class ImageConfig:
         )
 
     def enter_script(self) -> str:
-        """With the image's variables, where the site sets none, in its folder."""
+        """Returns the script that runs a command in the image's folder, with the image's variables where the site sets
+        none.
+        """
         odd = [f"{name}={value}" for name, value in self.env if not VARIABLE.fullmatch(name)]
         start = f"exec {BUSYBOX} env {shlex.join(odd)}" if odd else "exec"
         exports = "".join(f"{line}\n" for line in self._exports())

@@ -17,7 +17,7 @@ class ImageTree:
         self.members = dict(members)
 
     def put(self, member: Member) -> None:
-        """In place of whatever is at that path and below it."""
+        """Puts the member in place of whatever is at its path and below it."""
         for name in self.below(member.name):
             del self.members[name]
         self.members[member.name] = member
@@ -26,7 +26,7 @@ class ImageTree:
         return [name for name in self.members if name == folder or name.startswith(f"{folder}/")]
 
     def resolve(self, path: str) -> str:
-        """Where a path leads, through links of its folders and at its end."""
+        """Returns where a path leads, through links of its folders and at its end."""
         for _ in range(MOST_LINKS):
             link = self._first_link(path)
             if link is None:
@@ -36,7 +36,7 @@ class ImageTree:
         return path
 
     def resolve_folder(self, path: str) -> str:
-        """The same for the folder that holds it: the last part may be a link."""
+        """Follows the links in the path's folders, but not a link at its end."""
         parent, _, name = path.rpartition("/")
         return f"{self.resolve(parent)}/{name}".lstrip("/")
 
@@ -44,7 +44,7 @@ class ImageTree:
         return any(self.members[name].folder or name != path for name in self.below(path))
 
     def in_order(self) -> tuple[Member, ...]:
-        """Without folders that something is in, and without what would be behind a link."""
+        """Returns the members sorted, without folders that hold something and without what would be behind a link."""
         parents = {str(parent) for name in self.members for parent in PurePosixPath(name).parents}
         return tuple(
             member
@@ -60,7 +60,7 @@ class ImageTree:
 
 
 def _prefixes(path: str) -> Iterator[str]:
-    """`a`, `a/b`, `a/b/c`."""
+    """Yields `a`, `a/b` and `a/b/c` for `a/b/c`."""
     parts = path.split("/")
     yield from ("/".join(parts[: i + 1]) for i in range(len(parts)))
 

@@ -36,7 +36,7 @@ class Part:
         return self.member.target is None and not self.member.folder
 
     def read(self) -> bytes:
-        """The content that the servers expect under this key."""
+        """Returns the content that the servers expect under this key."""
         data = self.member.read()
         if not self.key.startswith(hashlib.sha256(data).hexdigest()):
             hint = "deploy again, or name it in .colonnadeignore if the app does not need it"
@@ -80,7 +80,7 @@ class Layer:
         return {hashlib.sha256(json.dumps(group).encode()).hexdigest()[:16]: group for group in groups.values()}
 
     def pack(self, path: Path, keys: Collection[str]) -> Path:
-        """An archive of the files with these keys, each once and named after its key."""
+        """Writes an archive of the files with these keys, each once and named after its key."""
         parts = {part.key: part for part in self.parts if part.is_file}
         return archive.write(path, (Member(key, parts[key].read(), mtime=0) for key in sorted(keys)))
 

@@ -26,13 +26,12 @@ from colonnade.operations.deploy.build.project import dependencies, read_toml
 
 
 def requirements_text(folder: Path, lock: Path, python: str) -> str:
-    """What the project in `folder` needs of the lock on the servers, and where that is found. UserError where the lock
-    is out of date."""
+    """Returns as a requirements file what the project needs of the lock on the servers."""
     return "".join(f"{line}\n" for line in _indexes(lock.parent)) + _pinned(folder, lock, python)
 
 
 def _indexes(folder: Path) -> Iterator[str]:
-    """Those that uv would not ask by itself: the ones for single packages, and those of other tools."""
+    """Yields the indexes that uv would not ask by itself: those for single packages, and those of other tools."""
     tool = read_toml(folder / "pyproject.toml").get("tool", {})
     single = [index for index in tool.get("uv", {}).get("index", ()) if index.get("explicit")]
     for index in (*single, *tool.get("poetry", {}).get("source", ()), *tool.get("pdm", {}).get("source", ())):
@@ -71,7 +70,7 @@ def _plain(table: dict[str, Any]) -> Locked:
 
 
 def _standard(path: Path, content: dict[str, Any], servers: Environment) -> tuple[Locked, ...]:
-    """The packages that a pylock.toml has for the servers."""
+    """Returns the packages that a pylock.toml has for the servers."""
     try:
         lock = Pylock.from_dict(content)
     except PylockValidationError as error:
@@ -102,7 +101,7 @@ def _standard_place(package: Any) -> str:
 def _require_current(
     lock: Path, servers: Environment, roots: Iterable[Requirement], packages: Iterable[Locked]
 ) -> None:
-    """Refuse a lock that lacks what pyproject.toml requires by now."""
+    """Refuses a lock that lacks what pyproject.toml requires by now."""
     versions: dict[str, set[str]] = {}
     for package in packages:
         versions.setdefault(package.name, set()).add(package.version)

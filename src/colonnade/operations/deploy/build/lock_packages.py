@@ -29,7 +29,10 @@ FULL_VERSIONS = {"3.13": "3.13.5"}
 
 
 def servers_with(python: str) -> Environment:
-    """Of a Python that is not listed, the first version counts, as it does for uv."""
+    """Returns the values of markers on the servers.
+
+    A Python that is not listed counts as its first version, as for uv.
+    """
     return {**DEBIAN, "python_version": python, "python_full_version": FULL_VERSIONS.get(python, f"{python}.0")}
 
 
@@ -67,7 +70,7 @@ class Locked:
 
 
 def poetry_packages(lock: dict[str, Any], servers: Environment) -> Iterator[Locked]:
-    """Those that fit the servers' Python."""
+    """Yields the packages of a poetry.lock that fit the servers' Python."""
     for table in lock.get("package", ()):
         if _fits(servers, table.get("python-versions", "*"), table.get("markers")):
             needs = (
@@ -80,7 +83,7 @@ def poetry_packages(lock: dict[str, Any], servers: Environment) -> Iterator[Lock
 
 
 def pdm_packages(lock: dict[str, Any], servers: Environment) -> Iterator[Locked]:
-    """Those that fit the servers' Python."""
+    """Yields the packages of a pdm.lock that fit the servers' Python."""
     for table in lock.get("package", ()):
         if _fits(servers, table.get("requires_python", "*"), table.get("marker")):
             needs = (_of_pip(Requirement(line)) for line in table.get("dependencies", ()))
@@ -89,7 +92,7 @@ def pdm_packages(lock: dict[str, Any], servers: Environment) -> Iterator[Locked]
 
 
 def reachable(roots: Iterable[Requirement], packages: Iterable[Locked], servers: Environment) -> tuple[Locked, ...]:
-    """What the requirements lead to, each once, by name."""
+    """Returns the packages that the requirements lead to, each once, sorted by name."""
     by_name: dict[str, list[Locked]] = {}
     for package in packages:
         by_name.setdefault(package.name, []).append(package)
@@ -112,7 +115,7 @@ def _holds(marker: str, servers: Environment, extra: str = "") -> bool:
 
 
 def _fits(servers: Environment, python: str, marker: Any) -> bool:
-    """Poetry 2 has one marker for all groups, or a table of them."""
+    """Returns whether a package is for the servers. Poetry 2 has one marker for all groups, or a table of markers."""
     markers = marker.values() if isinstance(marker, dict) else [marker] if marker else []
     return _holds_python(servers, python) and (not markers or any(_holds(text, servers) for text in markers))
 

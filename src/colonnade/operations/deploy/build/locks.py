@@ -18,7 +18,7 @@ RENEWED_BY = {
 
 
 def workspace(folder: Path) -> Path:
-    """The folder with the uv.lock of which the project is a part; its own where there is none."""
+    """Returns the folder with the uv.lock of which the project is a part, or else the project's own folder."""
     if (folder / "pyproject.toml").is_file() and not (folder / "uv.lock").is_file():
         for parent in (parent for parent in folder.parents if (parent / "uv.lock").is_file()):
             if "workspace" in read_toml(parent / "pyproject.toml").get("tool", {}).get("uv", {}):
@@ -27,14 +27,16 @@ def workspace(folder: Path) -> Path:
 
 
 def find_lock(folder: Path) -> Path | None:
-    """The lock file of the project in `folder`."""
+    """Returns the lock file of the project in `folder`."""
     places = (workspace(folder) / "uv.lock", *(folder / name for name in RENEWED_BY))
     return next((path for path in places if path.is_file()), None)
 
 
 def export(folder: Path, lock: Path, cache: Path, python: str) -> Path:
-    """What `lock` pins for the project in `folder` and the servers' Python, as a requirements file. Kept until one of
-    them changes."""
+    """Writes what the lock pins for the project and the servers' Python as a requirements file. Returns its path.
+
+    The file is kept until one of them changes.
+    """
     project = folder / "pyproject.toml"
     content = lock.read_bytes() + (project.read_bytes() if project.is_file() else b"")
     digest = hashlib.sha256(f"{folder} {lock} {python}".encode() + content).hexdigest()[:16]

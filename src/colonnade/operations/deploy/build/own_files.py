@@ -12,5 +12,8 @@ OWN = re.compile(r"(?:^|/)(?:\.colonnade|[^/]*\.secrets\.age(?:[.~][^/]*)?)(?:/|
 
 
 def is_own(path: str) -> bool:
-    """Whether it is such a file, or is below one. `path` is a name, or relative with `/` between its parts."""
+    """Returns whether the path is one of colonnade's own files, or below one.
+
+    It is relative, with `/` between its parts.
+    """
     return bool(OWN.search(path))

@@ -52,7 +52,7 @@ def install(
     cache: Path,
     log: Callable[[str], None],
 ) -> Own:
-    """Nothing for a folder of modules that is no package. Kept until the files change that declare it."""
+    """Installs the project itself, if it is a package. The result is kept until the files that declare it change."""
     if not is_package(requirements.project):
         return Own()
     inside = requirements.project.resolve() == app.path.resolve()
@@ -74,12 +74,15 @@ def install(
 
 
 def with_packages(packages: Iterable[Member], project_package: Own) -> tuple[Member, ...]:
-    """A project that is required as a package too is there once, as its folder has it."""
+    """Joins the packages and the project.
+
+    A project that is also required as a package counts once, as its folder has it.
+    """
     return tuple({member.name: member for member in (*packages, *project_package.members)}.values())
 
 
 def _key(files: Iterable[Member]) -> str:
-    """Of what declares the package and its version, and of its folders, by which backends find modules."""
+    """Hashes the files that declare the package and its version, and its folders, by which backends find modules."""
     members = tuple(files)
     declaring = [(m.name, hashlib.sha256(m.read()).hexdigest()) for m in members if m.name in DECLARING]
     versioned = (m for m in members if m.name.rpartition("/")[2] in VERSIONED)
@@ -89,7 +92,7 @@ def _key(files: Iterable[Member]) -> str:
 
 
 def _fill(path: Path, requirements: Requirements, python: str, files: tuple[Member, ...]) -> None:
-    """In a copy: some backends write into the folder that they build."""
+    """Builds the package in a copy: some backends write into the folder that they build."""
     with tempfile.TemporaryDirectory(prefix="colonnade-") as scratch, new_folder(path) as site:
         copy = Path(scratch).resolve() / "copy"
         unpack(files, copy)
@@ -117,13 +120,13 @@ def _information(path: Path) -> Iterator[Member]:
 
 
 def _roots(path: Path) -> list[str]:
-    """Folders of the project from which Python imports, as the build backend says; none when it failed."""
+    """Returns the project's folders from which Python imports, as the build backend says. Returns none if it failed."""
     file = path / "roots.json"
     return list(json.loads(file.read_text())) if file.is_file() else []
 
 
 def _modules(roots: Iterable[str], files: Iterable[Member]) -> Iterator[Member]:
-    """Those that Python does not find from the app's folder."""
+    """Yields the modules that Python does not find from the app's folder."""
     for root in roots:
         prefix = "" if root == "." else f"{root}/"
         for member in files:

@@ -52,7 +52,7 @@ class Site:
         return (*missing_server(self.app, names), *missing_driver(self.app, names))
 
     def choose(self, log: Callable[[str], None]) -> Choice:
-        """What is installed, and how. UserError when a requirement does not exist or needs a compiler."""
+        """Decides what is installed, and how. Raises UserError if a requirement does not exist or needs a compiler."""
         path = self.cache / f"choice-{self._key()}.json"
         if path.is_file():
             return Choice(**{name: tuple(values) for name, values in json.loads(path.read_text()).items()})
@@ -64,7 +64,7 @@ class Site:
         return choice
 
     def install(self, log: Callable[[str], None]) -> tuple[Path | None, tuple[str, ...]]:
-        """The folder with every package, and their exact versions; nothing to install gives no folder."""
+        """Installs the packages, and returns their folder and exact versions. Without packages there is no folder."""
         if self.requirements.file is None and not self.added:
             return None, ()
         path = self.cache / f"site-{self._key()}"
@@ -99,12 +99,12 @@ class Site:
 
 
 def members(path: Path | None) -> tuple[Member, ...]:
-    """The packages, and their commands under `bin/` for the servers' own Python."""
+    """Returns the packages, and their commands under `bin/` for the servers' own Python."""
     return (*read(path, parse(LEFT_OUT)), *commands(path)) if path else ()
 
 
 def commands(path: Path) -> Iterator[Member]:
-    """As installers write them: `celery`, `alembic`, `django-admin`."""
+    """Yields the packages' commands as installers write them, such as `celery` or `django-admin`."""
     points = (point for distribution in distributions(path=[str(path)]) for point in distribution.entry_points)
     entry_points = {point.name: point for point in points if point.group == "console_scripts"}
     for name, point in sorted(entry_points.items()):
@@ -113,12 +113,12 @@ def commands(path: Path) -> Iterator[Member]:
 
 
 def versions(path: Path) -> tuple[str, ...]:
-    """`name==version` of everything installed there, sorted."""
+    """Returns `name==version` of everything installed there, sorted."""
     return tuple(sorted(f"{normalised(d.name)}=={d.version}" for d in distributions(path=[str(path)])))
 
 
 def settings(requirements: Requirements) -> list[tuple[str, str]]:
-    """uv's settings, and wheels in the project's folder where they may be required, with their content."""
+    """Returns uv's settings, and the wheels in the project's folder that may be required, with their content."""
     folder = requirements.folder
     paths = [path for name in ("pyproject.toml", "uv.toml") if (path := folder / name).is_file()]
     # To search a folder with the packages of a front end takes long.

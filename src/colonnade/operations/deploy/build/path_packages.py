@@ -36,7 +36,7 @@ class Local:
 
 
 def packages(requirements: Requirements) -> tuple[Local, ...]:
-    """Every package required by path, whether a requirement names the path or uv's settings do."""
+    """Returns every package required by path, whether a requirement names the path or uv's settings do."""
     folder = requirements.folder
     named = (match["path"] for line in requirements.lines if (match := BY_PATH.match(line)))
     # A lock has those of uv's settings too, and counts from the folder of the workspace.
@@ -48,7 +48,9 @@ def packages(requirements: Requirements) -> tuple[Local, ...]:
 
 
 def flags(packages: tuple[Local, ...]) -> tuple[str, ...]:
-    """For uv: these may be built, and are built anew, since it does not see a changed file in them."""
+    """Returns the flags with which uv may build these packages, and builds them anew: it does not see a changed file in
+    them.
+    """
     return tuple(word for local in packages for word in ("--no-binary", local.name, "--refresh-package", local.name))
 
 
@@ -64,6 +66,6 @@ def _package(folder: Path, path: str, origin: str) -> Local:
 
 
 def _sources(folder: Path) -> Iterator[str]:
-    """Paths of `[tool.uv.sources]`."""
+    """Yields the paths in `[tool.uv.sources]`."""
     sources = read_toml(folder / "pyproject.toml").get("tool", {}).get("uv", {}).get("sources", {})
     yield from (str(source["path"]) for source in sources.values() if isinstance(source, dict) and "path" in source)

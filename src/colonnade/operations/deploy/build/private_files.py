@@ -75,7 +75,7 @@ def is_private_folder(name: str) -> bool:
 
 
 def is_private_file(path: PurePath, content: Path) -> bool:
-    """By its name, and by its content, which may be under another one."""
+    """Returns whether a file looks private, by its name or by its content."""
     if VARIABLES.match(path.name):
         return not EXAMPLES.match(path.name)
     return bool(FILES.match(path.name)) or (

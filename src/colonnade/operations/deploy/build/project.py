@@ -18,7 +18,7 @@ SPEC = "colonnade*.toml"
 
 
 def read_toml(path: Path) -> dict[str, Any]:
-    """Its content; nothing where there is no such file."""
+    """Returns the file's content, or nothing if there is no such file."""
     try:
         return tomllib.loads(read_text(path)) if path.is_file() else {}
     except tomllib.TOMLDecodeError as error:
@@ -26,7 +26,7 @@ def read_toml(path: Path) -> dict[str, Any]:
 
 
 def project_folders(folder: Path) -> Iterator[Path]:
-    """The app's folder, then those above it, up to the one with the spec: requirements may be there."""
+    """Yields the app's folder, then those above it up to the folder with the spec: requirements may be there."""
     yield folder
     above = list(folder.parents)
     with_spec = next((i for i, parent in enumerate(above) if any(parent.glob(SPEC))), -1)
@@ -35,7 +35,7 @@ def project_folders(folder: Path) -> Iterator[Path]:
 
 
 def dependencies(folder: Path) -> tuple[str, ...]:
-    """What pyproject.toml requires, as pip writes it."""
+    """Returns what pyproject.toml requires, as pip writes it."""
     content = read_toml(folder / "pyproject.toml")
     declared = content.get("project", {}).get("dependencies")
     if declared is None and "dependencies" in content.get("tool", {}).get("poetry", {}):
@@ -44,7 +44,7 @@ def dependencies(folder: Path) -> tuple[str, ...]:
 
 
 def other_python(content: dict[str, Any], python: str) -> str | None:
-    """`requires-python` of a pyproject.toml, if no release of this version, such as 3.13, meets it."""
+    """Returns `requires-python` of a pyproject.toml if no release of this Python, such as 3.13, meets it."""
     project = content.get("project")
     required = str(project.get("requires-python", "")) if isinstance(project, dict) else ""
     with suppress(InvalidSpecifier):
@@ -65,7 +65,7 @@ def _of_poetry(folder: Path) -> tuple[str, ...]:
 
 
 def is_package(folder: Path) -> bool:
-    """Whether the project can be installed, as uv, Poetry and pip see it."""
+    """Returns whether the project can be installed, as uv, Poetry and pip see it."""
     content = read_toml(folder / "pyproject.toml")
     tool = content.get("tool", {})
     if tool.get("uv", {}).get("package") is False or tool.get("poetry", {}).get("package-mode") is False:
@@ -75,7 +75,7 @@ def is_package(folder: Path) -> bool:
 
 
 def declares_dependencies(folder: Path) -> bool:
-    """Whether pyproject.toml has the whole list, an empty one too; else only building the package tells."""
+    """Returns whether pyproject.toml has the whole list, an empty one too; else only building the package tells."""
     content = read_toml(folder / "pyproject.toml")
     project = content.get("project")
     if project is None:
@@ -84,7 +84,7 @@ def declares_dependencies(folder: Path) -> bool:
 
 
 def package_name(folder: Path) -> str | None:
-    """As the project's own files have it; None where only running them would tell."""
+    """Returns the name in the project's own files, or None if only running them would tell."""
     content = read_toml(folder / "pyproject.toml")
     for table in (content.get("project", {}), content.get("tool", {}).get("poetry", {})):
         if "name" in table:

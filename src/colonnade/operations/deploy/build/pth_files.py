@@ -17,7 +17,7 @@ import os, site, sys; exec("for path in [*sys.path]: os.path.isdir(path + '/{USE
 
 
 def site_directory(packages: Iterable[Member], python: str) -> tuple[Member, ...]:
-    """Nothing for packages without `.pth` files."""
+    """Returns the file that makes Python read the packages' `.pth` files, if they have any."""
     if not any(member.name.endswith(".pth") and "/" not in member.name for member in packages):
         return ()
     return (Member(f"{USER_BASE}/lib/python{python}/site-packages/colonnade.pth", READ_ALL.encode()),)

@@ -54,7 +54,10 @@ class Requirements:
 
 
 def _is_exact(line: str) -> bool:
-    """A marker such as `; os_name == "posix"` pins nothing, nor does `==3.*`."""
+    """Returns whether the line pins one version.
+
+    A marker such as `; os_name == "posix"` pins nothing, nor does `==3.*`.
+    """
     try:
         requirement = Requirement(line.partition(" --")[0])
     except InvalidRequirement:
@@ -64,15 +67,14 @@ def _is_exact(line: str) -> bool:
 
 
 def has_requirements(folder: Path) -> bool:
-    """Whether any file names what the app needs; none of them is read."""
+    """Returns whether any file names what the app needs; none of them is read."""
     names = (*locks.RENEWED_BY, *PLAIN, "setup.py", "setup.cfg", "pyproject.toml")
     plain = any((place / name).is_file() for place in project_folders(folder) for name in names)
     return plain or any(folder.glob("requirements*.txt")) or (locks.workspace(folder) / "uv.lock").is_file()
 
 
 def find(folder: Path, cache: Path, python: str) -> Requirements:
-    """The requirements of the app in `folder` for the servers' Python; none when it names none. What has to be written
-    is kept in `cache`."""
+    """Finds the requirements of the app in `folder` for the servers' Python."""
     for project in project_folders(folder):
         if requirements := _of_project(project, cache, python):
             return requirements
@@ -98,7 +100,7 @@ def _read(origin: str, file: Path, folder: Path, project: Path) -> Requirements:
 
 
 def _declared(project: Path, declared: tuple[str, ...], cache: Path) -> Path:
-    """uv reads [project] itself, with its own settings beside it; Poetry's table it does not."""
+    """Returns the file from which uv reads the dependencies. uv reads [project] itself, but not Poetry's table."""
     path = project / "pyproject.toml"
     return path if "dependencies" in read_toml(path).get("project", {}) else _written(declared, cache)
 
@@ -120,7 +122,7 @@ def _other(folder: Path) -> Path | None:
 
 
 def _lines(path: Path, paths: tuple[Path, ...]) -> Iterator[str]:
-    """Lines without comments and continuations; an included file's in place of the line that includes it."""
+    """Yields the lines without comments and continuations, and the lines of each included file in its place."""
     joined = read_text(path, "replace").replace("\\\n", " ").splitlines()
     for line in filter(None, (COMMENT.sub("", line).strip() for line in joined)):
         if included := INCLUDE.match(line):
@@ -130,7 +132,7 @@ def _lines(path: Path, paths: tuple[Path, ...]) -> Iterator[str]:
 
 
 def _file_name(path: Path, text: str) -> str:
-    """Quoted as in a shell, as pip has it."""
+    """Reads a file name that is quoted as in a shell, as pip does."""
     try:
         return shlex.split(text)[0]
     except ValueError:
@@ -138,7 +140,7 @@ def _file_name(path: Path, text: str) -> str:
 
 
 def _included(path: Path, option: str, name: str, paths: tuple[Path, ...]) -> Iterator[str]:
-    """A constraint keeps its option before it: it requires nothing."""
+    """Yields the lines of an included file. A constraint keeps its option before it: it requires nothing."""
     file = (path.parent / name).resolve()
     if not file.is_file():
         raise UserError(str(file), f"there is no such file, and {path.name} includes it")

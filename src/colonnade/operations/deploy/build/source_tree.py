@@ -43,7 +43,8 @@ class Source:
 
 
 def read_source(root: Path, excluded: str | None = None) -> Source:
-    """The app's folder without what `.colonnadeignore` names and, unless it keeps them, without private files.
+    """Reads the app's folder without what `.colonnadeignore` names and, unless that file keeps them, without private
+    files.
 
     Nothing below `excluded` is looked at, which may be large.
     """
@@ -63,7 +64,7 @@ def read_source(root: Path, excluded: str | None = None) -> Source:
 
 
 def _first_reads(members: Iterable[Member]) -> Iterator[Member]:
-    """A release is one moment of the folder: what changes later is not in it."""
+    """Notes each file's content now. A release is one moment of the folder: what changes later is not in it."""
     for member in members:
         if not isinstance(member.content, Path):
             yield member
@@ -75,7 +76,7 @@ def _first_reads(members: Iterable[Member]) -> Iterator[Member]:
 
 
 def read(root: Path, ignore_rules: tuple[Rule, ...]) -> tuple[Member, ...]:
-    """Every regular file and inner link under `root` that no rule leaves out, sorted."""
+    """Returns every regular file and inner link under `root` that no rule leaves out, sorted."""
     return _read(root, lambda path, is_folder: ignored(ignore_rules, _name(root, path), is_folder))
 
 
@@ -87,7 +88,10 @@ def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
 
 
 def _limit_files(root: Path, skip: Skip) -> None:
-    """Before any file is read. A folder's first file stands for all, which a rule such as `logs/*` leaves out."""
+    """Refuses a folder with too many files, before any is read.
+
+    A folder's first file stands for all in a rule such as `logs/*`.
+    """
     counts = Counter[str]()
     for folder, folders, files in os.walk(root):
         directory = Path(folder)
@@ -113,7 +117,7 @@ def _walk(root: Path, skip: Skip) -> Iterator[Member]:
 
 
 def _is_skipped(path: Path, skip: Skip) -> bool:
-    """A virtual environment is one under any name; its links would lead out of the tree."""
+    """Returns whether the path is left out. A virtual environment always is: its links would lead out of the tree."""
     is_folder = path.is_dir()
     return is_own(path.name) or (is_folder and is_environment(path)) or skip(path, is_folder)
 
@@ -157,13 +161,13 @@ def _check_name(app: App, entry: str, member: Member) -> None:
 
 
 def entry_files(app: App) -> tuple[str, ...]:
-    """Where the module of `module:attribute` may be; nowhere for an app that is a command."""
+    """Returns the files in which the module of `module:attribute` may be. An app that is a command has none."""
     module = (app.asgi or app.wsgi or "").partition(":")[0].replace(".", "/")
     return (f"{module}.py", f"{module}/__init__.py") if module else ()
 
 
 def check_entry(app: App, members: tuple[Member, ...], installed: Path | None) -> None:
-    """Refuse an app whose `module:attribute` is neither in its folder nor among its requirements."""
+    """Refuses an app whose `module:attribute` is neither in its folder nor among its requirements."""
     entry = app.asgi or app.wsgi
     if entry is None:
         return

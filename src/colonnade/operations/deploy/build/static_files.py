@@ -14,7 +14,7 @@ TEXT = re.compile(r"\.(css|csv|html?|ico|js|json|map|md|mjs|otf|svg|ttf|txt|wasm
 
 
 def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
-    """The members of the app's tree in `root` that are in its static folder, named from there; none without one."""
+    """Returns the files of the app's static folder, named from there."""
     if app.static is None:
         return ()
     where, folder = f"apps.{app.spec_name}.static", PurePosixPath(app.static).as_posix()
@@ -29,7 +29,7 @@ def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
 
 
 def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
-    """What the app's command has collected in `files` there."""
+    """Returns the files that `collect` has made. Raises UserError if it made none."""
     members = tuple(_within(path, "files", tuple(tree)))
     if not members:
         raise UserError(
@@ -39,19 +39,18 @@ def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
 
 
 def served(members: tuple[Member, ...]) -> tuple[Member, ...]:
-    """What nginx finds there: each text has its `.gz` beside it where that is smaller (gzip_static)."""
+    """Returns the files for nginx: each text gets its `.gz` beside it, where that is smaller (gzip_static)."""
     return (*members, *_variants(members))
 
 
 def _followed(root: Path, folder: str) -> str:
-    """Where the folder's files are in the tree: it may be a link, as `static -> dist`."""
+    """Returns where the folder's files are in the tree: the folder may be a link, as `static -> dist`."""
     target = (root / folder).resolve()
     return target.relative_to(root.resolve()).as_posix() if target.is_relative_to(root.resolve()) else folder
 
 
 def _within(root: Path, folder: str, tree: tuple[Member, ...]) -> Iterator[Member]:
-    """Files by their content, links too: a link's target may be outside the static folder. A link to a folder has
-    that one's files, but not what is linked there again, which may lead in a circle."""
+    """Yields the folder's files, and for links the content of their target, which may be outside the folder."""
     for member in _below(folder, tree):
         name = member.name.removeprefix(f"{folder}/")
         if (root / member.name).is_file():
@@ -72,7 +71,7 @@ def _named(name: str, member: Member, root: Path) -> Member:
 
 
 def _variants(members: tuple[Member, ...]) -> Iterator[Member]:
-    """Of the same time as the original, so that both answer with one Last-Modified."""
+    """Yields the `.gz` of each text with the original's time, so that both answer with one Last-Modified."""
     names = {member.name for member in members}
     for member in members:
         if TEXT.search(member.name):

@@ -13,7 +13,7 @@ from colonnade.operations.deploy.build.archive import Member
 
 
 def linked(app: App, source: tuple[Member, ...]) -> tuple[Member, ...]:
-    """The app's tree with the link in place of its folder on this computer."""
+    """Returns the app's tree with a link to the shared uploads in place of their folder on this computer."""
     if not app.uploads:
         return source
     return (*source, Member(app.uploads.path, b"", target=uploads_mount(app)))

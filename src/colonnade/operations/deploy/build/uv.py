@@ -62,9 +62,12 @@ class BuildError(PackageError):
 
 
 def run(folder: Path, *arguments: str, python: str | None = sys.executable, origin: str = "", **variables: str) -> str:
-    """Run uv in the app's folder, where it finds the app's own settings and relative paths; its standard output.
+    """Runs uv in the app's folder, where it finds the app's own settings and relative paths.
 
-    `origin` is the file there that names the requirements, for messages."""
+    Returns its standard output.
+
+    `origin` is the file there that names the requirements, for messages.
+    """
     chosen = ("--python", python) if python else ()
     try:
         done = subprocess.run(
@@ -84,7 +87,7 @@ def run(folder: Path, *arguments: str, python: str | None = sys.executable, orig
 
 
 def complaint(folder: str, stderr: str, origin: str = "") -> UserError:
-    """What uv's error means for the user; its own words follow as detail."""
+    """Turns uv's error into an error for the user, with uv's own words as the detail."""
     where = f"{folder}/{origin}" if origin else folder
     lines = [line for line in stderr.strip().splitlines() if not line.startswith("Using CPython")]
     detail = "\n".join(lines[-12:])
@@ -111,7 +114,7 @@ def complaint(folder: str, stderr: str, origin: str = "") -> UserError:
 
 
 def _line(folder: str, match: re.Match[str]) -> int:
-    """uv counts characters."""
+    """Returns the line of a position in uv's error. uv counts characters."""
     try:
         text = read_text(Path(folder) / match[1], "replace")
     except OSError:
@@ -143,7 +146,7 @@ def _unsatisfiable(where: str, stderr: str, detail: str) -> UserError:
 
 
 def _binary() -> str:
-    """uv is beside the interpreter of a virtual environment; its module knows where in other installations."""
+    """Finds uv: beside the interpreter of a virtual environment, or else where its module says."""
     beside = Path(sys.executable).with_name("uv")
     if beside.exists():
         return str(beside)

@@ -72,7 +72,10 @@ class Resolver:
     scratch: Path
 
     def choose(self, choice: Choice, log: Log) -> Choice:
-        """UserError with every package that needs a compiler, and what there is in its place."""
+        """Decides how each package is installed.
+
+        Raises UserError with every package that needs a compiler, and its substitute.
+        """
         refused = dict[str, uv.BuildError]()
         for name in sorted(self.requirements.names & {*REPLACED, *SAME_AS_WHEEL}):
             choice = self._take(choice, name)
@@ -103,7 +106,7 @@ class Resolver:
         self._run("install", "--target", str(folder), *self._options(choice), *files)
 
     def _take(self, choice: Choice, name: str) -> Choice:
-        """A package that has no wheel."""
+        """Decides what happens with a package that has no wheel."""
         if name in REPLACED:
             return choice.without(name, f"{name} is left out: colonnade runs the app with its own server")
         if other := SAME_AS_WHEEL.get(name):
@@ -150,7 +153,7 @@ class Resolver:
         )
 
     def _build_error(self, name: str, version: str) -> uv.BuildError | None:
-        """Why the package cannot be built; None when it is pure Python. uv keeps the wheel."""
+        """Tries to build a package, and returns why that fails. Returns None for pure Python, whose wheel uv keeps."""
         file, folder = self._ask(f"{name}=={version}"), str(self.scratch / name)
         try:
             self._run("install", "--no-deps", "--no-binary", name, "--target", folder, "-r", str(file))
@@ -159,7 +162,7 @@ class Resolver:
         return None
 
     def _next_with_wheel(self, error: uv.BuildError) -> str | None:
-        """The nearest later version with a wheel."""
+        """Returns the nearest later version with a wheel."""
         later = self._ask(error.package.replace("==", ">="))
         try:
             printed = self._run("compile", "--quiet", "--no-header", "--no-deps", "--resolution", "lowest", str(later))
@@ -168,7 +171,7 @@ class Resolver:
         return next((line for line in printed.splitlines() if PIN.match(line)), None)
 
     def _ask(self, requirement: str) -> Path:
-        """A file with this requirement alone, from the indexes that the app's own file names."""
+        """Writes a file with this requirement alone, and the indexes that the app's own file names."""
         file = self.scratch / "asked.txt"
         indexes = (INDEX.match(line) for line in self.requirements.lines)
         options = [f"{match[1]} {self._place(match[2])}" for match in indexes if match]
@@ -176,7 +179,7 @@ class Resolver:
         return file
 
     def _place(self, index: str) -> str:
-        """A folder of wheels counts from the project's."""
+        """Returns an index as uv must get it: a folder of wheels counts from the project's folder."""
         return index if "://" in index or not index else str(self.requirements.folder / index)
 
 
