@@ -26,7 +26,7 @@ DATACLASSES = {
     },
     "logs": {"hops": ("trace", "Hop")},
     "plan": {"last_apply": ("plan", "LastApply"), "data": ("stored_data", "DataNote")},
-    "releases": {"releases": ("deploy", "Listed"), "unfinished": ("deploy", "Intent")},
+    "releases": {"releases": ("releases", "Listed"), "unfinished": ("deploy", "Intent")},
     "top": {
         "slowest_paths": ("top", "PathSums"),
         "frequent_paths": ("top", "PathSums"),
