@@ -152,6 +152,7 @@ AREAS = {
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
         minutes=11,
     ),
+    "life": Area(_in("lab/life", "life"), "operations/opening", minutes=12),
     "lua": Area(
         "lua",
         "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",

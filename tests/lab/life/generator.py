@@ -1,0 +1,71 @@
+"""Chooses the steps of a life from a seed, and shortens a list of steps that fails."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from random import Random
+
+from tests.lab.life.model import Site
+from tests.lab.life.step import Step
+from tests.lab.life.steps import STEPS
+from tests.lab.life.steps.spec import Create
+
+INTERRUPTED_SHARE = 0.25
+# Each seed prefers other steps, so that some lives repeat what is rare in most.
+PREFERENCES = (0.4, 1, 2.5)
+
+
+def choices(entry: type[Step], site: Site, number: int) -> list[dict]:
+    """Return the arguments with which this kind of step can be the next step."""
+    if (site.down and not entry.while_down) or not (site.apps or entry is Create):
+        return []
+    return list(entry.choices(site, number))
+
+
+def generate(seed: int, site: Site, number: int = 0) -> Iterator[Step]:
+    """Yield steps without end, from this state of the site on. The same seed gives the same steps."""
+    random, step = Random(seed), None
+    weights = {entry: entry.weight * random.choice(PREFERENCES) for entry in STEPS.values()}
+    while True:
+        step = step or _choose(random, weights, site, number)
+        yield step
+        site, number, step = step.result(site), number + 1, step.undoing(site)
+
+
+def _choose(random: Random, weights: dict[type[Step], float], site: Site, number: int) -> Step:
+    entries = [entry for entry in weights if entry.name not in site.without and choices(entry, site, number)]
+    (entry,) = random.choices(entries, [weights[entry] for entry in entries])
+    arguments = random.choice(choices(entry, site, number))
+    is_interrupted = random.random() < INTERRUPTED_SHARE and "interrupt" not in site.without
+    seconds = round(random.uniform(0.1, 1) * entry.seconds, 1)
+    return entry(number, **arguments, interrupt=seconds if is_interrupted else 0.0)
+
+
+def possible(steps: Iterable[Step], site: Site) -> list[Step]:
+    """Return the steps without those that cannot happen, such as a rollback to a version that was never deployed."""
+    kept = []
+    for step in steps:
+        if step.arguments in choices(type(step), site, step.number):
+            kept.append(step)
+            site = step.result(site)
+    return kept
+
+
+def shorten(steps: list[Step], site: Site, still_fails: Callable[[list[Step]], bool]) -> list[Step]:
+    """Return a list that still fails, and from which no single step can be left out. The last step has failed.
+
+    A try costs minutes. So this first tries to leave out everything between the first and the last step, then
+    halves, then quarters, and so on.
+    """
+    size, tried = len(steps) - 2, []
+    while size >= 1:
+        for start in range(1, len(steps) - 1, size):
+            shorter = possible(steps[:start] + steps[min(start + size, len(steps) - 1) :], site)
+            if shorter[-1] == steps[-1] and shorter not in tried:
+                tried.append(shorter)
+                if still_fails(shorter):
+                    steps, size = shorter, min(size, len(shorter) - 2)
+                    break
+        else:
+            size //= 2
+    return steps

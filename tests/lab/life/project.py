@@ -1,0 +1,116 @@
+"""The spec and the apps' folders, and shell commands that write and edit them."""
+
+from __future__ import annotations
+
+import json
+from shlex import quote
+
+from tests.lab.life.model import IMAGE, App, Site
+
+DOMAIN = "example.com"
+JOB_SECONDS = 15
+# Longer than the longest BOOT_SECONDS.
+START = 150
+COMMON_KEYS = {
+    "prefix": '"/ledger"',
+    "static": '"static"',
+    "static_url": '"/ledger/static/"',
+    "metrics": '"/ledger/metrics"',
+    "warm": '"/ledger/warm"',
+    "migrate": '"python3 ledger.py migrate"',
+    "migrate_limit": "120",
+    "maintenance": '"maintenance.html"',
+    "start": str(START),
+    "canary": "0",
+    "keep": "12",
+    "secrets": '["TOKEN"]',
+    "processes.queue.command": '"python3 ledger.py process"',
+    "jobs.tick.command": '"python3 ledger.py job"',
+    "jobs.tick.at": f'"*:*:0/{JOB_SECONDS}"',
+    "database.extensions": '["pg_trgm"]',
+    "database.locale": '"en-US"',
+    "cache.notifications": '"Ex"',
+    "uploads.path": '"media"',
+    "drill.read": '"/ledger/schema"',
+}
+PYTHON_KEYS = {
+    "wsgi": '"ledger:create_app()"',
+    "server": '"granian"',
+    "build": '"python3 ledger.py build"',
+    "collect": '"python3 ledger.py collect"',
+}
+IMAGE_KEYS = {
+    "dockerfile": '"Dockerfile"',
+    "target": '"app"',
+    "build_args.PROGRAM": '"ledger.py"',
+    "build_secrets": '["BUILD_TOKEN"]',
+    "entrypoint": '"env"',
+    "command": '"python3 ledger.py serve"',
+    "port": "3000",
+    "writable": '["spool"]',
+}
+
+
+def host(name: str) -> str:
+    return f"{name}.{DOMAIN}"
+
+
+def app_keys(site: Site, app: App) -> dict[str, str]:
+    keys = {
+        "path": f'"{app.name}"',
+        "host": f'"{host(app.name)}"',
+        "workers": str(app.workers),
+        "deploy_keys": f'["$(cat {app.name}.key.pub)"]',
+        "env.LEDGER": f'"{app.name}"',
+        "uploads.url": f'"/ledger/{app.name}-media/"',
+        **{f"env.{name}": f'"{value}"' for name, value in app.variables.items()},
+        **(IMAGE_KEYS if app.name == IMAGE and "dockerfile" not in site.without else PYTHON_KEYS),
+        **COMMON_KEYS,
+        **app.settings,
+    }
+    if app.spec_name != app.name:
+        keys["stored_as"] = f'"{app.name}"'
+    return {key: value for key, value in keys.items() if key.partition(".")[0] not in site.without}
+
+
+def write_site(site: Site) -> str:
+    servers = ", ".join(f'{name} = "10.0.0.{11 + index}"' for index, name in enumerate(site.servers))
+    lines = ['name = "life-${COLONNADE_TEST_SUFFIX:-test}"', f'domain = "{host("web")}"', 'vip = "10.0.0.100"']
+    lines += [f"{key} = {value}" for key, value in site.settings.items()]
+    return _append([*lines, "", "[servers]", f"all = {{ {servers} }}"])
+
+
+def write_app(site: Site, app: App) -> list[str]:
+    """Return the commands that make an app's folder, and add its table to the spec."""
+    lines = [f"[apps.{app.spec_name}]", *(f"{key} = {value}" for key, value in app_keys(site, app).items())]
+    return [
+        f'cp -rT "$LIFE/app" {app.name}',
+        f"test -e {app.name}.key || ssh-keygen -q -t ed25519 -N '' -C {app.name} -f {app.name}.key",
+        _append(lines),
+    ]
+
+
+def write_release(site: Site, name: str, version: int, flaw: str = "") -> str:
+    release = {"version": version, "migrations": sorted(site.migrations_of(name, version)), "flaw": flaw}
+    return f"echo {quote(json.dumps(release))} >{name}/release.json"
+
+
+def set_key(app: App | None, key: str, value: str) -> str:
+    """Return the command that changes a key of an app, or of the site."""
+    return edit(f"{_table(app) if app else '1,/^$/'}s|^{key} = .*|{key} = {value}|")
+
+
+def remove_table(app: App) -> str:
+    return edit(f"{_table(app)}d")
+
+
+def edit(script: str) -> str:
+    return f"sed -i {quote(script)} colonnade.toml"
+
+
+def _table(app: App) -> str:
+    return rf"/^\[apps.{app.spec_name}\]/,/^$/"
+
+
+def _append(lines: list[str]) -> str:
+    return "\n".join(["cat >>colonnade.toml <<END", *lines, "", "END"])

@@ -1,0 +1,169 @@
+"""Takes the steps of a life on a site in the lab, and checks the invariants after each."""
+
+from __future__ import annotations
+
+import math
+import pickle
+import re
+from dataclasses import dataclass, field
+from pathlib import Path
+from time import sleep, time
+
+from tests.lab.life.known import KNOWN_FAULTS
+from tests.lab.life.load import Load
+from tests.lab.life.model import Site
+from tests.lab.life.observer import PATIENCE, Observer, Violation
+from tests.lab.life.shell import Ended, Shell
+from tests.lab.life.step import Step
+from tests.lab.life.steps import STEPS
+
+INTERRUPTED = 130
+SAVED = "life.pickle"
+CHANGING = sorted({command for entry in STEPS.values() for command in entry.commands})
+
+
+def finishing_command(command: str, errors: str) -> str | None:
+    """Return the command that the error of this command names to finish the work."""
+    error = re.split(r"^(?=error: |interrupted: )", errors, flags=re.M)[-1]
+    if named := re.search(rf"""colonnade ({"|".join(CHANGING)})( [-\w=]+| "[^"]*")*$""", error, flags=re.M):
+        if not re.search(r" -e lab\b|^colonnade lab ", named[0]):
+            raise Violation({"finishes": [f"the error names a command for production: {named[0]}"]})
+        needs_yes = "--yes" in command and named[1] in ("apply", "restore", "recover", "secrets rotate", "scale")
+        return named[0] + (" --yes" if needs_yes and "--yes" not in named[0] else "")
+    return command if re.search(r"\bagain\b", error) else None
+
+
+@dataclass
+class Life:
+    shell: Shell
+    site: Site
+    load: Load = field(default_factory=Load)
+    steps: list[Step] = field(default_factory=list)
+    keys: dict[str, tuple[int, str]] = field(default_factory=dict)
+    known_faults: list[str] = field(default_factory=list)
+    """The names of the known faults that this life has met."""
+    notes: list[str] = field(default_factory=list)
+    """What happened in the last step that breaks no invariant."""
+
+    @staticmethod
+    def resume(folder: Path) -> Life:
+        life = pickle.loads((folder / SAVED).read_bytes())  # noqa: S301
+        life.shell.find_machines()
+        assert life.shell.addresses, f"the lab of {folder} does not run"
+        return life
+
+    def take(self, step: Step) -> None:
+        """Raises Violation. The life can be resumed afterwards, once the site is as the model expects."""
+        before, began, self.notes = self.site, time(), []
+        known = next((fault for fault in KNOWN_FAULTS if fault.shows_in(step)), None)
+        self.steps.append(step)
+        self.shell.append("life.steps", str(step))
+        for file in ("life.sh", "life.log"):
+            self.shell.append(file, f"\n# {step}")
+        try:
+            self._run_and_check(step)
+        except Violation as violation:
+            self.site = step.result(before)
+            if not known or violation.invariants != {known.invariant}:
+                raise
+            self.known_faults.append(known.name)
+            self.notes.append(f"known fault: {known.name}")
+        else:
+            if known:
+                raise Violation({"known": [f"{known.name!r} did not show: if it is fixed, delete it in known.py"]})
+        finally:
+            (self.shell.folder / SAVED).write_bytes(pickle.dumps(self))
+            self.notes += [f"{count} requests to {app} failed" for app, count in self.load.failures.items()]
+            print(f"{step}: {'; '.join([f'{time() - began:.0f} s', *self.notes])}", flush=True)
+
+    def _run_and_check(self, step: Step) -> None:
+        before, began = self.site, time()
+        script = step.script(before)
+        self.load.enter(step.period, [app.name for app in before.running])
+        # Before the first step no app is visited, so nothing connects until the lab runs.
+        with self.load.running(self.shell):
+            for command in script.before:
+                self._require(command)
+            ended = self._finish(step, script.command)
+            self.site = step.result(before, has_failed=ended.status != 0)
+            if not before.apps:
+                self.shell.find_machines()
+            self.load.enter(step.period + 1, [app.name for app in self.site.running])
+            output = ended.output + "".join(map(self._require, script.after if ended.status == 0 else ()))
+            if ended.status == 0 and not re.search(step.expected_output(before), output):
+                raise Violation({"output": [f"expected {step.expected_output(before)} in: {output}"]})
+            if step.changes_machines:
+                self.shell.find_machines()
+            observer = Observer(self.shell, self.load, self.site, began, time())
+            if step.awaits_workers:
+                observer.require(observer.started_workers, patience=0)
+            if not self.site.down:
+                observer.require(observer.planned, patience=0 if step.awaits_workers else PATIENCE)
+            # An interrupted command that fails is run anew.
+            most_migrations = 2 if step.must_fail and step.interrupt else 1
+            observer.require(lambda: observer.running(self.keys, most_migrations))
+            observer.require(observer.reported, patience=240)
+        observer.require(observer.stored, patience=30)
+        self._remember(step, observer)
+
+    def _finish(self, step: Step, command: str) -> Ended:
+        """Run the step's command, and after a failure the command that it names."""
+        ended = self.shell.run(command, step.interrupt)
+        if step.interrupt and ended.status == 0:
+            self.notes.append("ended before Ctrl-C")
+        for _ in range(2 if step.interrupt else 1):
+            if self._is_final(step, ended):
+                break
+            if edits := step.advice(self.site, ended.errors):
+                named = command
+            else:
+                # Python ends by the signal while it loads the program, and has done nothing.
+                named = command if ended.status < 0 else finishing_command(command, ended.errors)
+                if ended.status != INTERRUPTED:
+                    self.notes.append(f"exit status {ended.status}, then: {named}")
+            self._require_service(step)
+            if not named:
+                raise Violation({"finishes": [f"{command} has failed, and names no command:\n{ended.errors[-1500:]}"]})
+            for edit in edits:
+                self._require(edit)
+            ended = self.shell.run(named)
+        if not self._is_final(step, ended):
+            raise Violation({"finishes": [f"the named command has failed too:\n{ended.errors[-1500:]}"]})
+        return ended
+
+    def _is_final(self, step: Step, ended: Ended) -> bool:
+        if refusal := next(
+            (text for text in step.refusals if ended.status and text in ended.errors + ended.output), ""
+        ):
+            self.notes.append(f"refused: {refusal}")
+        return ended.status == 0 or (step.must_fail and ended.status == 1) or bool(refusal)
+
+    def _require_service(self, step: Step) -> None:
+        """The apps serve that are in the spec both before and after the step, whichever release they run."""
+        after = step.result(self.site)
+        apps = {app.name: app for app in self.site.running if app.name in [app.name for app in after.running]}
+        if not step.stops_site:
+            observer = Observer(self.shell, self.load, Site(apps=apps), 0, 0)
+            observer.require(lambda: observer.serving(any_version=True), patience=30)
+
+    def _require(self, command: str) -> str:
+        ended = self.shell.run(command)
+        if ended.status and finishing_command(command, ended.errors) == command:
+            self.notes.append(f"exit status {ended.status}, then again: {command}")
+            ended = self.shell.run(command)
+        if ended.status:
+            raise Violation({"finishes": [f"{command} has failed:\n{ended.errors[-1500:]}"]})
+        return ended.output
+
+    def _remember(self, step: Step, observer: Observer) -> None:
+        """Write the files that the commands of later steps read: the releases' names, and this moment."""
+        programs = observer.look("programs")[self.site.up[0]]["programs"]
+        for program in programs:
+            self.keys[program["app"]] = self.site.apps[program["app"]].key, program["key"]
+        for name, release in {f"{item['app']}-{item['version']}": item["release"] for item in programs}.items():
+            if not (file := self.shell.folder / "releases" / name).exists() or file.read_text().strip() != release:
+                self._require(f"mkdir -p releases; echo {release} >releases/{name}")
+        # The moment has whole seconds, and no write or deploy is within that second.
+        sleep(math.ceil(time()) - time())
+        self._require(f"mkdir -p moments; date -u +%FT%TZ >moments/{step.number}")
+        sleep(1)

@@ -1,0 +1,151 @@
+"""Steps that change or use the code that apps run."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from tests.lab.life.project import write_release
+from tests.lab.life.step import AppStep, Script
+
+FLAWS = ("worker", "migration", "process")
+"""What fails in a bad release: see app/ledger.py."""
+
+
+@dataclass(frozen=True)
+class Deploy(AppStep):
+    """Deploys a new version, or the code of a recent version, as after `git revert`."""
+
+    name, commands, weight, seconds, while_down = "deploy", ("deploy",), 5, 20, True
+    version: int
+    again: bool = False
+
+    @classmethod
+    def choices(cls, site, number):
+        for app in site.running:
+            for version in (number, number, number, *app.earlier, app.live):
+                yield {"app": app.name, "version": version}
+            if not site.down:
+                yield {"app": app.name, "version": app.live, "again": True}
+
+    def script(self, site):
+        command = f"colonnade deploy {self.options(site)}"
+        command += " --again" if self.again else " --reachable" if site.down else ""
+        return Script(command, [write_release(site, self.app, self.version)])
+
+    def change(self, site):
+        app = site.apps[self.app]
+        if self.version == app.live:
+            # Whether this is another release depends on earlier uses of --again, but the version is the same.
+            app.previous = None
+        else:
+            site.deploy(self.app, self.version)
+        if site.down:
+            site.behind.add(self.app)
+
+
+@dataclass(frozen=True)
+class BadDeploy(AppStep):
+    name, commands, weight, seconds = "bad-deploy", ("deploy",), 2, 12
+    must_fail = True
+    flaw: str
+
+    @classmethod
+    def choices(cls, site, number):
+        flaws = [flaw for flaw in FLAWS if flaw != "process" or "processes" not in site.without]
+        return [{"app": app.name, "flaw": flaw} for app in site.running for flaw in flaws]
+
+    def script(self, site):
+        return Script(f"colonnade deploy {self.options(site)}", [write_release(site, self.app, self.number, self.flaw)])
+
+    def change(self, site):
+        site.deploy(self.app, self.number)
+
+    def fail(self, site):
+        if self.flaw != "migration":
+            site.migrate(self.app, site.migrations_of(self.app, self.number))
+
+    def undoing(self, site):
+        return Deploy(self.number + 1, self.app, site.apps[self.app].live)
+
+
+@dataclass(frozen=True)
+class Rollback(AppStep):
+    name, commands, weight, seconds = "rollback", ("rollback",), 3, 10
+    version: int
+    by_name: bool = False
+
+    @classmethod
+    def choices(cls, site, number):
+        for app in site.running:
+            for version in app.earlier:
+                # After a downgrade or an import, the database may lack what an earlier release needs.
+                if app.releases[version] <= site.data[app.name].migrations:
+                    yield {"app": app.name, "version": version, "by_name": True}
+                    if version == app.previous:
+                        yield {"app": app.name, "version": version}
+
+    def script(self, site):
+        release = f' "$(cat releases/{self.app}-{self.version})"' if self.by_name else ""
+        return Script(f"colonnade rollback {self.options(site)}{release}")
+
+    def change(self, site):
+        app = site.apps[self.app]
+        app.go_live(self.version, app.releases[self.version])
+
+
+@dataclass(frozen=True)
+class Downgrade(AppStep):
+    """Undoes the migrations that the live release does not have."""
+
+    name, commands, weight = "downgrade", ("exec",), 3
+
+    @classmethod
+    def choices(cls, site, number):
+        return [{"app": app.name} for app in site.running if site.data[app.name].migrations > app.releases[app.live]]
+
+    def script(self, site):
+        return Script(f"colonnade exec {self.options(site)} -- python3 ledger.py downgrade")
+
+    def change(self, site):
+        app = site.apps[self.app]
+        site.data[self.app].migrations = app.releases[app.live]
+
+
+@dataclass(frozen=True)
+class Rehearse(AppStep):
+    """Tries the migration of a new version, which must leave the site's database alone."""
+
+    name, commands, weight, seconds = "rehearse", ("deploy",), 0.5, 20
+
+    def script(self, site):
+        return Script(f"colonnade deploy {self.options(site)} --rehearse", [write_release(site, self.app, self.number)])
+
+
+@dataclass(frozen=True)
+class RunJob(AppStep):
+    name, commands, weight, while_down = "run-job", ("run-once",), 0.5, True
+    refusals = ("runs it, for",)
+
+    @classmethod
+    def choices(cls, site, number):
+        return [] if "jobs" in site.without else super().choices(site, number)
+
+    def script(self, site):
+        return Script(f"colonnade run-once {self.options(site)} tick")
+
+
+@dataclass(frozen=True)
+class Maintenance(AppStep):
+    name, commands, seconds = "maintenance", ("maintenance",), 2
+    state: str
+
+    @classmethod
+    def choices(cls, site, number):
+        apps = [app for app in site.running if app.in_maintenance]
+        return [{"app": app.name, "state": "off" if apps else "on"} for app in apps or site.running]
+
+    def script(self, site):
+        return Script(f"colonnade maintenance {self.state} {self.options(site)}")
+
+    def change(self, site):
+        site.apps[self.app].in_maintenance = self.state == "on"

@@ -1,0 +1,105 @@
+"""The table of steps covers the command line, and the steps' edits leave a spec that says what the model says."""
+
+import json
+import os
+import subprocess
+import tomllib
+from itertools import islice
+
+import pytest
+import typer
+
+from colonnade.cli.common.verbs import VERBS
+from colonnade.cli.main import build
+from colonnade.spec.tables.apps import AppTable
+from tests.lab.life.generator import generate
+from tests.lab.life.model import Site
+from tests.lab.life.observer import Violation
+from tests.lab.life.project import app_keys
+from tests.lab.life.runner import finishing_command
+from tests.lab.life.shell import LIFE
+from tests.lab.life.steps import LEFT_OUT, ONLY_READ, STEPS, parse_steps
+from tests.life.played import model_after
+
+KEYS_LEFT_OUT = {
+    "asgi": "excludes wsgi",
+    "image": "excludes dockerfile",
+    "private": "excludes host, and the load could not reach the app",
+}
+
+
+def command_names(command, words=()):
+    if not hasattr(command, "commands"):
+        return [" ".join(words)]
+    return [name for word, child in command.commands.items() for name in command_names(child, (*words, word))]
+
+
+def test_each_command_is_a_step_or_has_a_reason():
+    commands = command_names(typer.main.get_command(build(VERBS)))
+    in_steps = {command for entry in STEPS.values() for command in entry.commands}
+    assert sorted([*in_steps, *ONLY_READ, *LEFT_OUT]) == sorted(commands), "see docs/contributing/life.md"
+
+
+def test_seeds_choose_each_step_and_it_runs_the_commands_that_it_stands_for():
+    scripts = dict.fromkeys(STEPS, "")
+    for seed in range(50):
+        site = Site()
+        for step in islice(generate(seed, site), 30):
+            script = step.script(site)
+            scripts[step.name] += "\n".join([*script.before, script.command, *script.after, ""])
+            site = step.result(site)
+        if all(scripts.values()):
+            break
+    missing = [(name, command) for name, entry in STEPS.items() for command in entry.commands]
+    assert [(name, command) for name, command in missing if f"colonnade {command}" not in scripts[name]] == []
+
+
+def test_the_apps_use_every_key():
+    site = model_after("1 rename-app app=web")
+    used = {key.partition(".")[0] for app in site.running for key in app_keys(site, app)}
+    assert sorted([*used, *KEYS_LEFT_OUT]) == sorted(AppTable.model_fields), "see tests/lab/life/project.py"
+
+
+def test_the_edits_of_steps_change_the_spec_as_they_change_the_model(tmp_path):
+    site, commands = Site(), []
+    for step in parse_steps(
+        """0 create
+        1 set-variable app=web variable=COLOUR value=1
+        2 rename-app app=shop
+        3 set-app-key app=shop key=health
+        4 set-site-key key=postgres.durability
+        5 add-app app=blog
+        6 remove-app app=web
+        7 add-app app=web"""
+    ):
+        commands += [*step.script(site).before, *step.advice(site, 'write stored_as = "shop" in [apps.shop2].')]
+        site = step.result(site)
+    script = "\n".join(["colonnade() { cat >/dev/null; }", *commands])
+    subprocess.run(["bash", "-ec", script], cwd=tmp_path, env={**os.environ, "LIFE": str(LIFE)}, input=b"", check=True)
+    spec = tomllib.loads((tmp_path / "colonnade.toml").read_text())
+    apps = {name: (app.get("stored_as"), app["env"]["COLOUR"], app["health"]) for name, app in spec["apps"].items()}
+    assert apps == {
+        "web": (None, "1", "/ledger/health"),
+        "shop2": ("shop", "0", "/ledger/alive"),
+        "blog": (None, "0", "/ledger/health"),
+    }
+    assert spec["postgres"]["durability"] == "sync"
+    assert json.loads((tmp_path / "web/release.json").read_text()) == {"version": 7, "migrations": [0, 7], "flaw": ""}
+
+
+@pytest.mark.parametrize(
+    ("errors", "named"),
+    [
+        ("interrupted: run the same command again to finish", "colonnade scale all=4 -e lab --yes"),
+        ("error: a: failed\n  try: colonnade apply -e lab", "colonnade apply -e lab --yes"),
+        ("error: a: failed\n  try: colonnade undrain -e lab a", "colonnade undrain -e lab a"),
+        ("warning: colonnade patch -e lab\nerror: a: is down\n  try: see colonnade status -e lab", None),
+    ],
+)
+def test_the_command_that_an_error_names_is_found(errors, named):
+    assert finishing_command("colonnade scale all=4 -e lab --yes", errors) == named
+
+
+def test_a_command_for_production_is_never_run():
+    with pytest.raises(Violation, match="for production"):
+        finishing_command("colonnade deploy -e lab", "error: a: failed\n  try: colonnade apply")
