@@ -11,9 +11,10 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.confirmation import confirm
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import EnvironmentOption, FileOption, YesOption
 from colonnade.cli.rotate import rotate
-from colonnade.errors import UserError
+from colonnade.errors import Exit, UserError
 from colonnade.spec import load
 from colonnade.spec.loading import Loaded
 from colonnade.spec.secrets import operator_key as keyring
@@ -118,6 +119,34 @@ def operators_(file: FileOption = SPEC, environment: EnvironmentOption = None) -
 app.command()(rotate)
 
 
+@app.command()
+def merge(
+    other: Annotated[
+        Path | None, typer.Argument(metavar="[FILE]", help="The other copy. Without it, git's conflict is resolved.")
+    ] = None,
+    file: FileOption = SPEC,
+    environment: EnvironmentOption = None,
+    keep: Annotated[
+        list[str] | None, typer.Option(metavar="NAME", help="Both copies have changed NAME: keep this file's value.")
+    ] = None,
+    take: Annotated[
+        list[str] | None, typer.Option(metavar="NAME", help="Both copies have changed NAME: take the other's value.")
+    ] = None,
+) -> None:
+    """Merge a colleague's changes into the secrets file, after a conflict in git or from another copy."""
+    # Encryption takes longer to load than --help takes.
+    from colonnade.spec.secrets.merge import Choices
+    from colonnade.spec.secrets.merge_file import merge_file
+
+    if both := sorted({*(keep or ())} & {*(take or ())}):
+        raise UserError(both[0], "is given with --keep and with --take", "choose one copy", exit_code=Exit.USAGE)
+    loaded = load(file, environment)
+    for line in merge_file(loaded, other, Choices(keep or (), take or ())):
+        _log(line)
+    commit = "commit it" if other else "git add it, finish git's merge or rebase"
+    _log(f"{_file(loaded)} has the changes of both copies: {commit}, and run colonnade apply")
+
+
 @app.command("accept-older")
 def accept_older(file: FileOption = SPEC, environment: EnvironmentOption = None, yes: YesOption = False) -> None:
     """Make this file valid although the servers have seen a newer one: for when the newer one is lost."""
@@ -136,6 +165,10 @@ def _value(name: str) -> str:
     except UserError as error:
         hint = f"{error.hint}; encode binary data, for example with base64"
         raise UserError(error.where, f"{name}: the value is {error.problem}", hint) from None
+
+
+def _log(text: str) -> None:
+    typer.echo(with_given_options(text), err=True)
 
 
 def _file(loaded: Loaded) -> str:

@@ -1,28 +1,59 @@
-"""Which secrets file is the newest: every server keeps the revision of the one that was last applied to it."""
+"""Decides whether a secrets file may be applied: every server keeps the revision that was last applied to it."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import UTC, datetime
 
-from colonnade.model.vault import Vault
+from colonnade.model.vault import Ancestor, Vault
 
 PATH = "/etc/colonnade/secrets-revision"
+PER_SECOND = 1_000_000
+"""A revision is a Unix time in microseconds. Up to 0.3.0, colonnade adds 1 for each change instead."""
+FIRST_TIME = 10**15
 
 
 def revision_text(vault: Vault) -> str:
-    """The number, and a fingerprint: two copies of a file may have been changed apart from each other."""
-    secrets = f"{vault.rotations} {vault.ca_cert}"
-    return f"{vault.revision} {vault.derive(f'revision/{secrets}', 8).hex()}\n"
+    """Return the number and a fingerprint of the generated secrets. Older releases read exactly these two words."""
+    return f"{vault.revision} {_fingerprint(vault)}\n"
+
+
+def _fingerprint(vault: Vault) -> str:
+    return vault.derive(f"revision/{vault.rotations} {vault.ca_cert}", 8).hex()
+
+
+def latest_revisions(vault: Vault) -> Ancestor:
+    """Return the file's own revision, with the earlier revisions that an older release has not recorded."""
+    after_recorded = max((ancestor.revision + 1 for ancestor in vault.ancestors), default=0)
+    return Ancestor(min(after_recorded, vault.revision), vault.revision, _fingerprint(vault))
+
+
+def parse_revision(text: str) -> Ancestor:
+    number, fingerprint = text.split()
+    return Ancestor(int(number), int(number), fingerprint)
 
 
 def objection(vault: Vault, texts: Mapping[str, str]) -> str | None:
-    """Why these secrets must not be applied, from what the servers keep; None when they may."""
-    expected = revision_text(vault).split()
+    """Return why these secrets must not be applied, or None if they descend from what every server has."""
+    ancestors = (*vault.ancestors, latest_revisions(vault))
     for server, text in texts.items():
-        number, fingerprint = text.split()
-        if int(number) > vault.revision:
-            text = f"it has revision {expected[0]}, {server} has {number}"
-            return f"the secrets file is older than the last one that was applied: {text}"
-        if int(number) == vault.revision and fingerprint != expected[1]:
-            return f"{server} has other secrets of the same revision, {number}: this is not the file that was applied"
+        applied = parse_revision(text)
+        if any(_includes(ancestor, applied) for ancestor in ancestors):
+            continue
+        lacks = f"it lacks {_describe(applied.revision)}, which {server} has"
+        if applied.revision > vault.revision:
+            return f"the secrets file is older than the last one that was applied: {lacks}"
+        return f"the secrets file is not the file that was applied: {lacks}"
     return None
+
+
+def _includes(ancestor: Ancestor, applied: Ancestor) -> bool:
+    if applied.revision == ancestor.revision:
+        return applied.fingerprint == ancestor.fingerprint
+    return ancestor.first <= applied.revision < ancestor.revision
+
+
+def _describe(revision: int) -> str:
+    if revision < FIRST_TIME:
+        return f"the secrets of revision {revision}"
+    return f"the change of {datetime.fromtimestamp(revision // PER_SECOND, UTC):%Y-%m-%d %H:%M} UTC"

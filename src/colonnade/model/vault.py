@@ -6,6 +6,7 @@ import base64
 import hashlib
 import hmac
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 
 @dataclass(frozen=True, slots=True)
@@ -14,6 +15,14 @@ class Login:
 
     user: str
     password: str = field(repr=False)
+
+
+class Ancestor(NamedTuple):
+    """Revisions that a secrets file has had: `first` to `revision`. The fingerprint belongs to `revision`."""
+
+    first: int
+    revision: int
+    fingerprint: str
 
 
 @dataclass(frozen=True)
@@ -36,7 +45,9 @@ class Vault:
     former: tuple[tuple[str, str], ...] = field(default=(), repr=False)
     """Passwords by purpose that are accepted for some time after their rotation."""
     revision: int = 0
-    """Grows with each step of a rotation; the servers keep the highest that they have seen."""
+    """Grows with each change of the secrets; the servers keep the revision that was applied last."""
+    ancestors: tuple[Ancestor, ...] = field(default=(), repr=False, compare=False, kw_only=True)
+    """The revisions that the secrets file descends from. No design depends on them."""
 
     shared_ca: bool = False
     """A site from before its clients had CAs of their own: one CA signs all, until it is replaced."""

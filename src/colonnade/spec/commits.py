@@ -59,17 +59,27 @@ class Checkout:
 
     def _git(self, *words: str) -> str | None:
         """What it prints; None when it fails."""
-        # A hook of git sets these for the repository's root.
-        variables = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_WORK_TREE")}
-        try:
-            done = subprocess.run(
-                ("git", "-c", "log.follow=false", *words),
-                cwd=self.path.parent,
-                env=variables,
-                stdin=subprocess.DEVNULL,
-                capture_output=True,
-                check=False,
-            )
-        except OSError:
-            return None
-        return None if done.returncode else done.stdout.decode("utf-8-sig", errors="replace")
+        output = _run_git(self.path.parent, *words)
+        return None if output is None else output.decode("utf-8-sig", errors="replace")
+
+
+def conflict_stages(path: Path) -> list[bytes | None]:
+    """Return a conflicted file's common ancestor, our version and their version. None for each that git lacks."""
+    return [_run_git(path.parent, "cat-file", "blob", f":{stage}:./{path.name}") for stage in (1, 2, 3)]
+
+
+def _run_git(folder: Path, *words: str) -> bytes | None:
+    # A hook of git sets these for the repository's root.
+    variables = {name: value for name, value in os.environ.items() if name not in ("GIT_DIR", "GIT_WORK_TREE")}
+    try:
+        done = subprocess.run(
+            ("git", "-c", "log.follow=false", *words),
+            cwd=folder,
+            env=variables,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            check=False,
+        )
+    except OSError:
+        return None
+    return None if done.returncode else done.stdout

@@ -1,6 +1,7 @@
 """Refuses to change a site that is ahead of the operator.
 
-An older secrets file would bring revoked passwords back, and an older colonnade does not know what a newer one did.
+A secrets file that lacks an applied change would bring former values and revoked passwords back. An older colonnade
+does not know what a newer one did.
 """
 
 from __future__ import annotations
@@ -15,11 +16,14 @@ from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-HINT = "fetch the newer file from version control; if it is lost: colonnade secrets accept-older"
+HINT = (
+    "git pull, and after a conflict in this file: colonnade secrets merge; "
+    "if the applied file is lost: colonnade secrets accept-older"
+)
 
 
 async def revision_error(site: Site, vault: Vault, fleet: Fleet) -> UserError | None:
-    """Return an error if the secrets file is not the newest, or None."""
+    """Return an error if the secrets file does not descend from the applied file, or None."""
     reason = objection(vault, await revisions(fleet))
     return UserError(site.name, reason, HINT) if reason else None
 

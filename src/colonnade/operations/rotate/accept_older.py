@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from colonnade.errors import UserError
-from colonnade.model.revision import objection
+from colonnade.model.revision import objection, parse_revision
 from colonnade.operations.opening.secrets_revision import revisions
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
+from colonnade.spec.secrets.history import superseding
 from colonnade.spec.secrets.store import change
 
 WARNING = (
-    "The daemons refuse the passwords in this file. The next apply changes them back; requests fail until it is done. "
-    "The revoked secrets are valid again: rotate them once more afterwards."
+    "The next apply undoes the changes of the applied file. If a colleague has it: colonnade secrets merge.\n"
+    "If secrets were rotated in it, the daemons refuse the passwords in this file, and requests fail until that apply "
+    "is done. The revoked secrets are then valid again: rotate them once more afterwards."
 )
 
 
@@ -19,11 +21,10 @@ async def accept_older(session: Session, *, yes: bool = False) -> None:
     texts = await _revisions(session)
     if objection(session.vault, texts) is None:
         raise UserError(session.site.name, "no server has seen a newer secrets file", "colonnade plan")
-    newest = max(int(text.split()[0]) for text in texts.values())
     session.log(WARNING)
     if not yes:
         session.operator.confirm("Go on?")
-    change(session.loaded, lambda old: old.model_copy(update={"revision": newest + 1}))
+    change(session.loaded, lambda old: superseding(old, {parse_revision(text) for text in texts.values()}))
     session.log(f"{session.loaded.secrets_path.name} is the newest now: colonnade apply")
 
 

@@ -10,6 +10,7 @@ from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
 
 from colonnade.errors import Exit, UserError
+from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Role, Site
 from colonnade.onhost.processes_with_passwords import find_units_with
 from colonnade.operations.apply import apply_under_lock
@@ -108,7 +109,8 @@ async def _require_nothing_pending(session: Session) -> None:
     """Raise UserError if an apply has other changes to make: a rotation changes secrets and nothing else."""
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back or remove them from the site: they would keep the old secrets")
-        if changes := state.plan().changes:
+        # `secrets unshare` changes the revision alone, and a rotation is the next step after it.
+        if changes := [pending for pending in state.plan().changes if pending.target != REVISION]:
             problem = f"{len(changes)} other changes are pending"
             raise UserError(session.site.name, problem, "colonnade apply first", exit_code=Exit.CHANGES_PENDING)
 

@@ -10,7 +10,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
-from colonnade.model.vault import Vault
+from colonnade.model.vault import Ancestor, Vault
 from colonnade.version import VERSION
 
 NEWEST = 3
@@ -75,13 +75,33 @@ class Rotation(Part):
     """accept: daemons accept the new secrets too. use: clients use them. revoke: the old ones end."""
 
 
+class Change(Part):
+    """A change of the file. Without `at`, it is the file's beginning, or stands for changes that were not recorded."""
+
+    id: str
+    first: int
+    revision: int
+    fingerprint: str
+    """These three are an `Ancestor`."""
+    by: str = ""
+    at: datetime | None = None
+
+
+class Stamp(Part):
+    """The change that last set or removed a part of the file."""
+
+    change: str
+    digest: str = Field(repr=False)
+    """Of the part after that change. It reveals a later change by an older release."""
+
+
 class Contents(Part):
     """Versions 2 and 3 of the file: 3 names the colonnade that wrote it."""
 
     version: int = NEWEST
     written_by: str = VERSION
     revision: int = 0
-    """Grows with each step of a rotation."""
+    """Grows with each step of a rotation, each change of a value, and each removal of an operator."""
     root: Root
     """What clients use follows from it."""
     also: Root | None = None
@@ -91,13 +111,17 @@ class Contents(Part):
     values: dict[str, str] = Field(default={}, repr=False)
     operators: dict[str, str]
     """Names of the people who can open the file, by their public keys."""
+    history: tuple[Change, ...] = ()
+    """The oldest first. Older releases keep this field and the next, and add nothing to them."""
+    stamps: dict[str, Stamp] = {}
 
     def vault(self, now: datetime) -> Vault:
         """The secrets as a design of `now` (UTC) needs them."""
         values = tuple(sorted(self.values.items()))
         also = self.also.vault(values) if self.also else None
         former = tuple((secret.purpose, secret.password) for secret in self.former if now < secret.until)
-        return replace(self.root.vault(values), also=also, former=former, revision=self.revision)
+        ancestors = tuple(Ancestor(change.first, change.revision, change.fingerprint) for change in self.history)
+        return replace(self.root.vault(values), also=also, former=former, revision=self.revision, ancestors=ancestors)
 
 
 class FormOne(BaseModel):

@@ -31,9 +31,14 @@ def seal(contents: Contents) -> bytes:
 
 def unseal(path: Path) -> Contents:
     """What is in a file. Raises UserError when the key is missing or another one, or the file damaged."""
+    return unseal_content(_sealed(path), path)
+
+
+def unseal_content(sealed: bytes, path: Path) -> Contents:
+    """Open a version of a file, as `unseal` does. Errors name `path`."""
     key = _key_for(path)
     try:
-        plain = pyrage.decrypt(_sealed(path), [key])
+        plain = pyrage.decrypt(sealed, [key])
         form = Form.model_validate_json(plain)
         if form.version == 1:
             return FormOne.model_validate_json(plain).migrated({str(key.to_public()): own_name()})
@@ -57,7 +62,9 @@ def _sealed(path: Path) -> bytes:
     try:
         return path.read_bytes()
     except OSError as error:
-        raise UserError(path.name, f"cannot be read: {error.strerror}", "make it readable to you") from None
+        raise UserError(
+            path.name, f"cannot be read: {error.strerror}", "check the path, and make the file readable to you"
+        ) from None
 
 
 def _key_for(path: Path) -> pyrage.x25519.Identity:

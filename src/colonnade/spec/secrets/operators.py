@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from colonnade.errors import Exit, UserError
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.loading import Loaded
+from colonnade.spec.secrets.history import newer
 from colonnade.spec.secrets.store import change, open_contents
 
 PRIVATE = "AGE-SECRET-KEY-"
@@ -31,7 +32,7 @@ def unshare(loaded: Loaded, key: str) -> None:
         )
     change(
         loaded,
-        lambda old: old.model_copy(update={"operators": {k: v for k, v in old.operators.items() if k != key}}),
+        lambda old: newer(old.model_copy(update={"operators": {k: v for k, v in old.operators.items() if k != key}})),
     )
 
 

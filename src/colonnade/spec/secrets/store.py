@@ -15,6 +15,7 @@ from colonnade.spec import atomic_files as files
 from colonnade.spec.checks.problems import Problem, fail_on, nearest
 from colonnade.spec.loading import Loaded
 from colonnade.spec.secrets.contents import Contents, Root
+from colonnade.spec.secrets.history import caught_up, newer, recorded
 from colonnade.spec.tables.model import sections
 from colonnade.spec.tables.values import RULES
 from colonnade.spec.toml.positions import Keys
@@ -125,7 +126,7 @@ def set_secret(loaded: Loaded, name: str, value: str, *, replace_passphrase: boo
         raise UserError("", f"{name}: the value is empty or has a zero byte", "give some text", exit_code=Exit.USAGE)
     if not replace_passphrase:
         _require_same_passphrase(loaded, {name: value})
-    change(loaded, lambda old: _newer(_with_value(old, name, value)))
+    change(loaded, lambda old: newer(_with_value(old, name, value)))
 
 
 def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
@@ -134,7 +135,7 @@ def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
     present = open_contents(loaded).values
     changed = {name: value for name, value in values.items() if present.get(name) != value}
     if changed:
-        change(loaded, lambda old: _newer(old.model_copy(update={"values": {**old.values, **changed}})))
+        change(loaded, lambda old: newer(old.model_copy(update={"values": {**old.values, **changed}})))
     return set(changed)
 
 
@@ -148,11 +149,6 @@ def _require_same_passphrase(loaded: Loaded, values: Mapping[str, str]) -> None:
         raise UserError(loaded.secrets_path.name, problem, hint)
 
 
-def _newer(contents: Contents) -> Contents:
-    """A colleague's older file would bring the former value back to the servers: they refuse it."""
-    return contents.model_copy(update={"revision": contents.revision + 1})
-
-
 def _with_value(contents: Contents, name: str, value: str) -> Contents:
     return contents.model_copy(update={"values": {**contents.values, name: value}})
 
@@ -164,7 +160,7 @@ def unset_secret(loaded: Loaded, name: str) -> None:
     names = list_names(loaded)
     if name not in names:
         raise UserError(loaded.secrets_path.name, f"the secret {name} is not set", nearest(name, names))
-    change(loaded, lambda old: _newer(_without_value(old, name)))
+    change(loaded, lambda old: newer(_without_value(old, name)))
 
 
 def _without_value(contents: Contents, name: str) -> Contents:
@@ -181,12 +177,14 @@ def open_contents(loaded: Loaded, now: datetime | None = None) -> Contents:
 
 
 def change(loaded: Loaded, work: Callable[[Contents], Contents]) -> Contents:
-    """Writes what `work` makes of the file's contents, and returns it. The file is locked meanwhile."""
+    """Write what `work` makes of the file's contents, with a record of the change. The file is locked meanwhile."""
     from colonnade.spec.secrets import encrypted_file as sealed
+    from colonnade.spec.secrets.operator_key import own_name
 
     open_contents(loaded)  # makes the file on first use
     with files.alone(loaded.secrets_path.parent):
-        changed = work(sealed.unseal(loaded.secrets_path))
+        before = caught_up(sealed.unseal(loaded.secrets_path))
+        changed = recorded(before, work(before), own_name(), datetime.now(UTC))
         files.replace(loaded.secrets_path, sealed.seal(changed))
     return changed
 

@@ -24,6 +24,7 @@ LEFT_OUT = {
     "secrets key": "changes only the operator's computer",
     "secrets share": "needs a second operator",
     "secrets unshare": "needs a second operator",
+    "secrets merge": "needs a second operator",
     "secrets accept-older": "needs a second operator",
     "alerts test": "needs a receiver, and changes nothing on the site",
     "backup sheet": "records only that the operator has kept the sheet",
