@@ -45,6 +45,8 @@ def applying(steps):
         "require_same_passphrase",
         "store_vault",
         "fetch_programs",
+        "has_other_records",
+        "record_beginning",
         "record_apply",
     ):
         steps.note(apply, name)
@@ -58,8 +60,10 @@ def test_an_apply_checks_locks_executes_and_records(applying):
         *("read_site_state", "require_newest", "require_no_restore", "require_same_passphrase", "site_lock"),
         *(
             "recorded_run",
+            "has_other_records",
             "store_vault",
             "fetch_programs",
+            "record_beginning",
             "run",
             "record_apply",
             "end recorded_run",

@@ -31,11 +31,14 @@ class AppliedSpec:
     """The commit has all that the spec said."""
     changes: Mapping[str, str | None]
     """Since the apply before; None for a key that was removed."""
+    finished: bool = True
+    """False from the beginning of the apply until this apply or a later apply has ended well."""
 
     def __str__(self) -> str:
         commit = f" from commit {self.commit[:7]}" if self.commit else ""
         uncommitted = " with uncommitted changes" if self.commit and not self.committed else ""
-        return f"{self.by} on {self.at}{commit}{uncommitted}"
+        unfinished = "" if self.finished else ", in an apply that did not finish"
+        return f"{self.by} on {self.at}{commit}{uncommitted}{unfinished}"
 
 
 History = tuple[AppliedSpec, ...]
@@ -69,6 +72,15 @@ def applied_values(history: History) -> Values:
 def changes_to(history: History, values: Values) -> dict[str, str | None]:
     applied = applied_values(history)
     return {key: values.get(key) for key in sorted({*applied, *values}) if applied.get(key) != values.get(key)}
+
+
+def all_finished(history: History) -> History:
+    return tuple(replace(applied, finished=True) for applied in history)
+
+
+def only_finished(history: History) -> History:
+    """Return the history without the applies at its end that may not have reached the servers."""
+    return tuple(applied for applied in history if applied.finished)
 
 
 def extended(history: History, applied: AppliedSpec) -> History:

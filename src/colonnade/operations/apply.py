@@ -21,12 +21,12 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
 from colonnade.model.site import Site
-from colonnade.model.spec_history import changes_to
+from colonnade.model.spec_history import changes_to, only_finished
 from colonnade.operations.backup.bucket import bucket_error
 from colonnade.operations.backup.new_bucket import require_bucket
 from colonnade.operations.backup.passphrase import require_same_passphrase
 from colonnade.operations.deploy.fetch_programs import fetch_programs
-from colonnade.operations.opening.last_apply import record_apply
+from colonnade.operations.opening.last_apply import has_other_records, record_apply, record_beginning
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
@@ -90,12 +90,15 @@ async def apply(
             untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
             await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
             async with lock_site(session, state.fleet, "apply", record="apply", subject=_changed_keys(session, state)):
+                await _require_no_other_apply(session, state)
                 if not yes:
                     await _require_same(session, plan)
                 store_vault(session.loaded, session.vault)
                 await execute(session, state, plan)
             if untried and (error := await bucket_error(site, session.vault, untried)):
                 session.log(f"warning: the site makes no backups: {error}")
+        elif not state.failures:
+            await _close_unfinished(session, state)
     return Applied(site, plan, perf_counter() - started, len(state.actual))
 
 
@@ -114,9 +117,9 @@ def _raise_first(session: Session, errors: Iterable[UserError]) -> None:
 
 def _changed_keys(session: Session, state: SiteState) -> str:
     """For the timeline. Without their values."""
-    if not state.history:
+    if not (history := only_finished(state.history)):
         return "the whole spec"
-    return ", ".join(changes_to(state.history, session.loaded.values)) or "no change of the spec"
+    return ", ".join(changes_to(history, session.loaded.values)) or "no change of the spec"
 
 
 def _require_current(session: Session, state: SiteState, overwrite: bool) -> None:
@@ -146,6 +149,7 @@ async def apply_under_lock(session: Session) -> None:
         if plan.data_notes:
             session.operator.show_summary(plan)
         if plan.changes:
+            _require_current(session, state, overwrite=False)
             await require_same_passphrase(state.design, state.fleet, plan)
             await execute(session, state, plan)
 
@@ -154,12 +158,34 @@ async def _require_same(session: Session, plan: Plan) -> None:
     """UserError if the plan has changed: a colleague may apply or deploy while the operator reads it."""
     async with read_site_state(session) as state:
         if state.plan().changes != plan.changes:
-            text = "the servers have changed since this plan was made; nothing was changed"
-            raise UserError(session.site.name, text, "colonnade apply, and read the new plan")
+            raise _outdated_plan(session)
+
+
+async def _require_no_other_apply(session: Session, state: SiteState) -> None:
+    """Raise UserError unless the history against which the spec was checked is still the site's. Needs the lock."""
+    if await has_other_records(state.fleet, state.actual):
+        raise _outdated_plan(session)
+
+
+def _outdated_plan(session: Session) -> UserError:
+    text = "the servers have changed since this plan was made; nothing was changed"
+    return UserError(session.site.name, text, "colonnade apply, and read the new plan")
+
+
+async def _close_unfinished(session: Session, state: SiteState) -> None:
+    """Record that the servers match this spec after a failed apply, whose changes would otherwise stop colleagues."""
+    history = state.history
+    if history == only_finished(history) or stale_spec_error(session.loaded, history):
+        return
+    async with lock_site(session, state.fleet, "apply"):
+        await _require_no_other_apply(session, state)
+        await record_apply(state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, history))
 
 
 async def execute(session: Session, state: SiteState, plan: Plan) -> None:
     fetch_programs(plan, state.actual)
+    history = with_this_apply(session.loaded, state.history)
+    await record_beginning(state.fleet, state.design.servers, state.actual, history)
     with session.operator.apply_progress(plan) as progress:
         if state.removals:
             decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress)
@@ -167,4 +193,4 @@ async def execute(session: Session, state: SiteState, plan: Plan) -> None:
         else:
             failures = await Execution(state.design, plan, state.fleet, progress).run()
     _raise_first(session, failures.values())
-    await record_apply(state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, state.history))
+    await record_apply(state.fleet, state.design.servers, state.spec, history)

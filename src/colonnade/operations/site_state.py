@@ -30,7 +30,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.plan import Plan
-from colonnade.model.spec_history import History
+from colonnade.model.spec_history import History, only_finished
 from colonnade.operations.opening.last_apply import last_apply, newest_history
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.room import require_room_for_uploads
@@ -74,7 +74,8 @@ async def review_data(session: Session, state: SiteState, plan: Plan, intent: In
     if not plan.changes:
         return plan, []
     inventory = await read_inventory(session.site, state.fleet, state.actual)
-    notes = (*data_notes(session.site, inventory), *lowered_limits(state.history, session.loaded.values))
+    limits = lowered_limits(only_finished(state.history), session.loaded.values)
+    notes = (*data_notes(session.site, inventory), *limits)
     return replace(plan, data_notes=notes), list(refusals(session.site, inventory, intent))
 
 

@@ -51,6 +51,8 @@ def test_a_server_that_missed_the_last_apply_counts() -> None:
 
 def test_manifests_of_a_colonnade_that_recorded_nothing_are_taken_over() -> None:
     assert last_apply(servers(), "s1") is None
+    begun = record(VERSION, "")
+    assert last_apply(servers(a=begun, b=begun, c=begun), "s1") is None
     assert last_apply(servers(a=record(), b=record(), c=None), "s1") is None
 
 

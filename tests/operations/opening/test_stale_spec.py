@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.model import spec_history
-from colonnade.model.spec_history import applied_values
+from colonnade.model.spec_history import all_finished, applied_values
 from colonnade.operations.opening.last_apply import newest_history
 from colonnade.operations.opening.stale_spec import stale_spec_error, undone_changes, with_this_apply
 from colonnade.spec import load
@@ -54,7 +54,7 @@ class Team:
         self.git(who, "commit", "-m", keys, *options)
 
     def apply(self, who: str, environment: str | None = None) -> None:
-        history = with_this_apply(load(self.spec(who), environment), self.history)
+        history = all_finished(with_this_apply(load(self.spec(who), environment), self.history))
         self.history = newest_history([None, json.loads(json.dumps({"history": [asdict(it) for it in history]}))])
 
     def undone(self, who: str, environment: str | None = None) -> list[str]:

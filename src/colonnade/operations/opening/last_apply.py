@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import asdict
+from datetime import UTC, datetime
 from typing import Any
 
 from colonnade.model.actual import Actual
 from colonnade.model.document_versions import from_fields
 from colonnade.model.plan import LastApply
 from colonnade.model.site import Role, Site
-from colonnade.model.spec_history import AppliedSpec, History
+from colonnade.model.spec_history import AppliedSpec, History, all_finished
 from colonnade.onhost.apply import carry_out
 from colonnade.onhost.content import read_last_apply
 from colonnade.onhost.plan_steps import RecordApply
@@ -29,7 +30,7 @@ def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
     A server that the last apply could not reach still has an older record.
     """
     records = [server.manifest.get("last_apply") for server in actual.values() if server.manifest["units"]]
-    present = [record for record in records if record]
+    present = [record for record in records if record and record["spec"]]
     if not present or len(present) < len(records):
         return None
     versions = [record["colonnade"] for record in present]
@@ -40,8 +41,12 @@ def last_apply(actual: Mapping[str, Actual], spec: str) -> LastApply | None:
 def newest_history(records: Iterable[Mapping[str, Any] | None]) -> History:
     """Return the newest history among the servers' `last_apply` records."""
     histories = [record["history"] for record in records if record and record.get("history")]
-    newest: list[dict[str, Any]] = max(histories, key=lambda history: history[-1]["number"], default=[])
+    newest: list[dict[str, Any]] = max(histories, key=_progress, default=[])
     return tuple(from_fields(AppliedSpec, applied) for applied in newest)
+
+
+def _progress(history: list[dict[str, Any]]) -> tuple[int, bool]:
+    return history[-1]["number"], history[-1].get("finished", True)
 
 
 async def read_history(site: Site, fleet: Fleet) -> History:
@@ -51,12 +56,34 @@ async def read_history(site: Site, fleet: Fleet) -> History:
     return newest_history(records.values())
 
 
+async def has_other_records(fleet: Fleet, actual: Mapping[str, Actual]) -> bool:
+    """Return whether an apply has begun or ended on a server since `actual` was read."""
+    records, _ = await fleet.run_on(lambda remote: ask(remote, read_last_apply), list(actual))
+    return any(record != actual[name].manifest.get("last_apply") for name, record in records.items())
+
+
+async def record_beginning(
+    fleet: Fleet, servers: Collection[str], actual: Mapping[str, Actual], history: History
+) -> None:
+    """Record the history before any server changes. `colonnade` and `spec` stay those of the last complete apply."""
+    # Older releases expect both fields in every record.
+    no_apply = {"colonnade": VERSION, "spec": ""}
+    earlier = {name: actual[name].manifest.get("last_apply") or no_apply for name in servers if name in actual}
+    await _record(fleet, earlier, history)
+
+
 async def record_apply(fleet: Fleet, servers: Collection[str], spec: str, history: History) -> None:
-    """Record a complete apply on the servers. A server that cannot be reached any more keeps its older record."""
-    last = {"colonnade": VERSION, "spec": spec, "history": [asdict(applied) for applied in history]}
-    step: RecordApply = {"op": "record-apply", "last_apply": last}
+    """Record a complete apply on the servers."""
+    await _record(fleet, {name: {"colonnade": VERSION, "spec": spec} for name in servers}, all_finished(history))
+
+
+async def _record(fleet: Fleet, records: Mapping[str, Mapping[str, Any]], history: History) -> None:
+    """Write each server's record with the history. A server that cannot be reached keeps its older record."""
+    # The time tells two applies of the same spec apart.
+    common = {"history": [asdict(applied) for applied in history], "at": datetime.now(UTC).isoformat()}
 
     async def record(remote: Remote) -> None:
+        step: RecordApply = {"op": "record-apply", "last_apply": {**records[remote.server.name], **common}}
         await follow(remote, lambda answer: None, carry_out, steps=[step])
 
-    await fleet.run_on(record, [name for name in servers if name in fleet.remotes])
+    await fleet.run_on(record, [name for name in records if name in fleet.remotes])

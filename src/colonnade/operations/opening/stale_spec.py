@@ -69,6 +69,7 @@ def _lines(undone: Sequence[Undone]) -> Iterator[str]:
 
 
 def with_this_apply(loaded: Loaded, history: History) -> History:
+    """Return the history with the spec's changes, as an apply that has not finished."""
     if not (changes := changes_to(history, loaded.values)):
         return history
     checkout = Checkout(loaded.path, loaded.environment)
@@ -82,6 +83,7 @@ def with_this_apply(loaded: Loaded, history: History) -> History:
         commit_time=time,
         committed=bool(commit) and checkout.values_at(commit) == loaded.values,
         changes=changes,
+        finished=False,
     )
     return extended(history, applied)
 
