@@ -85,4 +85,4 @@ def test_a_secret_for_the_lab_is_said_to_be_in_the_labs_file(tmp_path: Path, mon
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     monkeypatch.setattr(secrets, "_value", lambda _: "value")
     secrets.set_("STRIPE_KEY", tmp_path / "colonnade.toml", "lab")
-    assert capsys.readouterr().err.endswith("STRIPE_KEY is set in .colonnade/lab/colonnade.secrets.age\n")
+    assert "STRIPE_KEY is set in .colonnade/lab/colonnade.secrets.age\n" in capsys.readouterr().err

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
+from colonnade.operations.operator import refuse
 from colonnade.spec import Loaded
 from colonnade.spec.secrets.commands import pull_secrets
 from colonnade.spec.secrets.store import list_names, read_vault
@@ -24,13 +25,13 @@ def test_only_a_new_value_changes_the_file(loads: Loads, tmp_path: Path) -> None
     (tmp_path / "vault").write_text("line\nline\n")
     with pytest.raises(UserError, match="try: colonnade secrets pull ONE"):
         read_vault(loaded, datetime.now(UTC))
-    assert pull_secrets(loaded) == {"ONE": True, "TWO": True}
+    assert pull_secrets(loaded, (), refuse) == {"ONE": True, "TWO": True}
     assert read_vault(loaded, datetime.now(UTC)).value("ONE") == "line\nline"
     sealed = loaded.secrets_path.read_bytes()
-    assert pull_secrets(loaded) == {"ONE": False, "TWO": False}
+    assert pull_secrets(loaded, (), refuse) == {"ONE": False, "TWO": False}
     assert loaded.secrets_path.read_bytes() == sealed
     (tmp_path / "vault").write_text("new")
-    assert pull_secrets(loaded, ["ONE"]) == {"ONE": True}
+    assert pull_secrets(loaded, ["ONE"], refuse) == {"ONE": True}
 
 
 @pytest.mark.parametrize(
@@ -41,11 +42,18 @@ def test_a_command_that_fails_changes_no_secret(loads: Loads, tmp_path: Path, co
     loaded = with_commands(loads, command)
     (tmp_path / "vault").write_text("s3cret")
     with pytest.raises(UserError, match=rf"secrets\.TWO\.command: .*{problem}") as caught:
-        pull_secrets(loaded)
+        pull_secrets(loaded, (), refuse)
     assert "s3cret" not in str(caught.value)
     assert list_names(loaded) == ()
 
 
 def test_a_name_without_a_command_is_refused(loads: Loads) -> None:
     with pytest.raises(UserError, match="no command for THREE"):
-        pull_secrets(with_commands(loads), ["THREE"])
+        pull_secrets(with_commands(loads), ["THREE"], refuse)
+
+
+def test_line_ends_of_windows_are_not_a_part_of_the_value(loads: Loads, tmp_path: Path) -> None:
+    loaded = with_commands(loads)
+    (tmp_path / "vault").write_bytes(b"line\r\nline\r\n")
+    pull_secrets(loaded, ["ONE"], refuse)
+    assert read_vault(loaded, datetime.now(UTC)).value("ONE") == "line\nline"

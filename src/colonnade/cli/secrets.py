@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Annotated
 
@@ -21,7 +22,8 @@ from colonnade.spec.secrets import operator_key as keyring
 from colonnade.spec.secrets import operators
 from colonnade.spec.secrets import store as secrets
 from colonnade.spec.secrets.commands import pull_secrets
-from colonnade.spec.user_text import read_stdin
+from colonnade.spec.secrets.importing import left_out, lines_for_spec
+from colonnade.spec.user_text import STDIN, read_stdin, read_text
 
 SPEC = Path("colonnade.toml")
 Name = Annotated[str, typer.Argument(help="Name of the secret, as the spec has it.")]
@@ -43,6 +45,44 @@ def set_(
     loaded = load(file, environment)
     secrets.set_secret(loaded, name, _value(name), replace_passphrase=replace_passphrase)
     typer.echo(f"{name} is set in {_file(loaded)}", err=True)
+    _log_next_step(loaded, [name])
+
+
+@app.command()
+def get(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+    """Print the value of a secret."""
+    # typer.echo would remove escape codes from the value.
+    print(secrets.get_secret(load(file, environment), name), flush=True)
+
+
+@app.command("import")
+def import_(
+    source: Annotated[
+        Path, typer.Argument(metavar="FILE", help="A .env file, or the output of `heroku config`; - for stdin.")
+    ],
+    file: FileOption = SPEC,
+    environment: EnvironmentOption = None,
+    yes: YesOption = False,
+) -> None:
+    """Set secrets from a .env file or from `heroku config`, and print the names that the spec must list."""
+    # The readers of `init` take longer to load than other verbs of `secrets` take.
+    from colonnade.init.config_vars import read_values
+
+    loaded = load(file, environment)
+    values = read_values(*_read_source(source))
+    reasons = left_out(loaded, values)
+    values = {name: value for name, value in values.items() if name not in reasons}
+    for name, reason in reasons.items():
+        _log(f"{name} is left out: {reason}")
+    if not values:
+        raise UserError(
+            str(source), "no variable is left to import", "to set a secret anyway: colonnade secrets set NAME"
+        )
+    present = secrets.stored_values(loaded)
+    if replaced := [name for name, value in values.items() if present.get(name, value) != value]:
+        _confirmation(yes)(f"{_file(loaded)} has other values for {', '.join(replaced)}. Replace them?")
+    changed = secrets.set_secrets(loaded, values)
+    _log_results(loaded, {name: name in changed for name in values})
 
 
 @app.command()
@@ -50,11 +90,11 @@ def pull(
     names: Annotated[list[str] | None, typer.Argument(help="Names of secrets; all of [secrets] without any.")] = None,
     file: FileOption = SPEC,
     environment: EnvironmentOption = None,
+    yes: YesOption = False,
 ) -> None:
     """Set secrets to what their commands in [secrets] print, such as `op read`."""
     loaded = load(file, environment)
-    for name, has_changed in pull_secrets(loaded, names or ()).items():
-        typer.echo(f"{name} is {'set' if has_changed else 'unchanged'} in {_file(loaded)}", err=True)
+    _log_results(loaded, pull_secrets(loaded, names or (), _confirmation(yes)))
 
 
 @app.command("list")
@@ -165,6 +205,43 @@ def _value(name: str) -> str:
     except UserError as error:
         hint = f"{error.hint}; encode binary data, for example with base64"
         raise UserError(error.where, f"{name}: the value is {error.problem}", hint) from None
+
+
+def _read_source(source: Path) -> tuple[str, str]:
+    """Return the text of a file or of stdin, and its name in errors."""
+    if str(source) == "-":
+        return read_stdin(), STDIN
+    try:
+        return read_text(source), str(source)
+    except OSError as error:
+        raise UserError(str(source), f"cannot be read: {error.strerror}", "give a file, or - for stdin") from None
+
+
+def _confirmation(yes: bool) -> Callable[[str], None]:
+    """Return a function that asks, unless the operator has agreed. Without a terminal it prints the question."""
+
+    def ask(question: str) -> None:
+        if yes:
+            return
+        if not sys.stdin.isatty():
+            _log(question)
+        confirm(question)
+
+    return ask
+
+
+def _log_results(loaded: Loaded, has_changed: Mapping[str, bool]) -> None:
+    for name, is_new in has_changed.items():
+        _log(f"{name} is {'set' if is_new else 'unchanged'} in {_file(loaded)}")
+    if any(has_changed.values()) or has_changed.keys() - secrets.named_secrets(loaded):
+        _log_next_step(loaded, has_changed)
+
+
+def _log_next_step(loaded: Loaded, names: Collection[str]) -> None:
+    if lines := list(lines_for_spec(loaded, names)):
+        _log(f"An app gets only the secrets that it lists. In {loaded.path.name}, write:")
+        typer.echo("\n".join(f"  {line}" for line in lines), err=True)
+    _log("To make the change live, run: colonnade apply")
 
 
 def _log(text: str) -> None:

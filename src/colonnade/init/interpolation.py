@@ -57,7 +57,7 @@ def _value(name: str, operator: str, operand: str, values: Values) -> str | None
 def assignments(text: str) -> dict[str, str]:
     """Parse a file of variables. A value in single quotes is literal; others can refer to earlier harmless values."""
     assigned, values = dict[str, str](), dict[str, str | None]()
-    for binding, quote in _bindings(text):
+    for binding, quote in bindings(text):
         if name := binding.key:
             value = f"${{{name}}}" if binding.value is None else binding.value
             value = value.replace("\\$", "$$") if quote == '"' else value
@@ -68,8 +68,13 @@ def assignments(text: str) -> dict[str, str]:
 
 def malformed_lines(text: str) -> list[int]:
     """Return the numbers of the lines in a file of variables that are no assignment."""
-    originals = (binding.original for binding, _ in _bindings(text) if binding.error)
-    return [line + string[: -len(string.lstrip())].count("\n") for string, line in originals]
+    return [first_line(binding) for binding, _ in bindings(text) if binding.error]
+
+
+def first_line(binding: Binding) -> int:
+    """Return the number of the line in which an assignment begins. python-dotenv counts the empty lines before it."""
+    string, line = binding.original
+    return line + string[: -len(string.lstrip())].count("\n")
 
 
 def harmless(assigned: Mapping[str, str]) -> dict[str, str | None]:
@@ -79,7 +84,7 @@ def harmless(assigned: Mapping[str, str]) -> dict[str, str | None]:
     }
 
 
-def _bindings(text: str) -> Iterator[tuple[Binding, str]]:
+def bindings(text: str) -> Iterator[tuple[Binding, str]]:
     """Yield each assignment with the quote of its value."""
     for binding in parse_stream(StringIO(text)):
         beginning = BEGINNING.match(binding.original.string)

@@ -11,6 +11,7 @@ from colonnade.components.pgbackrest.api import BACKUP_CONFIG, PASSPHRASE, Backu
 from colonnade.errors import UserError
 from colonnade.operations.backup import passphrase
 from colonnade.operations.backup.listing import WrongPassphrase
+from colonnade.operations.operator import refuse
 from colonnade.spec import load
 from colonnade.spec.secrets.commands import pull_secrets
 from colonnade.spec.secrets.store import open_vault, read_vault, set_secret
@@ -36,13 +37,13 @@ def test_set_and_pull_keep_the_passphrase_and_change_nothing(loaded):
     with pytest.raises(UserError, match="--replace-passphrase"):
         set_secret(loaded, PASSPHRASE, "other")
     with pytest.raises(UserError, match="no secret was changed"):
-        pull_secrets(loaded)
+        pull_secrets(loaded, (), refuse)
     assert loaded.secrets_path.read_bytes() == sealed
 
 
 def test_the_first_passphrase_and_the_same_passphrase_need_no_option(loaded):
     set_secret(loaded, PASSPHRASE, "other")
-    assert pull_secrets(loaded) == {"MAIL": True, PASSPHRASE: False}
+    assert pull_secrets(loaded, (), refuse) == {"MAIL": True, PASSPHRASE: False}
     set_secret(loaded, PASSPHRASE, "of the sheet", replace_passphrase=True)
     assert read_vault(loaded, NOW).value(PASSPHRASE) == "of the sheet"
 

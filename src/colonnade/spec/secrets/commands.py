@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from colonnade.errors import Exit, UserError
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.loading import Loaded
-from colonnade.spec.secrets.store import set_secrets
+from colonnade.spec.secrets.store import is_inherited, set_secrets
 
 
-def pull_secrets(loaded: Loaded, names: Sequence[str] = ()) -> dict[str, bool]:
-    """Of these, or of all with a command: whether each has changed. UserError if a command fails; then none has."""
+def pull_secrets(loaded: Loaded, names: Sequence[str], confirm: Callable[[str], None]) -> dict[str, bool]:
+    """Set the named secrets, or all that have a command, and return whether each has changed.
+
+    Asks before an environment runs production's commands. Raises UserError if a command fails; then none has changed.
+    """
     if not loaded.secret_commands:
         hint = 'add [secrets] with NAME = { command = "op read op://shop/mail/password" }'
         raise UserError(loaded.path.name, "no secret has a command", hint)
@@ -20,7 +23,14 @@ def pull_secrets(loaded: Loaded, names: Sequence[str] = ()) -> dict[str, bool]:
         if name not in loaded.secret_commands:
             hint = nearest(name, loaded.secret_commands)
             raise UserError(loaded.path.name, f"[secrets] has no command for {name}", hint, exit_code=Exit.USAGE)
-    values = {name: _value(loaded, name) for name in names or loaded.secret_commands}
+    names = names or tuple(loaded.secret_commands)
+    if inherited := [name for name in names if is_inherited(loaded, name)]:
+        overlay = f"{loaded.path.stem}.{loaded.environment}.toml"
+        confirm(
+            f"{overlay} has no command for {', '.join(inherited)}, so the commands of {loaded.path.name} would run. "
+            f"Give {loaded.environment} the values of production?"
+        )
+    values = {name: _value(loaded, name) for name in names}
     changed = set_secrets(loaded, values)
     return {name: name in changed for name in values}
 
@@ -36,7 +46,7 @@ def _value(loaded: Loaded, name: str) -> str:
     if done.returncode:
         raise error(f"it exited with status {done.returncode}", "run it yourself; are you signed in?")
     try:
-        value = done.stdout.decode().removesuffix("\n")
+        value = done.stdout.decode().replace("\r\n", "\n").removesuffix("\n")
     except UnicodeDecodeError:
         raise error("its output is not UTF-8 text", "encode binary data, for example with base64") from None
     if not value or "\0" in value:

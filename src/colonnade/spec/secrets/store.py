@@ -81,13 +81,24 @@ def require_secrets(loaded: Loaded, vault: Vault) -> None:
 def _unusable(loaded: Loaded, vault: Vault) -> Iterator[Problem]:
     environment = f" -e {loaded.environment}" if loaded.environment else ""
     for keys, name in _named(loaded):
-        command = f"colonnade secrets {'pull' if name in loaded.secret_commands else 'set'}{environment}"
+        has_own_command = name in loaded.secret_commands and not is_inherited(loaded, name)
+        command = f"colonnade secrets {'pull' if has_own_command else 'set'}{environment}"
         value = vault.value(name)
         if value is None:
             yield Problem(keys, f"the secret {name} is not set", f"{command} {name}")
         elif keys[-1] in ("access_key", "secret_key") and "\n" in value.rstrip():
             # Each further line would be a line of a configuration file.
             yield Problem(keys, f"the secret {name} has several lines, and a bucket's key has one", f"{command} {name}")
+
+
+def is_inherited(loaded: Loaded, name: str) -> bool:
+    """Return whether an environment has the secret's command from the spec, where it prints production's value."""
+    return bool(loaded.environment) and loaded.positions.value(("secrets", name, "command")).file == loaded.path.name
+
+
+def named_secrets(loaded: Loaded) -> set[str]:
+    """Return the names of the secrets that reach the servers or a build."""
+    return {PASSPHRASE, *(name for _, name in _named(loaded))}
 
 
 def _named(loaded: Loaded) -> Iterator[tuple[Keys, str]]:
@@ -108,9 +119,20 @@ def _named(loaded: Loaded) -> Iterator[tuple[Keys, str]]:
 
 def list_names(loaded: Loaded) -> tuple[str, ...]:
     """Names of the secrets that are set; none while there is no file."""
-    if not loaded.secrets_path.exists():
-        return ()
-    return tuple(sorted(open_contents(loaded).values))
+    return tuple(sorted(stored_values(loaded)))
+
+
+def stored_values(loaded: Loaded) -> Mapping[str, str]:
+    """Return the values by name. Makes no file."""
+    return open_contents(loaded).values if loaded.secrets_path.exists() else {}
+
+
+def get_secret(loaded: Loaded, name: str) -> str:
+    """Return a secret's value. Raises UserError if it is not set."""
+    values = stored_values(loaded)
+    if name not in values:
+        raise UserError(loaded.secrets_path.name, f"the secret {name} is not set", nearest(name, values))
+    return values[name]
 
 
 def set_secret(loaded: Loaded, name: str, value: str, *, replace_passphrase: bool = False) -> None:
@@ -157,9 +179,7 @@ def unset_secret(loaded: Loaded, name: str) -> None:
     """Forgets one secret. Raises UserError when it is not set, or when backups could not be read without it."""
     if name == PASSPHRASE:
         raise UserError(loaded.secrets_path.name, f"{name} cannot be removed: the backups are encrypted with it")
-    names = list_names(loaded)
-    if name not in names:
-        raise UserError(loaded.secrets_path.name, f"the secret {name} is not set", nearest(name, names))
+    get_secret(loaded, name)
     change(loaded, lambda old: newer(_without_value(old, name)))
 
 

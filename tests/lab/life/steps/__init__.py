@@ -15,11 +15,12 @@ STEPS: dict[str, type[Step]] = {
 }
 ONLY_READ = (
     *("check", "explain", "schema", "plan", "releases", "status", "top", "doctor", "logs", "trace", "dashboard"),
-    *("secrets list", "secrets operators", "backup list", "lab ps", "drill list"),
+    *("secrets list", "secrets get", "secrets operators", "backup list", "lab ps", "drill list"),
 )
 LEFT_OUT = {
     "init": "writes a first spec, before the site exists",
     "secrets pull": "stores values as `secrets set` does",
+    "secrets import": "stores values as `secrets set` does",
     "secrets unset": "changes only the secrets file, and no server",
     "secrets key": "changes only the operator's computer",
     "secrets share": "needs a second operator",
