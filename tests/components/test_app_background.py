@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from colonnade.components.app.background import process_units
+from colonnade.components.app.clock_changes import after_skipped_hours
 from colonnade.components.app.jobs import run_now
 from colonnade.components.app.probes import read_job, read_process
 from colonnade.components.app.programs import run_job
@@ -130,6 +133,31 @@ def every(seconds: int) -> Callable[[str, float], list[int]]:
 def test_the_latest_point_is_the_timers_own(seconds: int, late: float) -> None:
     point = 6000 * 300 * 86400 // seconds * seconds
     assert run_job.latest_time("whatever", point + late, every(seconds)) == point
+
+
+@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="systemd is not installed")
+@pytest.mark.parametrize(
+    ("at", "begin", "runs"),
+    [
+        ("*-*-* 02:30 Europe/Vienna", "2027-03-27", ["27 01:30", "28 01:00", "29 00:30"]),
+        ("*-*-* 02:30 Europe/Vienna", "2027-10-30", ["30 00:30", "31 00:30", "01 01:30"]),
+        ("Sun *-*-* 01,02:45 Europe/Vienna", "2027-03-27", ["28 00:45", "28 01:00"]),
+        ("*-*-* 08:30 Europe/Vienna", "2027-03-27", ["27 07:30", "28 06:30", "29 06:30"]),
+        ("Sun *-*-* 02:00 America/New_York", "2029-03-10", ["11 07:00"]),
+        ("daily America/Santiago", "2027-09-04", ["04 04:00", "05 04:00", "06 03:00"]),
+    ],
+)
+def test_a_job_runs_once_on_the_day_of_a_clock_change(at: str, begin: str, runs: list[str]) -> None:
+    """systemd says when the timer fires. A run begins for each due time that is new. Days and times are in UTC."""
+    start = datetime.fromisoformat(f"{begin}T00:00Z").timestamp()
+    firings = (second for line in (at, *after_skipped_hours(at)) for second in run_job.next_times(line, start))
+    due = sorted({run_job.due_time(at, second) for second in firings if second < start + 3 * 86400})
+    assert [f"{datetime.fromtimestamp(second, UTC):%d %H:%M}" for second in due] == runs
+
+
+def test_only_a_time_zone_with_summer_time_adds_to_the_timer() -> None:
+    assert after_skipped_hours("daily Europe/Vienna") == ("Sun *-03-25,26,27,28,29,30,31 03:00 Europe/Vienna",)
+    assert [after_skipped_hours(at) for at in ("daily Asia/Tokyo", "hourly UTC", "*-*-* *:0/10")] == [(), (), ()]
 
 
 def test_a_point_that_never_was() -> None:

@@ -19,7 +19,9 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from datetime import UTC, datetime
 from pathlib import Path
+from zoneinfo import ZoneInfo
 
 # Seconds. Without a primary no server can claim the run. A failover takes at most half a minute, so this is an outage.
 DATABASE_TIMEOUT = 900
@@ -28,6 +30,7 @@ HEARTBEAT = 10
 SILENCE = 120
 # How far back to look for the latest scheduled time. Frequent jobs need only the first.
 SPANS = (90, 3600, 86400, 32 * 86400, 367 * 86400, 5 * 366 * 86400)
+DAY = 86400
 # Exit status of a run by hand while another run is active (EX_TEMPFAIL).
 ALREADY_RUNS = 75
 
@@ -46,7 +49,7 @@ ENDED = "UPDATE colonnade.runs SET alive = now(), ended = now(), status = %(stat
 def main(job: str, schedule: str, *command: str) -> None:
     by_hand = schedule == "now"
     now = time.time()
-    scheduled = now if by_hand else latest_time(schedule, now)
+    scheduled = now if by_hand else due_time(schedule, now)
     if scheduled is None:
         sys.exit(f"{job}: {schedule} has not been reached in five years")
     if not by_hand and is_off(job):
@@ -65,7 +68,7 @@ def next_times(schedule: str, after: float) -> list[int]:
     done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True)
     if done.returncode:
         sys.exit(65)
-    times = re.findall(r"(?:Next elapse|Iteration #\d+): \w+ (\S+ [\d:]+)(?:\.\d+)? UTC", done.stdout)
+    times = re.findall(r"(?:Next elapse|Iter\S+ #\d+): \w+ (\S+ [\d:]+)(?:\.\d+)? UTC", done.stdout)
     return [calendar.timegm(time.strptime(text, "%Y-%m-%d %H:%M:%S")) for text in times]
 
 
@@ -79,6 +82,26 @@ def latest_time(schedule: str, now: float, next_times: Callable[[str, float], li
                 return past[-1]
             past = later
     return None
+
+
+def due_time(schedule: str, now: float) -> int | None:
+    """Returns the latest scheduled time. A local time that the clocks have skipped counts as the end of that hour."""
+    latest = latest_time(schedule, now)
+    times, _, name = schedule.rpartition(" ")
+    if latest is None or not (name[0].isalpha() and "/" in name):
+        return latest
+    zone = ZoneInfo(name)
+
+    def on_the_clock(second: float) -> float:
+        return datetime.fromtimestamp(second, zone).replace(tzinfo=UTC).timestamp()
+
+    if on_the_clock(now) - now < on_the_clock(latest) - latest + 1:
+        return latest
+    # In UTC, every time on the clock exists.
+    local = latest_time(f"{times} UTC", on_the_clock(now)) or 0
+    if local <= on_the_clock(latest):
+        return latest
+    return next(second for second in range(local // 60 * 60 - DAY, local + DAY, 60) if on_the_clock(second) >= local)
 
 
 def is_off(job: str) -> bool:
