@@ -92,18 +92,18 @@ def test_one_that_cannot_be_made_current_is_a_failure(tmp_path: Path, monkeypatc
 def test_twenty_new_servers_stay_within_the_sessions_that_their_source_allows(monkeypatch: pytest.MonkeyPatch) -> None:
     running, most, copied = set(), [], []
 
-    async def copy(fleet, change):
-        running.add(change.server)
+    async def copy(fleet, server, step, what):
+        running.add(server)
         most.append(len(running))
         await asyncio.sleep(0.01)
-        running.remove(change.server)
-        copied.append(change.server)
+        running.remove(server)
+        copied.append(server)
 
     monkeypatch.setattr(steps, "copy_app_state", copy)
     guestbook = example("guestbook")
     new = tuple(Server(f"new{n}", f"10.0.1.{n}", frozenset({Role.WEB})) for n in range(1, 21))
     site = replace(guestbook, servers=(*guestbook.servers, *new))
-    changes = [Change(server.name, RELEASE, "ship", "release", step={"source": "web1"}) for server in new]
+    changes = [Change(server.name, RELEASE, "ship", "release", step={"op": "ship", "source": "web1"}) for server in new]
     asyncio.run(steps.apply_changes(site, fleet_of(design_of(site)), changes, Progress(lambda *_: None)))
     assert len(copied) == 20
     # Of sshd's ten, the lock and the agents have some.

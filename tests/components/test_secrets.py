@@ -124,8 +124,7 @@ def shown(design: Design, plan: Plan, secrets: Iterable[str]) -> list[str]:
 
 
 def content_of(texts: dict[str, dict[str, str]]) -> Callable[..., Any]:
-    async def ask(remote: Any, verb: str, *, paths: list[str]) -> dict[str, str]:
-        assert verb == "content"
+    async def ask(remote: Any, step: Any, *, paths: list[str]) -> dict[str, str]:
         return {path: texts[remote.server.name][path] for path in paths}
 
     return ask

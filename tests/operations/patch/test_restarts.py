@@ -55,7 +55,7 @@ def test_a_program_in_python_is_known_by_its_package() -> None:
 def test_new_versions_are_asked_about_the_files_that_they_have() -> None:
     upgrade, check = upgrade_changes(designed("guestbook").servers["lb1"], 3, "libc6")
     assert upgrade.step == {"op": "upgrade", "reboot": True}
-    assert ["/etc/haproxy/haproxy.cfg", "haproxy -c -f {path}"] in check.step["checks"]
+    assert ("/etc/haproxy/haproxy.cfg", "haproxy -c -f {path}") in check.step["checks"]
 
 
 def test_a_server_may_be_degraded_as_it_was_and_never_down() -> None:
