@@ -44,7 +44,7 @@ def _said(site: Site, server: Server, component: str, name: str) -> tuple[str, P
 
 
 REPLICA = "replica, streaming", ProbeFacts(role="replica", replication="streaming", wal=4990)
-CACHE_PRIMARY = "primary of 2", ProbeFacts(role="primary", details={"replicas": "2"})
+CACHE_PRIMARY = "primary with 2 replicas", ProbeFacts(role="primary", details={"replicas": "2"})
 CACHE_REPLICA = "replica", ProbeFacts(role="replica", details={"primary": "10.0.0.41"})
 
 

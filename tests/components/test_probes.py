@@ -109,7 +109,7 @@ def test_patroni(answer: dict[str, object], status: str, text: str) -> None:
 @pytest.mark.parametrize(
     ("text", "status", "words"),
     [
-        ("# Replication\r\nrole:master\r\nconnected_slaves:2\r\n", "ok", "primary of 2"),
+        ("# Replication\r\nrole:master\r\nconnected_slaves:2\r\n", "ok", "primary with 2 replicas"),
         ("role:slave\r\nmaster_host:10.0.0.41\r\nmaster_link_status:up\r\n", "ok", "replica"),
         ("role:slave\r\nmaster_link_status:down\r\n", "degraded", "replica without its primary"),
         ("NOAUTH Authentication required.\n", "down", "valkey does not answer"),

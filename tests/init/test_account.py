@@ -50,8 +50,8 @@ def test_nothing_that_is_declared_is_missing(tmp_path: Path, source: dict[str, s
 def test_the_report_ends_with_the_questions_worst_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     init(write(tmp_path, DECLARED | {"Procfile": "fill: npm run db:reset\n"}))
     lines = capsys.readouterr().err.partition("`-e lab`\n")[2].splitlines()[:-1]
-    risks = dict.fromkeys(line.partition(":")[0] for line in lines)
-    assert list(risks) == ["open (data loss)", "open (destructive)", "open (failure)", "open (review)"]
+    risks = dict.fromkeys(line.partition(": ")[2].partition(")")[0] for line in lines)
+    assert list(risks) == ["data loss", "destructive", "failure", "review"]
 
 
 def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:

@@ -104,7 +104,7 @@ def test_a_name_only_ranks_its_question(tmp_path: Path) -> None:
 def test_equal_questions_are_one_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     names = [f"A_{number}" for number in range(10)]
     init(path := write(tmp_path, NODE | {"README.md": " ".join(names)}))
-    (line,) = (line for line in capsys.readouterr().err.splitlines() if line.startswith("open"))
+    (line,) = (line for line in capsys.readouterr().err.splitlines() if line.startswith("question"))
     assert "A_7 (README.md) and 2 more in the spec: " in line
     assert f"# open: each of {', '.join(names)} (README.md): " in path.read_text()
 

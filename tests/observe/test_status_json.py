@@ -35,7 +35,7 @@ guestbook is serving
 ✓ web2       healthy
 ✓ app1       app: release r1
 ✓ app2       app: release r1
-✓ db1        patroni: primary; valkey: primary of 2
+✓ db1        patroni: primary; valkey: primary with 2 replicas
 ✓ db2        patroni: replica, streaming; valkey: replica
 ✓ db3        patroni: replica, streaming; valkey: replica
 ✓ mon1       healthy
@@ -71,7 +71,7 @@ guestbook is down
 ✗ web2       nginx.service: nginx does not answer
 ! app1       disk: disk 90 % full
 ✓ app2       app: release r1
-✓ db1        patroni: primary; valkey: primary of 2
+✓ db1        patroni: primary; valkey: primary with 2 replicas
 ✓ db2        patroni: replica, streaming; valkey: replica
 ? db3        no answer in time
 ✓ mon1       healthy

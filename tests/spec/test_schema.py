@@ -99,3 +99,9 @@ def test_an_unknown_key_names_its_neighbour(key: str, message: str) -> None:
 def test_nothing_stands_below_a_value() -> None:
     assert find(("name", "x")) is None
     assert find(("apps", "web", "secrets", 0)) is not None
+
+
+def test_a_key_is_found_without_its_table() -> None:
+    headings = [block.splitlines()[0] for block in explain("host").split("\n\n")]
+    assert headings[0] == "apps.NAME.host" and "access.NAME.host" in headings
+    assert explain("database.pool") == explain("apps.NAME.database.pool")

@@ -8,6 +8,7 @@ from typing import Any
 
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
+from colonnade.model.plurals import counted
 from colonnade.model.site import Server
 from colonnade.onhost.plan_steps import RememberServers
 
@@ -17,7 +18,7 @@ MEMBERS_STEP = "remember"
 def members_change(servers: tuple[Server, ...], name: str, actual: Actual) -> Iterator[Change]:
     if actual.servers != servers:
         step = RememberServers(op="remember", component="base", servers=[as_dict(server) for server in servers])
-        yield Change(name, PREPARE, MEMBERS_STEP, f"{len(servers)} servers", step=step)
+        yield Change(name, PREPARE, MEMBERS_STEP, counted(len(servers), "server"), step=step)
 
 
 def as_dict(server: Server) -> dict[str, Any]:

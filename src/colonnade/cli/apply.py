@@ -7,9 +7,11 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import app_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.output.plan import as_text
+from colonnade.model.plurals import counted
 from colonnade.operations import apply as operation
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
@@ -17,11 +19,21 @@ ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers
 OverwriteOption = Annotated[bool, typer.Option("--overwrite", help="undo applied changes that this spec lacks")]
 NewAppOption = Annotated[
     list[str] | None,
-    typer.Option("--new-app", metavar="APP", help="this app is new, and not a removed app under a new name"),
+    typer.Option(
+        "--new-app",
+        metavar="APP",
+        autocompletion=app_names,
+        help="this app is new, and not a removed app under a new name",
+    ),
 ]
 CopiedOption = Annotated[
     list[str] | None,
-    typer.Option("--uploads-copied", metavar="APP", help="the new bucket of this app has a copy of its uploads"),
+    typer.Option(
+        "--uploads-copied",
+        metavar="APP",
+        autocompletion=app_names,
+        help="the new bucket of this app has a copy of its uploads",
+    ),
 ]
 
 
@@ -54,6 +66,6 @@ async def converge(session: Session, yes: bool) -> None:
 
 def show_applied(applied: operation.Applied) -> None:
     if applied.plan.changes:
-        print(f"{applied.site.name}: applied {len(applied.plan.changes)} changes in {applied.seconds:.1f} s")
+        print(f"{applied.site.name}: applied {counted(len(applied.plan.changes), 'change')} in {applied.seconds:.1f} s")
     else:
         print(as_text(applied.site, applied.plan, applied.seconds, applied.servers))

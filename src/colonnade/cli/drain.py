@@ -7,11 +7,12 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import open_session
 from colonnade.operations import drain as operation
 
-NameArgument = Annotated[str, typer.Argument(metavar="SERVER", show_default=False)]
+NameArgument = Annotated[str, typer.Argument(metavar="SERVER", autocompletion=server_names, show_default=False)]
 WithinOption = Annotated[
     int, typer.Option("--within", metavar="SECONDS", min=0, help="how long to wait for in-flight requests")
 ]

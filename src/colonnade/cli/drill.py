@@ -14,6 +14,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import drill_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
@@ -41,7 +42,8 @@ from colonnade.spec.checks.problems import nearest
 from colonnade.spec.environments import LAB
 
 NamesArgument = Annotated[
-    list[str], typer.Argument(help="drills of `colonnade drill list`, or all", show_default=False)
+    list[str],
+    typer.Argument(help="drills of `colonnade drill list`, or all", autocompletion=drill_names, show_default=False),
 ]
 SeedOption = Annotated[int | None, typer.Option("--seed", help="seed of the random choice of servers")]
 RunsOption = Annotated[int, typer.Option("--runs", min=1, max=100, help="how often each drill is run")]

@@ -7,13 +7,18 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import spec_keys
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.errors import Exit, UserError
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.tables import schema
 
 KeyArgument = Annotated[
-    str, typer.Argument(help="Such as balance.algorithm, or with --limits a server; default: list all of them.")
+    str,
+    typer.Argument(
+        help="Such as balance.algorithm, or with --limits a server; default: list all of them.",
+        autocompletion=spec_keys,
+    ),
 ]
 LimitsOption = Annotated[
     bool, typer.Option("--limits", help="show the limits that follow from each server's size, with their reasons")

@@ -15,6 +15,7 @@ import typer
 from colonnade import lab
 from colonnade.cli.apply import converge
 from colonnade.cli.check import check_apps
+from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.deploy import deploy_apps
@@ -29,7 +30,7 @@ from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers, lab_network
 from colonnade.spec.lab_site import INTERNET_CAS
 
-NameArgument = Annotated[str, typer.Argument(metavar="SERVER", show_default=False)]
+NameArgument = Annotated[str, typer.Argument(metavar="SERVER", autocompletion=server_names, show_default=False)]
 
 BareOption = Annotated[
     bool, typer.Option("--bare", help="create servers with nothing but sshd and Python, and leave the rest to `apply`")

@@ -13,6 +13,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import selected_app
+from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_time
@@ -27,9 +28,14 @@ LINES = 100
 # Of each server, to show what came before the stream begins.
 BEFORE = 5
 
-ServersOption = Annotated[list[str] | None, typer.Option("--on", metavar="SERVER", help="only this server; repeatable")]
+ServersOption = Annotated[
+    list[str] | None,
+    typer.Option("--on", metavar="SERVER", autocompletion=server_names, help="only this server; repeatable"),
+]
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only units of this role")]
-AppOption = Annotated[str | None, typer.Option("--app", metavar="NAME", help="only this app's processes")]
+AppOption = Annotated[
+    str | None, typer.Option("--app", metavar="NAME", autocompletion=app_names, help="only this app's processes")
+]
 UnitOption = Annotated[str | None, typer.Option("--unit", "-u", help="only this systemd unit; may contain *")]
 SinceOption = Annotated[
     str | None, typer.Option("--since", metavar="TIME", help="10min, 2h, 1d or a time, like 2026-11-26 06:30")

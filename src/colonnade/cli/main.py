@@ -17,6 +17,7 @@ import typer
 from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
+from colonnade.cli.common.habits import counterpart_error, help_as_option
 from colonnade.cli.common.verbs import TOPICS, VERBS
 from colonnade.errors import Exit, UserError
 from colonnade.version import VERSION
@@ -59,6 +60,7 @@ def build(verbs: dict[str, str], *, list_only: bool = False) -> typer.Typer:
         help="High availability for a web app on a few plain Debian servers, from one file.",
         epilog="Begin with `colonnade init`. `colonnade COMMAND --help` has the options of a command.",
         no_args_is_help=True,
+        context_settings={"help_option_names": ["-h", "--help"]},
         add_completion=len(verbs) > 1,
         pretty_exceptions_enable=False,
         rich_markup_mode=None,
@@ -98,10 +100,13 @@ def main() -> None:
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     # asyncssh 2.24 supports DSA keys, which cryptography 51 calls deprecated. colonnade creates none.
     warnings.filterwarnings("ignore", "DSA is deprecated", module="asyncssh")
-    sys.argv[1:] = verb_first(sys.argv[1:])
+    sys.argv[1:] = help_as_option(verb_first(sys.argv[1:]))
     remember(sys.argv[1:])
     name = next((word for word in sys.argv[1:] if not word.startswith("-")), "")
     if name not in VERBS:
+        if error := counterpart_error(name):
+            print(with_given_options(f"error: {error}"), file=sys.stderr)
+            _exit(error.exit_code)
         # --help, --version or a mistake. Only a shell's completion needs the options of all verbs.
         _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
     _connect_warnings(name)

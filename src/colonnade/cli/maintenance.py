@@ -9,8 +9,9 @@ import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
-from colonnade.cli.common.session import open_session
+from colonnade.cli.common.session import log, open_session
 from colonnade.operations import maintenance as operation
+from colonnade.spec.environments import LAB
 
 StateArgument = Annotated[Literal["on", "off"], typer.Argument(help="on or off", show_default=False)]
 
@@ -23,3 +24,5 @@ def maintenance(
     apps = [selected.name for selected in selected_apps(session.site, app)]
     asyncio.run(operation.maintenance(session, state, apps))
     print(f"maintenance is {state} for {', '.join(apps)}")
+    if state == "on" and environment == LAB:
+        log("note: this computer still reaches the app, because the lab counts it as a trusted network")

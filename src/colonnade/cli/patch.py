@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.cli.output.patch import as_document, as_text
@@ -17,9 +18,15 @@ from colonnade.operations.patch.patch import PatchOutcome, Turns, summary
 
 DryRunOption = Annotated[bool, typer.Option("--dry-run", help="only show what would happen")]
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only servers with this role")]
-OnOption = Annotated[list[str] | None, typer.Option("--on", metavar="SERVER", help="only this server; repeatable")]
+OnOption = Annotated[
+    list[str] | None,
+    typer.Option("--on", metavar="SERVER", autocompletion=server_names, help="only this server; repeatable"),
+]
 ExceptOption = Annotated[
-    list[str] | None, typer.Option("--except", metavar="ROLE|SERVER", help="without these servers; repeatable")
+    list[str] | None,
+    typer.Option(
+        "--except", metavar="ROLE|SERVER", autocompletion=server_names, help="without these servers; repeatable"
+    ),
 ]
 WatchOption = Annotated[
     int,

@@ -7,12 +7,16 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import app_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.spec.secrets.contents import Secret
 
 KindArgument = Annotated[Secret, typer.Argument(metavar="KIND", help="What to replace, see above.", show_choices=False)]
 AppArgument = Annotated[
-    str | None, typer.Argument(metavar="APP", help="Which app, where the site has several.", show_default=False)
+    str | None,
+    typer.Argument(
+        metavar="APP", autocompletion=app_names, help="Which app, where the site has several.", show_default=False
+    ),
 ]
 NowOption = Annotated[
     bool,

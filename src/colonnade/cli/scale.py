@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import open_session, terminal
 from colonnade.errors import Exit, UserError
@@ -26,7 +27,8 @@ AddOption = Annotated[
     list[str] | None, typer.Option("--add", metavar="NAME=ADDRESS", help="a new server of the role; may be repeated")
 ]
 RemoveOption = Annotated[
-    list[str] | None, typer.Option("--remove", metavar="NAME", help="remove this server; may be repeated")
+    list[str] | None,
+    typer.Option("--remove", metavar="NAME", autocompletion=server_names, help="remove this server; may be repeated"),
 ]
 
 

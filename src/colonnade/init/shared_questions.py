@@ -17,5 +17,5 @@ PORT = (
 )
 COPIED = "its value is copied, and may be an example or the authors' own. Is it right on the site?"
 DEFAULT = "the spec does not set it. Is its default right?"
-MIGRATIONS = "no file names a command for them. Does the app create its tables itself? If not, set migrate"
+MIGRATIONS = "init found no command for the migrations. Does the app create its tables itself? If not, set migrate"
 ADDRESS = 'the spec lacks it. The app is behind a proxy, at "https://${DOMAIN}". Do its links and cookies need it?'

@@ -38,10 +38,15 @@ def read_spec(path: Path, environment: str | None, drafts: Mapping[str, str]) ->
     return base.under(own)
 
 
+def known_environments(path: Path) -> list[str]:
+    """Return the names of the overlays beside the spec, and `lab`."""
+    overlays = [file.name.split(".")[-2] for file in path.parent.glob(f"{path.stem}.*.toml")]
+    return sorted({*overlays, LAB})
+
+
 def _overlay(path: Path, overlay: Path, drafts: Mapping[str, str]) -> Document:
     if overlay.exists():
         return with_new_names(read(overlay, drafts))
-    there = [file.name.split(".")[-2] for file in path.parent.glob(f"{path.stem}.*.toml")]
-    names = ", ".join(sorted({*there, LAB}))
+    names = ", ".join(known_environments(path))
     hint = f"write it beside {path.name}, or use -e with one of: {names}"
     raise UserError(overlay.name, "there is no such file", hint)

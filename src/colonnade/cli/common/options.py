@@ -7,13 +7,30 @@ from typing import Annotated
 
 import typer
 
-FileOption = Annotated[Path, typer.Option("-f", "--file", help="Path of the spec.", show_default=True)]
+from colonnade.cli.common.completion import environment_names, server_names
+
+FileOption = Annotated[Path, typer.Option("-f", "--file", metavar="FILE", help="Path of the spec.", show_default=True)]
 EnvironmentOption = Annotated[
-    str | None, typer.Option("-e", "--environment", help="Merge colonnade.NAME.toml into the spec; `lab` is built in.")
+    str | None,
+    typer.Option(
+        "-e",
+        "--environment",
+        metavar="NAME",
+        help="Merge colonnade.NAME.toml into the spec; `lab` is built in.",
+        autocompletion=environment_names,
+    ),
 ]
-OutputOption = Annotated[str, typer.Option("-o", "--output", help="text or json.", callback=lambda v: _known_output(v))]
+OutputOption = Annotated[
+    str, typer.Option("-o", "--output", metavar="FORMAT", help="text or json.", callback=lambda v: _known_output(v))
+]
 LostOption = Annotated[
-    list[str] | None, typer.Option("--lost", metavar="SERVER", help="continue without this server for good; repeatable")
+    list[str] | None,
+    typer.Option(
+        "--lost",
+        metavar="SERVER",
+        help="continue without this server for good; repeatable",
+        autocompletion=server_names,
+    ),
 ]
 YesOption = Annotated[bool, typer.Option("-y", "--yes", help="Do not ask for confirmation.")]
 DEFAULT_FILE = Path("colonnade.toml")

@@ -11,6 +11,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import selected_apps
+from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -20,8 +21,12 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal
 
-AppOption = Annotated[str | None, typer.Option("--app", metavar="NAME", help="the app; default: the first one")]
-ServerOption = Annotated[str | None, typer.Option("--on", metavar="SERVER", help="app server; any healthy one")]
+AppOption = Annotated[
+    str | None, typer.Option("--app", metavar="NAME", autocompletion=app_names, help="the app; default: the first one")
+]
+ServerOption = Annotated[
+    str | None, typer.Option("--on", metavar="SERVER", autocompletion=server_names, help="app server; any healthy one")
+]
 
 
 def run_in_app(

@@ -8,6 +8,7 @@ from typing import Any
 from colonnade.cli.output.findings import finding_document
 from colonnade.model.design import Note
 from colonnade.model.finding import Finding
+from colonnade.model.plurals import counted
 from colonnade.model.site import Site
 from colonnade.observe.dns_records import dns_records
 
@@ -22,7 +23,7 @@ def as_text(site: Site, notes: Iterable[Note], findings: Sequence[Finding] | Non
         lines.append("DNS records to set, with a TTL of 60 seconds:")
         lines += [f"  {name:<30} {kind:<4} {address}" for name, kind, address in records]
     lines += [_line(finding) for finding in findings or ()]
-    count = "1 server" if len(site.servers) == 1 else f"{len(site.servers)} servers"
+    count = counted(len(site.servers), "server")
     return "\n".join([*lines, f"{site.name}: the spec is valid; {count}{_sum(findings)}"])
 
 

@@ -27,7 +27,7 @@ def assumed_lines(app: FoundApp) -> Iterator[str]:
 
 def question_lines(app: FoundApp) -> Iterator[str]:
     groups = app.account.grouped_questions
-    yield from (f"open ({group[0].risk.label}): {question_text(group, MOST_NAMES)}" for group in groups)
+    yield from (f"question (risk: {group[0].risk.label}): {question_text(group, MOST_NAMES)}" for group in groups)
     if any(group[0].is_dangerous for group in groups):
         yield "check, apply and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from colonnade.components import discover
+from colonnade.model.plurals import counted
 from colonnade.model.site import Site
 from colonnade.observe.dns_records import records_of
 from colonnade.operations.patch.patch import PatchOutcome
@@ -21,7 +22,8 @@ def as_text(site: Site, turns: Sequence[PlannedTurn]) -> str:
     if not turns:
         return f"{site.name}: every server is up to date"
     packages = Counter(update.package for turn in turns for update in turn.updates.updates)
-    count = f"{len(packages)} updates for {len(turns)} servers" if packages else f"{len(turns)} servers need a restart"
+    servers = counted(len(turns), "server")
+    count = f"{counted(len(packages), 'update')} for {servers}" if packages else f"{servers} to restart"
     return "\n".join(
         [f"{site.name}: {count}{_names(packages)}", *(line for turn in turns for line in _lines(site, turn))]
     )

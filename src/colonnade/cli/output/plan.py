@@ -10,6 +10,7 @@ from typing import Any
 from colonnade import version
 from colonnade.errors import UserError
 from colonnade.model.plan import Change, LastApply, Plan
+from colonnade.model.plurals import counted
 from colonnade.model.site import Site
 from colonnade.model.stored_data import DataNote
 
@@ -19,7 +20,7 @@ VERSION = 1
 
 def as_text(site: Site, plan: Plan, seconds: float, servers: int) -> str:
     """One block for each server, one line for each change, then the count."""
-    head = f"{site.name} · {servers} servers · read in {seconds:.1f} s"
+    head = f"{site.name} · {counted(servers, 'server')} · read in {seconds:.1f} s"
     if not plan.changes:
         return f"{head}: nothing to do"
     lines = [head]
@@ -44,7 +45,8 @@ def _short(target: str) -> str:
 
 def summary(plan: Plan) -> str:
     servers = len({change.server for change in plan.changes})
-    text = f"Plan: {len(plan.changes)} changes on {servers} servers. Interruption: {interruption(plan)}."
+    size = f"{counted(len(plan.changes), 'change')} on {counted(servers, 'server')}"
+    text = f"Plan: {size}. Interruption: {interruption(plan)}."
     lines = [line for note in plan.data_notes for line in _data_note(note)]
     if plan.last_apply:
         lines.append(since(plan.last_apply))

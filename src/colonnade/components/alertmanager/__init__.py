@@ -76,7 +76,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         restart_on=(DEFAULTS, WEB, GOSSIP, DROP_IN, clients, monitor.ca_path),
         reload_on=(CONFIG, TEMPLATES),
         ready=ask_monitor(layout, server, PORT, "/-/ready"),
-        effect="the others send; without one, alerts wait for it",
+        effect="other monitors send the alerts, or alerts wait until Alertmanager is back",
     )
 
 

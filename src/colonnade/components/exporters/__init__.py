@@ -128,7 +128,7 @@ def _service(exporter: Exporter) -> Iterable[Resource]:
     yield Unit(
         exporter.unit,
         restart_on=(exporter.defaults, exporter.drop_in, WEB, *exporter.also),
-        effect="its graphs have a gap",
+        effect="the server's graphs have a gap",
     )
 
 

@@ -28,5 +28,7 @@ def etcd_resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(CONFIG, text, check="haproxy -c -f {path}")
     yield File(UNIT, render("exporters", UNIT, config=CONFIG))
     yield Unit(
-        ETCD.unit, restart_on=(UNIT, CONFIG, clients, certificate.certificate_path), effect="its graphs have a gap"
+        ETCD.unit,
+        restart_on=(UNIT, CONFIG, clients, certificate.certificate_path),
+        effect="the server's graphs have a gap",
     )

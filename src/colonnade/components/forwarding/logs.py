@@ -47,7 +47,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     # Debian's own would copy the journal to /var/log, without a limit.
     yield Unit("rsyslog.service", running=False)
     watched = (UNIT_FILE, CONFIG, *(file.path for file in own_ca))
-    yield Unit(UNIT, restart_on=watched, interrupts=False, effect="lines are sent later")
+    yield Unit(UNIT, restart_on=watched, interrupts=False, effect="log lines are forwarded later")
 
 
 def _constant(text: str) -> str:

@@ -128,7 +128,12 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from latency_watch.resources(site, server)
     yield File(CONFIG, text, check="keepalived -t -f {path}")
     yield File(DROP_IN, render("keepalived", DROP_IN))
-    yield Unit("keepalived.service", restart_on=(DROP_IN,), reload_on=(CONFIG,), effect="its addresses move")
+    yield Unit(
+        "keepalived.service",
+        restart_on=(DROP_IN,),
+        reload_on=(CONFIG,),
+        effect="virtual addresses move to another load balancer",
+    )
     if is_moved_by_provider(site):
         before = {vip: [b for b in peers if priority(site, vip, b) > priority(site, vip, server)] for vip in site.vips}
         yield from mover.resources(layout, server, before)

@@ -83,7 +83,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         restart_on=(DEFAULTS, WEB, DROP_IN),
         reload_on=(CONFIG, RULES),
         ready=ask_monitor(layout, server, PORT, "/-/ready"),
-        effect="the other monitors watch; without one, graphs have a gap",
+        effect="other monitors collect the metrics, or graphs have a gap",
     )
 
 

@@ -8,6 +8,7 @@ from functools import partial
 
 from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, unit
 from colonnade.model.layout import Layout
+from colonnade.model.plurals import counted
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Reading, Result, Status
 from colonnade.model.site import Server
 
@@ -28,7 +29,7 @@ def _replication(output: Output) -> Result:
         alone = "alone" if replicas == "0" and "min_slaves_good_slaves" not in info else None
         return (
             Status.OK,
-            f"primary of {replicas}",
+            f"primary with {counted(int(replicas), 'replica')}",
             ProbeFacts(role="primary", serves=alone, details={"replicas": replicas}),
         )
     linked = info.get("master_link_status", "").strip() == "up"

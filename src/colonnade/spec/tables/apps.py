@@ -266,7 +266,10 @@ class AppTable(Table):
     deploy_keys: tuple[PublicKey, ...] = Field(
         default=(), description="public SSH keys that can deploy this app and roll it back, and do nothing else"
     )
-    env: dict[Variable, Text] = Field(default_factory=dict, description="environment variables")
+    env: dict[Variable, Text] = Field(
+        default_factory=dict,
+        description="environment variables; a value can refer to a secret, or to ${DATABASE_URL} and the like",
+    )
     secrets: tuple[Variable, ...] = Field(
         default=(), description="names set with `colonnade secrets set`, given as variables"
     )

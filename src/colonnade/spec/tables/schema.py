@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
 
@@ -26,14 +27,30 @@ def explain(key: str) -> str:
     """What a dotted key means, its type and default; of a table, its keys too.
 
     The key may contain user-defined names, as in `apps.web.health` and `servers.db.db1.zone`; the empty
-    key is the whole spec. Raises UserError for a key that a spec cannot have.
+    key is the whole spec. A key without its table, such as `host`, is explained for each table that has it.
+    Raises UserError for a key that a spec cannot have.
     """
     keys = tuple(key.split(".")) if key else ()
     node = find(keys)
     if node is None:
-        raise _renamed(keys, new) if (new := new_name(keys)) else _unknown(keys)
+        if new := new_name(keys):
+            raise _renamed(keys, new)
+        if matches := [full for full in _all_keys(()) if full[-len(keys) :] == keys]:
+            return "\n\n".join(explain(".".join(full)) for full in matches)
+        raise _unknown(keys)
     inner = [_line(name, child) for name, child in _inner(keys).items()]
     return "\n".join([key or "colonnade.toml", *_about(node), *([""] if inner else []), *inner])
+
+
+def _all_keys(table: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    """Yield every key below the table. NAME stands for a name that the user gives."""
+    known = children(table)
+    yield from ((*table, name) for name in known)
+    # Servers have the same keys in every role.
+    for name in ["all"] if table == ("servers",) else known:
+        yield from _all_keys((*table, name))
+    if not known and children((*table, "NAME")):
+        yield from _all_keys((*table, "NAME"))
 
 
 def _about(node: Node) -> list[str]:

@@ -1,0 +1,34 @@
+"""Words that people know from other tools: each works, or its error names colonnade's command."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import takewhile
+
+from colonnade.errors import Exit, UserError
+
+COUNTERPARTS = {
+    "run": "colonnade exec -- COMMAND, which runs the command in the live release",
+    "ps": "colonnade status, which lists the servers with their daemons and workers",
+    "ps:scale": "colonnade scale APP.workers=N, for the workers on each app server",
+    "config": "write plain values into [apps.NAME.env] of the spec; for secret values, see `colonnade secrets --help`",
+    "restart": "colonnade deploy --again, which builds this folder and replaces all workers",
+    "ps:restart": "colonnade deploy --again, which builds this folder and replaces all workers",
+    "ssh": "colonnade exec --on SERVER -- bash, for a shell as the app; for a shell as root, use ssh itself",
+}
+
+
+def help_as_option(words: Sequence[str]) -> list[str]:
+    """Return `help backup list` as `backup list --help`, and `version` as `--version`."""
+    match words:
+        case ["help", *rest]:
+            return [*takewhile(lambda word: not word.startswith("-"), rest), "--help"]
+        case ["version", *_]:
+            return ["--version"]
+    return list(words)
+
+
+def counterpart_error(word: str) -> UserError | None:
+    """Return the error for a command of Heroku or Kamal, such as `run` or `config:set`; None for other words."""
+    hint = COUNTERPARTS.get(word) or COUNTERPARTS.get(word.partition(":")[0])
+    return UserError("", f"there is no command `{word}`", hint, exit_code=Exit.USAGE) if hint else None
