@@ -52,6 +52,26 @@ def test_a_host_of_its_own_is_its_domain() -> None:
     assert dict(environment(layout, app))["HOST"] == "o.example.com"
 
 
+def test_all_hosts_are_a_variable_only_where_env_asks_for_them() -> None:
+    """A new variable for every app would restart all workers at the first apply after an upgrade."""
+    assert "DOMAINS" not in of()
+    assert of(HOSTS="${DOMAINS}")["HOSTS"] == "trio.example.com"
+    app = replace(APP, hosts=("o.example.com", "*.example.org"), env=(("HOSTS", "${DOMAINS}"),))
+    layout = design_of(replace(example("trio"), apps=(app,))).layout
+    assert dict(environment(layout, app))["HOSTS"] == "o.example.com,*.example.org"
+
+
+def test_a_long_key_is_still_accepted_after_its_rotation() -> None:
+    app, purpose = replace(APP, secret_key_length=64), "app/shop/secret_key"
+    layout = design_of(replace(example("trio"), apps=(app,))).layout
+    rotated = replace(VAULT, rotations=((purpose, 1),), former=((purpose, VAULT.password(purpose)),))
+    before, after = dict(environment(layout, app)), dict(environment(replace(layout, vault=rotated), app))
+    # Sites depend on this value: another one logs their visitors out.
+    assert before["SECRET_KEY"] == "bfd6a006c521ab6440b12aa0258800de9279c2bbbcb9141b1464e6bf7457aa13"
+    assert after["SECRET_KEY_FALLBACKS"] == before["SECRET_KEY"] != after["SECRET_KEY"]
+    assert of()["SECRET_KEY"] == VAULT.password(purpose)
+
+
 def test_every_reference_has_a_value() -> None:
     passwords = dict.fromkeys(("database_user", "database", "cache", "secret_key", "former_keys"), "p")
     known = values(APP, "h", passwords, Client.POOLS)

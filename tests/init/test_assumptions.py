@@ -9,7 +9,6 @@ import pytest
 
 from colonnade.cli.init import init
 from colonnade.components.nginx.options import NginxOptions
-from colonnade.model.vault import Vault
 from tests.init.projects import NODE, compose, django, initialised, write
 
 GUIDE = "# Shop\n\n## Deployment\n\n{}\n"
@@ -97,7 +96,7 @@ def test_a_command_of_any_program_is_asked(tmp_path: Path, block: str, asked: li
 
 
 def test_the_figures_are_those_of_the_site(tmp_path: Path) -> None:
-    text = initialised(tmp_path, compose({"environment": {"SECRET_KEY": "x"}})).text
-    web = NginxOptions()
+    result = initialised(tmp_path, compose({"environment": {"SECRET_KEY": "x"}}))
+    text, web = result.text, NginxOptions()
     assert f"below {web.max_body.removesuffix('m')} MB and {web.timeout:g} s" in text
-    assert f"of {len(Vault(bytes(32), '', '').password('any'))} characters" in text
+    assert f"of {result.app['secret_key_length']} characters" in text

@@ -140,7 +140,7 @@ def test_an_app_finds_what_collect_has_made_on_every_server(streams: LabSite) ->
     pages = {asked(streams, OTHER, "/manifest")[2] for _ in range(8)}
     (page,) = pages
     made = json.loads(page)
-    assert made == {"user": "app-other", "python": "3.13", "secret": "collect", "database": False}
+    assert made == {"user": "app-other", "python": "3.13", "secret": "c011ec70" * 8, "database": False}
     assert asked(streams, OTHER, "/static/manifest.json")[2] == page
 
 

@@ -116,9 +116,9 @@ ASSUMPTIONS = (
     ),
     Assumption(
         "variable",
-        "the site's SECRET_KEY, of 32 characters, is long enough",
+        "the site's SECRET_KEY, of 64 characters, is long enough",
         "name the variable in secrets, and set your own",
-        r"(at least|minimum( of)?) (3[3-9]|[4-9]\d|\d{3}) (char\w*|bytes)",
+        r"(at least|minimum( of)?) (6[5-9]|[7-9]\d|\d{3}) (char\w*|bytes)",
         lambda app: "${SECRET_KEY}" in str(app.env) or _has_entry(app, "^SECRET_KEY$"),
     ),
     Assumption(

@@ -130,7 +130,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
             "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"
         )
     app.files[PurePosixPath(app.path) / SITE_SETTINGS] = text
-    names = ("DOMAIN", *DATABASE)
+    names = ("DOMAIN", "DOMAINS", *DATABASE)
     app.env |= {SETTINGS: SITE_SETTINGS.removesuffix(".py"), **{name: f"${{{name}}}" for name in names}}
     app.keys |= {
         "static": "staticfiles",

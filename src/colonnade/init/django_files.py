@@ -166,11 +166,11 @@ def _is_fixed_host(name: str, value: str) -> bool:
 
 
 def ask_about_subdomains(app: FoundApp, settings: Settings, modules: tuple[Module, ...]) -> None:
-    """Ask whether the app needs subdomains, since the settings for the site allow one host name."""
+    """Ask whether the app needs subdomains, since the settings for the site allow only the names of `host`."""
     hosts = _allowed_hosts(settings)
     has_several = "*" in hosts or any(host.endswith(".") for host in hosts)
     if any(map(SUBDOMAINS.fullmatch, hosts)) or (has_several and any(map(_reads_subdomain, modules))):
-        question = "it has subdomains, and the site one name. Does the app need them? Allow them, and add them to host"
+        question = "it has subdomains, and the site one name. Does the app need them? Then add them to host"
         app.account.declare("setting", "ALLOWED_HOSTS", settings.source("ALLOWED_HOSTS")).ask(question, Risk.FAILURE)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 DATABASE = ("DATABASE_HOST", "DATABASE_PORT", "DATABASE_NAME", "DATABASE_USER", "DATABASE_PASSWORD")
-"""Variables that the file reads, besides DOMAIN."""
+"""Variables that the file reads, besides DOMAIN and DOMAINS."""
 
 TEXT = '''"""Settings for the site: those of {settings}, and what only the site knows."""
 
@@ -16,9 +16,17 @@ DEBUG = False
 SECRET_KEY = os.environ["SECRET_KEY"]
 
 # Load balancers end TLS, and pass on the name that the browser asked for.
-ALLOWED_HOSTS = [os.environ["DOMAIN"]]
-CSRF_TRUSTED_ORIGINS = ["https://" + os.environ["DOMAIN"]]
+ALLOWED_HOSTS = [host.removeprefix("*") for host in os.environ["DOMAINS"].split(",")]
+CSRF_TRUSTED_ORIGINS = ["https://" + host for host in os.environ["DOMAINS"].split(",")]
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
+SESSION_COOKIE_SECURE = True
+CSRF_COOKIE_SECURE = True
+
+# Without DEBUG, Django prints no exception of a view. Delete these lines if your own LOGGING prints them too.
+LOGGING = globals().get("LOGGING") or {{"version": 1, "disable_existing_loggers": False}}
+LOGGING.setdefault("handlers", {{}})["site"] = {{"class": "logging.StreamHandler", "level": "ERROR"}}
+_request_logger = LOGGING.setdefault("loggers", {{}}).setdefault("django.request", {{}})
+_request_logger["handlers"] = [*_request_logger.get("handlers", ()), "site"]
 
 DATABASES = {{
     "default": {{

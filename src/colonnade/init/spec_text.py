@@ -29,10 +29,11 @@ TABLES = {
 }
 """With their comments."""
 DEFAULTS = {
+    "secret_key_length": "# of SECRET_KEY; a change logs visitors out",
     "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
     "database.locale": "# sorts text as hosted databases do; only a new database gets it",
 }
-"""Comments of keys that every app gets."""
+"""Comments of keys that no file of the project states."""
 
 
 def spec_text(starter: str, folder: str, app: FoundApp) -> str:
@@ -52,6 +53,8 @@ def app_table(app: FoundApp) -> dict[str, Any]:
     optional = {
         "uploads": app.uploads and {"path": app.uploads, **url},
         "secrets": list(app.secrets),
+        # The default stays 32, because another length is another key for the apps that run.
+        "secret_key_length": _reads_secret_key(app) and 64,
         "build_args": dict(app.build_args),
         "env": dict(app.env),
         "processes": dict(app.processes),
@@ -65,6 +68,11 @@ def app_table(app: FoundApp) -> dict[str, Any]:
         **{key: app.keys[key] for key in ORDER if key in app.keys},
         **{key: value for key, value in optional.items() if value},
     }
+
+
+def _reads_secret_key(app: FoundApp) -> bool:
+    names = {entry.name for entry in app.account.entries}
+    return app.framework == "Django" or "SECRET_KEY" in names or "${SECRET_KEY}" in str(app.env)
 
 
 def _lines(app: FoundApp) -> Iterator[str]:

@@ -191,6 +191,7 @@ class App:
     """Public SSH keys, without comments, that may deploy it and roll it back."""
     env: tuple[tuple[str, str], ...] = ()
     secrets: tuple[str, ...] = ()
+    secret_key_length: int = 32
     processes: tuple[Process, ...] = ()
     jobs: tuple[Job, ...] = ()
     database: Database = field(default_factory=Database)

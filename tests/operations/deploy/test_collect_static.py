@@ -106,8 +106,7 @@ def test_what_fails_changes_nothing(
 
 def test_it_gets_the_form_of_variables_and_no_secret(tmp_path: Path) -> None:
     env = (("MODE", "live"), ("DB", "${DATABASE_HOST}:${DATABASE_PASSWORD}:${PAYMENT_KEY}"))
+    key = "c011ec70" * 8
     text = placeholders(App("web", tmp_path, command="x", env=env, secrets=("PAYMENT_KEY",)))
     lines = subprocess.run(["sh", "-c", f"{text}\nset"], capture_output=True, text=True, check=True).stdout.splitlines()
-    assert {"MODE='live'", "DB='127.0.0.1:collect:collect'", "PAYMENT_KEY='collect'", "SECRET_KEY='collect'"} <= {
-        *lines
-    }
+    assert {"MODE='live'", f"DB='127.0.0.1:collect:{key}'", f"PAYMENT_KEY='{key}'", f"SECRET_KEY='{key}'"} <= {*lines}

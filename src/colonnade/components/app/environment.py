@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
@@ -10,6 +11,7 @@ from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
+from colonnade.model.vault import Vault
 
 FILE = "/etc/colonnade/apps/app.env"
 # Their endpoints are beside the application.
@@ -19,6 +21,7 @@ REFERENCE = re.compile(r"\$(\$?)\{([A-Za-z_][A-Za-z0-9_]*)\}")
 REFERENCES = MappingProxyType(
     {
         "DOMAIN": "the app's first host name",
+        "DOMAINS": "all its host names, with commas between them",
         "SECRET_KEY": "a random key of the app's own",
         "SECRET_KEY_FALLBACKS": "former keys that are still accepted, with commas between them; mostly empty",
         "DATABASE_URL": "the primary",
@@ -43,6 +46,9 @@ FALLBACKS = "SECRET_KEY_FALLBACKS"
 SET = ("DATABASE_URL", "DATABASE_SESSION_URL", "DATABASE_REPLICA_URL", "VALKEY_URL", "REDIS_URL", "SECRET_KEY")
 """Those that are variables of the application too."""
 
+PLACEHOLDER = "c011ec70" * 8
+"""In place of each secret in `collect`. Apps check their key: NetBox for 50 characters, Outline for 64 hex digits."""
+
 
 def workers_client(app: App) -> Client:
     """How its workers and processes reach the database."""
@@ -57,6 +63,7 @@ def values(app: App, host: str, passwords: Mapping[str, str], client: Client) ->
     cache = f"{name}:{passwords['cache']}@{CACHE_HOST}:{app.cache_port}/0"
     return {
         "DOMAIN": host,
+        "DOMAINS": ",".join(app.hosts or (host,)),
         "SECRET_KEY": passwords["secret_key"],
         "SECRET_KEY_FALLBACKS": passwords["former_keys"],
         "DATABASE_URL": f"postgresql://{database}:{port}/{name}",
@@ -77,16 +84,23 @@ def values(app: App, host: str, passwords: Mapping[str, str], client: Client) ->
     }
 
 
+def secret_keys(vault: Vault, app: App) -> list[str]:
+    """Return the app's SECRET_KEY, and then its former keys. A long key follows from the short key, so both rotate."""
+    keys = vault.passwords(f"app/{app.name}/secret_key")
+    return [hashlib.sha256(key.encode()).hexdigest() if app.secret_key_length == 64 else key for key in keys]
+
+
 def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:
     """What its workers get, or what reaches the database as another client. Its own values come last and win."""
-    vault, secret_key = layout.vault, f"app/{app.name}/secret_key"
+    vault = layout.vault
+    secret_key, *former_keys = secret_keys(vault, app)
     database = vault.login(app.name, f"postgres/app/{app.name}")
     passwords = {
         "database_user": database.user,
         "database": database.password,
         "cache": vault.password(f"valkey/{app.name}"),
-        "secret_key": vault.password(secret_key),
-        "former_keys": ",".join(vault.passwords(secret_key)[1:]),
+        "secret_key": secret_key,
+        "former_keys": ",".join(former_keys),
     }
     host = layout.site.host_of(app)
     defaults = values(app, host, passwords, client or workers_client(app))
@@ -112,8 +126,9 @@ def overrides(layout: Layout, app: App, client: Client) -> list[tuple[str, str]]
 
 def placeholders(app: App) -> str:
     """A file of the same variables for a command that needs their form and must not have their secrets."""
-    passwords = dict.fromkeys(("database_user", "database", "cache", "secret_key"), "collect") | {"former_keys": ""}
-    secrets = dict.fromkeys(app.secrets, "collect")
+    passwords = dict.fromkeys(("database_user", "database", "cache"), "collect")
+    passwords |= {"secret_key": PLACEHOLDER, "former_keys": ""}
+    secrets = dict.fromkeys(app.secrets, PLACEHOLDER)
     defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords, workers_client(app))
     pairs = [*((name, defaults[name]) for name in SET), *app.private_urls]
     return render("app", FILE, variables=[*pairs, *expanded(app, {**defaults, **secrets}), *secrets.items()])

@@ -273,6 +273,9 @@ class AppTable(Table):
     secrets: tuple[Variable, ...] = Field(
         default=(), description="names set with `colonnade secrets set`, given as variables"
     )
+    secret_key_length: Literal[32, 64] = Field(
+        default=32, description="characters of SECRET_KEY; 64 are hex digits. A change gives the app another key"
+    )
     processes: dict[Annotated[str, Field(pattern=APP_NAME)], ProcessEntry] = Field(
         default_factory=dict, description="what runs beside the workers and serves no HTTP, by name"
     )

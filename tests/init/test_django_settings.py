@@ -1,0 +1,125 @@
+"""The settings that `init` writes, in a real Django on loopback, and what `doctor` says of older settings."""
+
+import http.client
+import subprocess
+from contextlib import closing, contextmanager
+
+import pytest
+import uv
+
+from colonnade.components.app.environment import environment
+from colonnade.design import lay_out
+from colonnade.init.older_settings import settings_findings
+from colonnade.spec import load
+from tests.init.projects import django, initialised
+from tests.sites import VAULT
+
+DJANGO = "django==5.2.9"
+SETTINGS = """
+MIDDLEWARE = ["django.contrib.sessions.middleware.SessionMiddleware", "django.middleware.csrf.CsrfViewMiddleware"]
+MIDDLEWARE += ["django.middleware.common.CommonMiddleware"]
+SESSION_ENGINE = "django.contrib.sessions.backends.signed_cookies"
+"""
+QUIET_LOGGING = """
+LOGGING = {"version": 1, "handlers": {"none": {"class": "logging.NullHandler"}},
+           "loggers": {"django": {"handlers": ["none"], "propagate": False}}}
+"""
+URLS = """
+from django.http import HttpResponse
+from django.middleware.csrf import get_token
+from django.urls import path
+
+def form(request):
+    request.session["seen"] = True
+    return HttpResponse(get_token(request))
+
+urlpatterns = [path("", form), path("broken", lambda request: 1 / 0)]
+"""
+SERVE = """
+from wsgiref.simple_server import make_server
+import colonnade_settings
+from django.core.wsgi import get_wsgi_application
+
+colonnade_settings.DATABASES = {}
+server = make_server("127.0.0.1", 0, get_wsgi_application())
+print(server.server_port, flush=True)
+server.serve_forever()
+"""
+OF_RELEASE_3 = """
+import os
+from wiki.settings import *
+DEBUG = False
+SECRET_KEY = os.environ["SECRET_KEY"]
+ALLOWED_HOSTS = [os.environ["DOMAIN"]]
+CSRF_TRUSTED_ORIGINS = ["https://" + os.environ["DOMAIN"]]
+SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
+"""
+
+
+def site_with_three_hosts(folder, settings):
+    text = initialised(folder, django(settings, URLS)).text
+    hosts = 'host = ["shop.example.com", "shop.example.org", "*.shop.example.net"]'
+    (folder / "colonnade.toml").write_text(text.replace("[apps.web]\n", f"[apps.web]\n{hosts}\n"))
+    return load(folder / "colonnade.toml").site
+
+
+@contextmanager
+def serving(site, log):
+    """Yield the port of a Django that has the variables of the site's workers."""
+    (app,) = site.apps
+    variables = [f"{name}={value}" for name, value in environment(lay_out(site, VAULT, {}), app)]
+    command = [uv.find_uv_bin(), "tool", "run", "--from", DJANGO, "env", *variables, "python", "-c", SERVE]
+    with (
+        log.open("w") as errors,
+        subprocess.Popen(command, cwd=app.path, stdout=subprocess.PIPE, stderr=errors) as process,
+    ):
+        try:
+            port = process.stdout.readline()
+            assert port, log.read_text()
+            yield int(port)
+        finally:
+            process.terminate()
+
+
+def get(port, host, path="/"):
+    with closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+        connection.request("GET", path, headers={"Host": host, "X-Forwarded-Proto": "https"})
+        return connection.getresponse()
+
+
+def assert_django_works(site, log):
+    with serving(site, log) as port:
+        hosts = ("shop.example.com", "shop.example.org", "ada.shop.example.net", "other.example.com")
+        assert [get(port, host).status for host in hosts] == [200, 200, 200, 400]
+        cookies = get(port, hosts[0]).headers.get_all("Set-Cookie")
+        assert ["; Secure" in cookie for cookie in cookies] == [True, True]
+        assert get(port, hosts[0], "/broken").status == 500
+    assert log.read_text().count("ZeroDivisionError: division by zero") == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("logging", ["", QUIET_LOGGING], ids=["no LOGGING", "its own LOGGING"])
+def test_django_works_as_generated(tmp_path, logging):
+    site = site_with_three_hosts(tmp_path, SETTINGS + logging)
+    assert site.apps[0].secret_key_length == 64
+    assert list(settings_findings(site)) == []
+    assert_django_works(site, tmp_path / "log")
+
+
+@pytest.mark.slow
+def test_older_settings_work_with_the_lines_that_doctor_prints(tmp_path):
+    site = site_with_three_hosts(tmp_path, SETTINGS)
+    settings = tmp_path / "colonnade_settings.py"
+    settings.write_text(OF_RELEASE_3)
+    lines = [finding.hint.partition(": ")[2] for finding in settings_findings(site)]
+    assert len(lines) == 3
+    settings.write_text(OF_RELEASE_3 + "\n".join(lines))
+    assert list(settings_findings(site)) == []
+    assert_django_works(site, tmp_path / "log")
+
+
+def test_doctor_accepts_what_the_projects_own_settings_have(tmp_path):
+    site = site_with_three_hosts(tmp_path, f"{QUIET_LOGGING}SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = True\n")
+    (tmp_path / "colonnade_settings.py").write_text(OF_RELEASE_3)
+    problems = [finding.problem for finding in settings_findings(site)]
+    assert problems == ["Django answers 400 under shop.example.org, *.shop.example.net"]
