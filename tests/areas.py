@@ -45,7 +45,7 @@ GATE = Area(
     "apply/side_effects onhost/__init__ onhost/apply onhost/content onhost/lock onhost/plan_steps onhost/probe "
     "onhost/read.py onhost/replace_files onhost/shared operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
-    "operations/site_state operations/status",
+    "operations/own_addresses operations/site_state operations/status",
 )
 
 AREAS = {

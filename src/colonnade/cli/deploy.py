@@ -11,7 +11,7 @@ import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
-from colonnade.cli.common.session import Session, lower_priority, open_session, print_json, terminal
+from colonnade.cli.common.session import Session, check_addresses, lower_priority, open_session, print_json, terminal
 from colonnade.cli.output import rehearsal
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
@@ -55,6 +55,8 @@ def deploy(
     key = take_deploy_key(file, environment, terminal())
     if key and rehearse:
         raise UserError("--rehearse", "a deploy key cannot rehearse", "run it as an operator", exit_code=Exit.USAGE)
+    if key:
+        check_addresses(key.loaded)
     session = key or open_session(file, environment)
     refuse_unanswered(session.loaded.path)
     if isinstance(session, Session):

@@ -18,7 +18,7 @@ from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.habits import counterpart_error, help_as_option
-from colonnade.cli.common.verbs import TOPICS, VERBS
+from colonnade.cli.common.verbs import TOPICS, VERBS, connects
 from colonnade.errors import Exit, UserError
 from colonnade.version import VERSION
 
@@ -110,6 +110,8 @@ def main() -> None:
         # --help, --version or a mistake. Only a shell's completion needs the options of all verbs.
         _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
     _connect_warnings(name)
+    if connects(sys.argv[1:]):
+        _guard_addresses()
     _exit(run({name: VERBS[name]}))
 
 
@@ -121,6 +123,13 @@ def _connect_warnings(verb: str) -> None:
     if verb in READ_ONLY:
         document_versions.on_newer = warn_about_newer
     waiting.on_slow_login = lambda server, text: print(f"{server}: {text}", file=sys.stderr)
+
+
+def _guard_addresses() -> None:
+    # Here, not above: as in _connect_warnings.
+    from colonnade.cli.common import session
+
+    session.will_connect = True
 
 
 def _exit(code: int) -> NoReturn:

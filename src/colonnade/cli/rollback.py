@@ -10,7 +10,7 @@ import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
-from colonnade.cli.common.session import Session, lower_priority, open_session, terminal
+from colonnade.cli.common.session import Session, check_addresses, lower_priority, open_session, terminal
 from colonnade.cli.deploy import ReachableOption
 from colonnade.operations.deploy import rollback as operation
 from colonnade.operations.deploy.deploy_key import take_deploy_key
@@ -30,6 +30,8 @@ def rollback(
 ) -> None:
     """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
     key = take_deploy_key(file, environment, terminal())
+    if key:
+        check_addresses(key.loaded)
     session = key or open_session(file, environment)
     if isinstance(session, Session):
         lower_priority(session)

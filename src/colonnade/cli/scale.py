@@ -10,7 +10,7 @@ import typer
 
 from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
-from colonnade.cli.common.session import open_session, terminal
+from colonnade.cli.common.session import check_addresses, open_session, terminal
 from colonnade.errors import Exit, UserError
 from colonnade.operations.scale import scale_spec, with_fitting_workers
 from colonnade.spec import Loaded, load
@@ -43,6 +43,7 @@ def scale(
     """Add or remove servers. Edits the spec and applies it. In the lab it creates and deletes machines."""
     loaded = load(file, environment)
     parsed = _parse_targets(loaded, targets or [], remove or [])
+    check_addresses(loaded)
     if any(target.app and target.count is None for target in parsed):
         parsed = with_fitting_workers(open_session(file, environment), parsed)
     order = parse_order(parsed, dict(_pair(word) for word in add or []), remove or [], loaded.listed)

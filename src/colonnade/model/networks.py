@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from ipaddress import ip_network
+from ipaddress import ip_address, ip_network
 from typing import Annotated
 
 from pydantic import AfterValidator
 
 from colonnade.model.option_values import wrong_value
+
+# RFC 5737, RFC 3849, RFC 9637.
+EXAMPLES = tuple(map(ip_network, ("192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32", "3fff::/20")))
 
 
 def _network(text: str) -> str:
@@ -32,3 +35,11 @@ def by_family(networks: tuple[str, ...]) -> list[tuple[str, tuple[str, ...]]]:
     """Addresses or networks of each family that has any, under nftables' name for it: `ip` or `ip6`."""
     families = {"ip": tuple(n for n in networks if ":" not in n), "ip6": tuple(n for n in networks if ":" in n)}
     return [(family, members) for family, members in families.items() if members]
+
+
+def is_example_address(host: str) -> bool:
+    """Return whether the host is an address that is reserved for documentation."""
+    try:
+        return any(ip_address(host) in network for network in EXAMPLES)
+    except ValueError:
+        return False

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Iterable
 from dataclasses import replace
 from difflib import unified_diff
@@ -12,6 +13,7 @@ from colonnade.apply.facts import known_facts
 from colonnade.design.memory_budget import fitting_workers
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit, UserError
+from colonnade.model.networks import is_example_address
 from colonnade.model.site import Role, Site
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session
@@ -67,6 +69,8 @@ def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Ta
 
 def _addressed(loaded: Loaded, order: Order) -> Order:
     """In the lab every address is the lab's. Elsewhere it must be given."""
+    if loaded.environment == LAB and len(free := _free_example_addresses(loaded)) >= len(order.adds):
+        return replace(order, adds=tuple((r, n, address or free.pop(0)) for r, n, address in order.adds))
     if loaded.environment == LAB:
         names = [*loaded.site.by_name, *(name for _, name, _ in order.adds)]
         network, numbers = lab_network(loaded.site.name), lab_host_numbers(loaded.state, names)
@@ -76,6 +80,16 @@ def _addressed(loaded: Loaded, order: Order) -> Order:
             hint = f"colonnade scale {role} --add {name}=10.0.0.33"
             raise UserError(name, "needs an address; nothing was changed", hint, exit_code=Exit.USAGE)
     return order
+
+
+def _free_example_addresses(loaded: Loaded) -> list[str]:
+    """Return the next addresses for a spec that has only those of examples, so that it names nobody's after `scale`."""
+    written = str([loaded.written.get("servers"), loaded.written.get("vip")])
+    taken = re.findall(r"\b\d+\.\d+\.\d+\.\d+\b", written)
+    if not taken or not all(map(is_example_address, taken)):
+        return []
+    prefix, _, first = taken[0].rpartition(".")
+    return [address for number in range(int(first), 255) if (address := f"{prefix}.{number}") not in taken]
 
 
 def _file_to_edit(loaded: Loaded, order: Order) -> Path:

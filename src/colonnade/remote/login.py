@@ -161,7 +161,7 @@ def _not_opened(server: Server, error: Exception) -> UserError:
 
 def _host_key_refused(server: Server, access: Access) -> UserError:
     file, host = access.known_hosts or KNOWN_HOSTS, server.ssh_host
-    if _is_known(host, file):
+    if has_host_key(server, access):
         return unreachable(
             server,
             f"the host key of {host} is not the one in {file}",
@@ -176,7 +176,9 @@ def _host_key_refused(server: Server, access: Access) -> UserError:
     )
 
 
-def _is_known(host: str, file: Path) -> bool:
+def has_host_key(server: Server, access: Access) -> bool:
+    """Return whether the operator has accepted a host key for the server."""
+    file = access.known_hosts or KNOWN_HOSTS
     with suppress(OSError, ValueError):
-        return any(asyncssh.match_known_hosts(str(file.expanduser()), host, "", None))
+        return any(asyncssh.match_known_hosts(str(file.expanduser()), server.ssh_host, "", None))
     return False

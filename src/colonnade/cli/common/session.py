@@ -16,17 +16,29 @@ from colonnade.cli.output.plan import as_text, summary
 from colonnade.model.plan import Plan
 from colonnade.model.progress import Progress, TransferProgress
 from colonnade.operations.operator import Operator
+from colonnade.operations.own_addresses import require_own_addresses
 from colonnade.operations.session import Session, load_session
+from colonnade.spec import Loaded
 from colonnade.spec.environments import LAB
 
-__all__ = ["Session", "log", "lower_priority", "open_session", "print_json", "terminal"]
+__all__ = ["Session", "check_addresses", "log", "lower_priority", "open_session", "print_json", "terminal"]
 
 # Of 19; the servers' processes have 0.
 NICENESS = 10
+will_connect = False
+"""Whether the command of this run needs the site's servers. `main` sets it, so that no verb can forget the check."""
 
 
 def open_session(file: Path, environment: str | None) -> Session:
-    return load_session(file, environment, terminal())
+    session = load_session(file, environment, terminal())
+    check_addresses(session.loaded)
+    return session
+
+
+def check_addresses(loaded: Loaded) -> None:
+    """Raise UserError if this run would connect to addresses that may be somebody else's."""
+    if will_connect:
+        require_own_addresses(loaded)
 
 
 def terminal() -> Operator:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 # By the headings of --help. Verb: the module under colonnade.cli and the function or sub-app in it.
 TOPICS = {
     "Write the spec": {
@@ -53,3 +55,17 @@ TOPICS = {
 VERBS = {verb: target for verbs in TOPICS.values() for verb, target in verbs.items()}
 GROUPS = tuple(verb for verb, target in VERBS.items() if target.endswith(":app"))
 """Verbs that have verbs of their own."""
+
+
+def connects(words: Sequence[str]) -> bool:
+    """Return whether the command line needs the site's servers. `lab` creates the network that it uses."""
+    match words:
+        case ["init" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_]:
+            return False
+        case ["check", *options]:
+            return "--connect" in options or "--live" in options
+        case ["backup", "sheet", *options]:
+            return "--kept" in options
+        case ["secrets", verb, *_]:
+            return verb in ("rotate", "accept-older")
+    return True
