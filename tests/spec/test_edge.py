@@ -111,3 +111,19 @@ def test_app_servers_reach_nginx_only_for_private_apps(loads: Loads) -> None:
     for more, is_open in (("", False), (PRIVATE, True)):
         rules = file_of(design_of(loads(HEAD + servers + APP + more).site), "w", "/etc/nftables.conf")
         assert any("8443" in line and "10.0.0.4" in line for line in rules.splitlines()) is is_open
+
+
+@pytest.mark.parametrize(
+    ("more", "is_open"),
+    [
+        ('host = "shop.example.com"', True),
+        ("", False),
+        ('host = ["shop.example.com", "alias.example.com"]', False),
+        ('host = "shop.example.com"\n[access.others]\npath = ["/admin", "/other"]\nallow = ["192.0.2.1"]', False),
+        ('host = "shop.example.com"\n[access.other]\npath = "/other"\nallow = ["192.0.2.1"]', True),
+    ],
+)
+def test_a_rule_for_only_some_hosts_of_an_app_gets_a_warning(loads: Loads, more: str, is_open: bool) -> None:
+    notes = loads(f'{SITE}host = ["shop.example.com", "alias.example.com"]\n{ADMIN}{more}\n').notes
+    warnings = [note.text.partition(",")[0] for note in notes if "does not cover" in note.text]
+    assert warnings == (["access.admin does not cover alias.example.com"] if is_open else [])

@@ -45,7 +45,8 @@ def top(
         return
     seen = asyncio.run(look_back(session.layout(), time.time() - LIVE_SECONDS if begin is None else begin))
     if output == "json":
-        print_json(as_document(seen))
+        # Visitors choose the paths, and some terminals obey a control character such as U+009B.
+        print_json(as_document(seen), ensure_ascii=True)
     else:
         print("\n".join(as_lines(session.site, seen)))
 

@@ -162,7 +162,7 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
     problems = (problem for check in checks for problem in check(site))
     others = (*networks.front_problems(site, spec.ssh.allow), *networks.balancer_problems(site, server_entries))
     fail_on((*problems, *others, *edge_checks.problems(site, edge.redirects(spec))), document.positions)
-    notes = (*notes, *caches.notes(site), *postgres.notes(site), *uploads.notes(site.apps))
+    notes = (*notes, *caches.notes(site), *postgres.notes(site), *uploads.notes(site.apps), *edge_checks.notes(site))
     return site, notes, {role: tuple(dict.fromkeys(names)) for role, names in server_entries.roles.items()}
 
 

@@ -246,6 +246,13 @@ def test_the_key_leaves_the_environment_and_selects_its_apps(tmp_path: Path, mon
         key.apps("api")
 
 
+def test_the_variable_can_name_the_file_of_the_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "key").write_bytes(KEY.export_private_key())
+    monkeypatch.setenv(VARIABLE, str(tmp_path / "key"))
+    key = take_deploy_key(spec(tmp_path), None, Operator())
+    assert key and key.app(None).name == "web"
+
+
 @pytest.mark.parametrize(
     ("text", "problem"), [("", "it is empty"), (PUBLIC, "expected a private SSH key")], ids=["empty", "public"]
 )

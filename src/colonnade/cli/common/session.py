@@ -79,5 +79,5 @@ def log(text: str) -> None:
     print(with_given_options(text), file=sys.stderr, flush=True)
 
 
-def print_json(document: Any) -> None:
-    print(json.dumps(document, indent=2, ensure_ascii=False))
+def print_json(document: Any, *, ensure_ascii: bool = False) -> None:
+    print(json.dumps(document, indent=2, ensure_ascii=ensure_ascii))

@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Iterator
 
 from colonnade.components.forwarding.options import ForwardOptions
 from colonnade.components.nginx.api import ACCESS_LOG
 from colonnade.components.shared.rendering import render
+from colonnade.model.design import Note
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, Site
+from colonnade.model.vault import Vault
 
 USER, UNIT = "colonnade-logs", "colonnade-logs.service"
 ROOT, STATE = "/etc/colonnade/logs", "/var/lib/colonnade-logs"
 CONFIG, CA = f"{ROOT}/rsyslog.conf", f"{ROOT}/ca.crt"
 UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 PUBLIC_CAS = "/etc/ssl/certs/ca-certificates.crt"
+# RFC 5424, section 6.3, without its limit of 32 characters: some services take a longer token as the name.
+SD_NAME = r'[^\s="\]]+'
+STRUCTURED_DATA = re.compile(rf'(\[{SD_NAME}( {SD_NAME}="([^"\\]|\\.)*")*\])+')
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -48,6 +54,15 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit("rsyslog.service", running=False)
     watched = (UNIT_FILE, CONFIG, *(file.path for file in own_ca))
     yield Unit(UNIT, restart_on=watched, interrupts=False, effect="log lines are forwarded later")
+
+
+def token_notes(site: Site, vault: Vault) -> Iterator[Note]:
+    """Warn about a secret that makes every line invalid. A refusal would stop all commands of a site that runs."""
+    logs = site.option(ForwardOptions).logs
+    name = logs.structured_data if logs else None
+    if name and (token := vault.value(name)) and not STRUCTURED_DATA.fullmatch(" ".join(token.split())):
+        text = f"the secret {name} is not structured data, so receivers may drop every log line"
+        yield Note("warning", f'{text}: expected a value like [service@32473 token="…"]; colonnade secrets set {name}')
 
 
 def _constant(text: str) -> str:

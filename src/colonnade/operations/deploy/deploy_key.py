@@ -26,6 +26,7 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.ssh_library import asyncssh
 from colonnade.spec import Loaded, load
+from colonnade.spec.user_text import read_text
 
 VARIABLE = "COLONNADE_DEPLOY_KEY"
 
@@ -38,15 +39,18 @@ class GrantedVault(Vault):
 
 
 def take_deploy_key(file: Path, environment: str | None, operator: Operator) -> DeployKey | None:
-    """Returns the key in the variable, if any. Removes the variable, so that a build does not inherit it."""
+    """Return the key that the variable holds or names, if any. Remove the variable, so that no build inherits it."""
     if (text := os.environ.pop(VARIABLE, None)) is None:
         return None
+    # GitLab's variables of the type File hold a path.
+    if os.path.isfile(text):  # noqa: PTH113  Path raises an error for a name as long as a key
+        text = read_text(Path(text))
     private = f"{text.strip()}\n"
     try:
         public = asyncssh.import_private_key(private).export_public_key().decode()
     except ValueError:
         problem = "expected a private SSH key without a passphrase" if text.strip() else "it is empty"
-        hint = "store the whole file, with its lines BEGIN and END, and let this job read the secret"
+        hint = "store the whole file, with its lines BEGIN and END, or its path, and let this job read the secret"
         raise UserError(VARIABLE, problem, hint, exit_code=Exit.USAGE) from None
     return DeployKey(load(file, environment), " ".join(public.split()[:2]), private, operator)
 

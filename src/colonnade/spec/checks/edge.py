@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from urllib.parse import quote, unquote
 
-from colonnade.model.edge import ANY_BYTES, Redirect
+from colonnade.model.design import Note
+from colonnade.model.edge import ANY_BYTES, Redirect, Scope
 from colonnade.model.site import Site, covers, host_under
 from colonnade.spec.checks.problems import Problem, nearest
 
@@ -27,6 +28,32 @@ def problems(site: Site, redirects: Mapping[str, Redirect]) -> Iterator[Problem]
             yield Problem(keys, f"no app has the host {host}", hint, at_key=True)
         elif hops := _endless(site, redirect):
             yield Problem(keys, f"never ends: {' → '.join(hops[:3])} → …", "choose a target that is not redirected")
+
+
+def notes(site: Site) -> Iterator[Note]:
+    """Warn where visitors get around a rule by asking the same app under another name."""
+    access = tuple(rule for rule in site.edge.access if rule.allow or rule.users)
+    for table, rules in (("access", access), ("rate_limits", site.edge.rate_limits)):
+        for rule in rules:
+            # Another rule may guard these paths under the other names.
+            scopes = [other.scope for other in rules if _has_paths(other.scope, rule.scope.paths)]
+            for app in site.apps:
+                hosts = [host for host in site.hosts_of(app) if host not in site.edge.redirected_hosts]
+                is_meant = any(_has_host(rule.scope, host) for host in hosts)
+                others = [host for host in hosts if not any(_has_host(scope, host) for scope in scopes)]
+                if is_meant and others:
+                    text = f"{table}.{rule.name} does not cover {', '.join(others)}, where {app.spec_name} answers too"
+                    yield Note("warning", f"{text}: list all names of the app under host in [{table}.{rule.name}]")
+
+
+def _has_host(scope: Scope, name: str) -> bool:
+    return not scope.hosts or any(covers(host, name) for host in scope.hosts)
+
+
+def _has_paths(scope: Scope, paths: tuple[str, ...]) -> bool:
+    """Return whether the scope has all of these paths. No paths stand for every path."""
+    prefixes = tuple(f"{path}/" for path in scope.paths or ("",))
+    return all(f"{path}/".startswith(prefixes) for path in paths or ("",))
 
 
 def _scope_problems(site: Site) -> Iterator[Problem]:
