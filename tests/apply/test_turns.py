@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
-from colonnade.apply.execute import split_unused
+import asyncio
+from itertools import chain
+
+from colonnade.apply.execute import Execution, split_unused
 from colonnade.apply.plan import make_plan
+from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.plan import Change
-from tests.apply.world import applied, read
+from tests.apply.world import applied, carry_out, machines, read
+from tests.sites import design_of, example, with_options, without
 
 FRESH = Change("db1", "databases", "run", "roles", first=True)
 USED = Change("db1", "patroni", "run", "cluster configuration")
@@ -35,3 +40,31 @@ def test_all_servers_make_the_roles_at_once():
         machine.manifest["tasks"].clear()
     at_once, _ = split_unused(make_plan(design, read(world)).of(("databases",)))
     assert at_once.keys() == world.keys()
+
+
+def test_databases_that_must_restart_let_a_new_replica_in_before_it_starts(monkeypatch):
+    """The replica would wait for its copy, and the restarts for the replica."""
+    before = design_of(without(example("trio"), "b", "c"))
+    design = design_of(with_options(example("trio"), PatroniOptions(settings={"max_connections": 321})))
+    world, done = machines(design) | machines(before), []
+    carry_out(make_plan(before, read({"a": world["a"]})), world)
+    world["a"].design = design.servers["a"]
+
+    def planned():
+        return [c.action for c in make_plan(design, read(world)).changes if c.server == "a" and is_patroni(c)]
+
+    def is_patroni(change):
+        return change.target == "patroni.service"
+
+    async def perform(_, changes):
+        for change in chain(*changes.values()):
+            world[change.server].perform(change)
+            if is_patroni(change):
+                done.append((change.server, change.action, planned()))
+
+    monkeypatch.setattr(Execution, "_apply", perform)
+    monkeypatch.setattr(Execution, "_in_turn", perform)
+    asyncio.run(Execution(design, make_plan(design, read(world)), None, None).run())
+    # After an interruption, the next apply would still restart it.
+    pending = ["restart"]
+    assert done == [("a", "reload", pending), ("b", "start", pending), ("c", "start", pending), ("a", "restart", [])]

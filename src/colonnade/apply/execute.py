@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import chain, groupby
@@ -18,7 +18,9 @@ from colonnade.model.design import Design
 from colonnade.model.plan import Change, Plan
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Progress
+from colonnade.model.resources import Unit
 from colonnade.observe.run_probes import Readings, run_probes
+from colonnade.onhost.plan_steps import StartUnit
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 
@@ -44,8 +46,8 @@ class Execution:
     async def _phase(self, changes: Changes) -> None:
         """Changes without impact run everywhere at once, the rest a failure domain at a time.
 
-        Servers that need not stop anything go before those that begin, which may have to be let in by them (pg_hba);
-        those that stop go last, when the ones that start can replace them.
+        Servers that need not stop anything go before those that begin, which may have to be let in by them (pg_hba).
+        Those that stop go last, when the ones that start can replace them. They only reload before that.
         """
         first, rest = split_unused(changes)
         stopping = {
@@ -54,6 +56,7 @@ class Execution:
             if any(change.stops for change in server_changes)
         }
         await self._in_turn({name: server_changes for name, server_changes in rest.items() if name not in stopping})
+        await self._in_turn(reloads_for_new_servers(self.design, first, stopping))
         await self._apply(first)
         await self._in_turn(stopping)
 
@@ -143,3 +146,20 @@ def split_unused(changes: Changes) -> tuple[Changes, Changes]:
         return {name: selected for name, server_changes in changes.items() if (selected := chosen(server_changes))}
 
     return select_changes(False), select_changes(True)
+
+
+def reloads_for_new_servers(design: Design, first: Changes, stopping: Changes) -> Changes:
+    """Return the files and reloads with which daemons let new servers in, while their own restart has to wait."""
+    starting = {change.target for change in chain(*first.values()) if change.action == "start"}
+
+    def reloads(name: str) -> Iterator[Change]:
+        reloadable = {unit.name for _, unit in design.servers[name].all(Unit) if unit.reload_on}
+        for change in stopping[name]:
+            step = change.step
+            if step["op"] == "unit" and step["action"] == "restart" and change.target in starting & reloadable:
+                yield from (c for c in stopping[name] if c.component == change.component and c.step["op"] == "files")
+                # Without the stamp of its restart, so that the next apply still restarts it after an interruption.
+                reload: StartUnit = {**step, "action": "reload", "stamps": ["", step["stamps"][1]], "reverts": []}
+                yield Change(name, change.component, "reload", change.target, step=reload)
+
+    return {name: changes for name in stopping if (changes := tuple(reloads(name)))}
