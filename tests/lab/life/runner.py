@@ -64,6 +64,7 @@ class Life:
             self._run_and_check(step)
         except Violation as violation:
             self.site = step.result(before)
+            self.site.moments.pop(step.number, None)
             if not known or violation.invariants != {known.invariant}:
                 raise
             self.known_faults.append(known.name)

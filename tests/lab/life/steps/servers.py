@@ -25,7 +25,7 @@ class ScaleWorkers(AppStep):
 class ScaleServers(Step):
     """Adds a fourth server, or removes it."""
 
-    name, commands, seconds = "scale-servers", ("scale",), 60
+    name, commands, weight, seconds = "scale-servers", ("scale",), 0.5, 120
     changes_machines = True
 
     @classmethod
