@@ -103,7 +103,8 @@ class Machine:
         self.markers = self.markers | {step["path"]} if step["present"] else self.markers - {step["path"]}
 
     def _ship(self, step: Mapping[str, Any]) -> None:
-        self.releases[step["app"]] = step["release"]
+        if not step["more_follows"]:
+            self.releases[step["app"]] = step["release"]
 
     def _ship_marks(self, step: Mapping[str, Any]) -> None:
         assert step["paths"]

@@ -12,7 +12,9 @@ from pathlib import Path
 import pytest
 
 from colonnade.apply import steps
+from colonnade.apply.new_servers import execute
 from colonnade.apply.new_servers.execute import make_current, pack_script, unpack_script
+from colonnade.apply.plan import make_plan
 from colonnade.components.app.image_sandbox import adopt_image
 from colonnade.components.app.sandbox import restrict_code
 from colonnade.errors import UserError
@@ -20,6 +22,7 @@ from colonnade.model.plan import RELEASE, Change
 from colonnade.model.progress import Progress
 from colonnade.model.site import Role, Server
 from tests.apply.fleet import fleet_of
+from tests.apply.world import applied, read
 from tests.operations.deploy.fleet import world
 from tests.own_account import own_account
 from tests.sites import design_of, example
@@ -108,3 +111,29 @@ def test_twenty_new_servers_stay_within_the_sessions_that_their_source_allows(mo
     assert len(copied) == 20
     # Of sshd's ten, the lock and the agents have some.
     assert 1 < max(most) <= 5
+
+
+def test_a_server_with_two_roles_gets_both_parts_of_a_release_after_an_interruption(monkeypatch):
+    """The next plan takes a server with a current release for complete."""
+    machines, design = applied("trio")
+    machines["a"].releases["web"] = machines["b"].releases["web"] = "r1"
+    copied = []
+
+    async def copy(fleet, server, step, what):
+        copied.append(step["parts"][0])
+
+    async def set_current(remote, app, release):
+        machines[remote.server.name].releases[app] = release
+
+    def apply_first(count):
+        for change in [change for change in make_plan(design, read(machines)).changes if change.action == "ship"][
+            :count
+        ]:
+            asyncio.run(execute.copy_app_state(fleet_of(design), change.server, change.step, change.target))
+
+    monkeypatch.setattr(execute, "copy_release", copy)
+    monkeypatch.setattr(execute, "make_current", set_current)
+    apply_first(1)
+    assert (copied, machines["c"].releases) == (["static"], {})
+    apply_first(2)
+    assert (copied, machines["c"].releases) == (["static", "static", "app"], {"web": "r1"})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Literal, TypedDict
+from typing import Literal, NotRequired, TypedDict
 
 from colonnade.model.stored_data import DataNote
 from colonnade.onhost.plan_steps import ServerStep
@@ -36,6 +36,8 @@ class CopyRelease(TypedDict):
     app: str
     release: str
     parts: Sequence[str]
+    more_follows: NotRequired[bool]
+    """Other parts follow for the same server, so the release must not become current yet."""
 
 
 class CopyStateFiles(TypedDict):

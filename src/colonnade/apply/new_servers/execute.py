@@ -27,7 +27,8 @@ async def copy_app_state(fleet: Fleet, server: str, step: CopyRelease | CopyStat
         await copy_state_files(fleet, server, step)
         return
     await copy_release(fleet, server, step, what)
-    await make_current(fleet.remotes[server], step["app"], step["release"])
+    if not step.get("more_follows"):
+        await make_current(fleet.remotes[server], step["app"], step["release"])
 
 
 async def make_current(target: Remote, app: str, release: str) -> None:

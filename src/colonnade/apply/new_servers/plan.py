@@ -25,8 +25,11 @@ def missing_releases(site: Site, actual: Mapping[str, Actual]) -> Iterator[Chang
     An app server with a Python that no other has gets its release by the next deploy.
     """
     for app in site.apps:
-        for role in PARTS:
-            yield from _missing(site, app, role, actual)
+        copies = [copy for role in PARTS for copy in _missing(site, app, role, actual)]
+        for number, (server, what, step) in enumerate(copies, 1):
+            # After an interruption, a server with a current release would count as complete.
+            step["more_follows"] = any(later == server for later, _, _ in copies[number:])
+            yield Change(server, RELEASE, "ship", what, step=step)
 
 
 def missing_state_files(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:
@@ -44,7 +47,8 @@ def _has_component(actual: Actual, component: str) -> bool:
     return any(unit["component"] == component for unit in actual.manifest["units"].values())
 
 
-def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> Iterator[Change]:
+def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> Iterator[tuple[str, str, CopyRelease]]:
+    """Yield each server of the role that lacks the app's release, the line for the plan, and the step."""
     release_on = {s.name: actual[s.name].releases.get(app.name, "") for s in site.with_role(role) if s.name in actual}
     live = Counter(release for release in release_on.values() if release).most_common(1)
     for name, release in release_on.items():
@@ -54,7 +58,7 @@ def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> 
             if source := next(fitting, None):
                 parts, what = PARTS[role]
                 step = CopyRelease(op="ship", source=source, app=app.name, release=live[0][0], parts=parts)
-                yield Change(name, RELEASE, "ship", f"{what} {live[0][0]} of {app.name}, as on {source}", step=step)
+                yield name, f"{what} {live[0][0]} of {app.name}, as on {source}", step
 
 
 def _can_copy(app: App, source: Facts, target: Facts) -> bool:
