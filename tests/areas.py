@@ -153,6 +153,7 @@ AREAS = {
         minutes=11,
     ),
     "life": Area(_in("lab/life", "life"), "operations/opening", minutes=12),
+    "histories": Area(_in("lab/life", "histories")),
     "lua": Area(
         "lua",
         "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",

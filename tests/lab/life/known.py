@@ -20,4 +20,15 @@ class KnownFault:
     """The `undoing` of such a step must repair the site."""
 
 
-KNOWN_FAULTS: tuple[KnownFault, ...] = ()
+KNOWN_FAULTS = (
+    KnownFault(
+        "a release whose process keeps crashing goes live",
+        "processes",
+        lambda step: step.name == "bad-deploy" and step.arguments["flaw"] == "process",
+    ),
+    KnownFault(
+        "apply waits 60 s for a worker, whatever `start` says",
+        "finishes",
+        lambda step: step.name == "set-variable" and step.is_slow,
+    ),
+)

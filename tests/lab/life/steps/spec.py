@@ -54,9 +54,12 @@ class SetVariable(AppStep):
     def change(self, site):
         site.apps[self.app].variables[self.variable] = str(self.value)
 
+    @property
+    def is_slow(self):
+        return (self.variable, self.value) == ("BOOT_SECONDS", SLOW_BOOT)
+
     def undoing(self, site):
-        is_slow = (self.variable, self.value) == ("BOOT_SECONDS", SLOW_BOOT)
-        return replace(self, number=self.number + 1, value=0, interrupt=0.0) if is_slow else None
+        return replace(self, number=self.number + 1, value=0, interrupt=0.0) if self.is_slow else None
 
 
 @dataclass(frozen=True)
