@@ -24,6 +24,7 @@ COMMON_KEYS = {
     "canary": "0",
     "keep": "12",
     "secrets": '["TOKEN"]',
+    "secret_key_length": "64",
     "processes.queue.command": '"python3 ledger.py process"',
     "jobs.tick.command": '"python3 ledger.py job"',
     "jobs.tick.at": f'"*:*:0/{JOB_SECONDS}"',
