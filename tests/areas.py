@@ -69,7 +69,7 @@ AREAS = {
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
         "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
-        "operations/deploy/worker_rotation operations/drain cli/drain onhost/release onhost/worker "
+        "operations/drain cli/drain onhost/release onhost/worker "
         "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
         "operations/deploy/server_ components/shared/generations components/shared/haproxy",
         minutes=10,

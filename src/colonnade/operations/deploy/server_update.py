@@ -13,7 +13,6 @@ from colonnade.onhost.workers import read_logs, read_states
 from colonnade.operations.deploy.fleet_state import ServerAppState, Worker
 from colonnade.operations.deploy.health_gate import HealthGate, NeverHealthy, Unhealthy
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.worker_rotation import WorkerRotation
 
 # A worker that systemd has started so often ends by itself: no need to wait until its time is over.
 RESTARTS = 2
@@ -65,7 +64,7 @@ class ServerUpdates:
             await self.wait_healthy(server, new, turn, since, live if turn.judge_pages else None)
         await self.servers.undrain(drains)
         if beside:
-            old = await self._rotation(server).in_rotation(1 - new, 1 - new)
+            old = await self._in_rotation(server, 1 - new, 1 - new)
             # The lease ends when no worker is left to get a request.
             await self.servers.drain(old, self.servers.app.drain + GRACE)
             await self.servers.retire(server, 1 - new, kill=turn.kill)
@@ -86,14 +85,25 @@ class ServerUpdates:
     async def _hold_back(self, state: ServerAppState, new: int, turn: ServerUpdate) -> tuple[Drain, ...]:
         """Keeps requests from the new workers, and returns the drains that do so."""
         generation, beside = state.generations[new], state.generations[1 - new].release
-        drains = await self._rotation(state.server).in_rotation(new, 1 - new if beside else new)
+        drains = await self._in_rotation(state.server, new, 1 - new if beside else new)
         # A release that failed beside it has not kept the old one from serving.
         if not (generation.runs(turn.release) and generation.serves):
             await self.servers.drain(drains, turn.start + turn.hold + GRACE)
         return drains
 
-    def _rotation(self, server: Server) -> WorkerRotation:
-        return WorkerRotation(self.servers, server, enabled=bool(self.base))
+    async def _in_rotation(self, server: Server, generation: int, present: int) -> tuple[Drain, ...]:
+        """Returns the generation's drains at the web servers where no operator has drained the server.
+
+        At the others it drains the generation for good. What an operator did shows in the generation that is present.
+        """
+        # Where nothing serves yet, no other worker could take the requests.
+        if not self.base:
+            return ()
+        present_drains = await self.servers.without_operator_drains(self.servers.drains(server, present))
+        places = {drain.run_on for drain in present_drains}
+        drains = self.servers.drains(server, generation)
+        await self.servers.drain([drain for drain in drains if drain.run_on not in places])
+        return tuple(drain for drain in drains if drain.run_on in places)
 
     async def wait_healthy(
         self, server: Server, generation: int, turn: ServerUpdate, since: float, live: tuple[str, ...] | None = None
