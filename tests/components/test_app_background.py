@@ -13,7 +13,6 @@ from typing import Any
 import pytest
 
 from colonnade.components.app.background import process_units
-from colonnade.components.app.clock_changes import after_skipped_hours
 from colonnade.components.app.jobs import run_now
 from colonnade.components.app.probes import read_job, read_process
 from colonnade.components.app.programs import run_job
@@ -21,8 +20,10 @@ from colonnade.model.app import App, Job, Process
 from colonnade.model.design import ServerDesign
 from colonnade.model.probe import Output, Status
 from colonnade.model.resources import File, Unit
+from colonnade.spec import load
+from colonnade.spec.clock_changes import replacement_times
 from tests.components.test_app_commands import words_of_systemd
-from tests.sites import design_of, example
+from tests.sites import RENTED, design_of, example, file_of
 
 HOUR = 3600
 APP = App(
@@ -150,14 +151,25 @@ def test_the_latest_point_is_the_timers_own(seconds: int, late: float) -> None:
 def test_a_job_runs_once_on_the_day_of_a_clock_change(at: str, begin: str, runs: list[str]) -> None:
     """systemd says when the timer fires. A run begins for each due time that is new. Days and times are in UTC."""
     start = datetime.fromisoformat(f"{begin}T00:00Z").timestamp()
-    firings = (second for line in (at, *after_skipped_hours(at)) for second in run_job.next_times(line, start))
+    firings = (second for line in (at, *replacement_times(at)) for second in run_job.next_times(line, start))
     due = sorted({run_job.due_time(at, second) for second in firings if second < start + 3 * 86400})
     assert [f"{datetime.fromtimestamp(second, UTC):%d %H:%M}" for second in due] == runs
 
 
-def test_only_a_time_zone_with_summer_time_adds_to_the_timer() -> None:
-    assert after_skipped_hours("daily Europe/Vienna") == ("Sun *-03-25,26,27,28,29,30,31 03:00 Europe/Vienna",)
-    assert [after_skipped_hours(at) for at in ("daily Asia/Tokyo", "hourly UTC", "*-*-* *:0/10")] == [(), (), ()]
+def test_the_timer_of_a_job_in_the_skipped_hour_also_fires_at_its_end(tmp_path) -> None:
+    job = 'jobs.tidy = { command = "x", at = "*-*-* 02:30 Europe/Vienna" }'
+    (tmp_path / "colonnade.toml").write_text(
+        f'name = "shop"\ndomain = "shop.example.com"\n{RENTED}\n[apps.web]\npath = "."\ncommand = "x"\n{job}\n'
+    )
+    design = design_of(load(tmp_path / "colonnade.toml").site)
+    timer = file_of(design, "s1", "/etc/systemd/system/colonnade-web-tidy.timer")
+    assert "OnCalendar=Sun *-03-25,26,27,28,29,30,31 03:00 Europe/Vienna\n" in timer
+
+
+@pytest.mark.parametrize("times", ["monthly", "*:0/20", "Mon 02:30", "*-*-01 02:30", "*-*~20 02:30", "*-*-* 03:00"])
+def test_no_other_timer_fires_then(times: str) -> None:
+    """A job that has not run yet would make up for its latest time, which may be weeks ago."""
+    assert [replacement_times(f"{times} {zone}") for zone in ("Europe/Vienna", "Asia/Tokyo", "UTC")] == [(), (), ()]
 
 
 def test_a_point_that_never_was() -> None:

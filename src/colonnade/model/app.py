@@ -53,6 +53,8 @@ class Job:
     """systemd's calendar expression, its time zone included."""
     limit: int = 86400
     """Seconds after which a run is ended."""
+    also_at: tuple[str, ...] = ()
+    """Calendar expressions that replace the times of `at` that a change of the clocks skips."""
 
 
 @dataclass(frozen=True, slots=True)

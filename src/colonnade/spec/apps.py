@@ -17,6 +17,7 @@ from colonnade.model.private_apps import private_host, private_url, url_variable
 from colonnade.spec.checks import app_hosts, app_names, images, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
+from colonnade.spec.clock_changes import replacement_times
 from colonnade.spec.paths import is_folder, resolve
 from colonnade.spec.tables.apps import AppTable, UploadsTable
 from colonnade.spec.toml.positions import Keys
@@ -167,7 +168,10 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),
         processes=tuple(Process(name, **process.model_dump()) for name, process in sorted(app.processes.items())),
-        jobs=tuple(Job(name, job.command, zoned(job.at), job.limit) for name, job in sorted(app.jobs.items())),
+        jobs=tuple(
+            Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)))
+            for name, job in sorted(app.jobs.items())
+        ),
         database=Database(**app.database.model_dump()),
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,

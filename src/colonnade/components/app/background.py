@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.app.app_servers import is_list, start_command
-from colonnade.components.app.clock_changes import after_skipped_hours
 from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_scheduled
 from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, unit_file
@@ -74,7 +73,7 @@ def _job(app: App, job: Job, server: Server) -> Iterable[Resource]:
     service, timer = f"/etc/systemd/system/{name}.service", f"/etc/systemd/system/{name}.timer"
     variables = f"COLONNADE_JOB={job.name} COLONNADE_SERVER={server.name}"
     yield File(service, _job_service(app, job, variables))
-    yield File(timer, render("app", TIMER, app=app, job=job, extra=after_skipped_hours(job.at)), check=IS_TIMER)
+    yield File(timer, render("app", TIMER, app=app, job=job), check=IS_TIMER)
     yield Unit(f"{name}.timer", restart_on=(timer,), effect="none, it only waits")
 
 

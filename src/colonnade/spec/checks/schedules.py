@@ -1,12 +1,13 @@
-"""Why systemd would refuse a job's `at`, or never run it. The form is that of `CALENDAR`; this checks the numbers."""
+"""Reads a job's `at`, and says why systemd would refuse it or never run it. `CALENDAR` has checked its form."""
 
 from __future__ import annotations
 
 import re
 from calendar import monthrange
 from dataclasses import dataclass, replace
-from datetime import date
+from datetime import date, datetime
 from decimal import Decimal
+from functools import cache
 from itertools import product
 from zoneinfo import ZoneInfo, available_timezones
 
@@ -16,6 +17,15 @@ WEEKDAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 NUMBER = r"[0-9]{1,9}(?:\.[0-9]+)?"
 ITEM = re.compile(rf"({NUMBER})(?:\.\.({NUMBER}))?(?:/({NUMBER}))?")
 DATE = re.compile(r"(?:([^~-]+)-)?([^~-]+)([~-])([^~-]+)")
+SHORTHANDS = {
+    "minutely": "*:*",
+    "hourly": "*:0",
+    "daily": "0:0",
+    "weekly": "Mon 0:0",
+    "monthly": "*-1 0:0",
+    "quarterly": "1/3-1 0:0",
+    "yearly": "1-1 0:0",
+}
 FORMS = "write *, a number, a list (1,15), a range (9..17) or a step (0/5)"
 
 
@@ -50,6 +60,22 @@ def check_schedule(at: str) -> None:
         raise ScheduleError("there is no such date, so the job would never run", "write *-*~1 for a month's last day")
 
 
+def includes(times: str, minute: datetime) -> bool:
+    """Returns whether a valid schedule without its time zone has a time in this minute."""
+    *days, time = SHORTHANDS.get(times, times).split(" ")
+    hours, minutes, *_ = time.split(":")
+    if minute.hour not in _values(HOUR, hours) or minute.minute not in _values(MINUTE, minutes):
+        return False
+    if days and days[0][0].isalpha() and minute.weekday() not in _weekdays(days.pop(0)):
+        return False
+    if not (match := days and DATE.fullmatch(days[0])):
+        return True
+    unit = DAY_FROM_END if match[3] == "~" else DAY
+    day = monthrange(minute.year, minute.month)[1] + 1 - minute.day if unit.is_backwards else minute.day
+    parts = ((YEAR, match[1] or "*", minute.year), (MONTH, match[2], minute.month), (unit, match[4], day))
+    return all(value in _values(part, text) for part, text, value in parts)
+
+
 def _check_zone(name: str) -> None:
     try:
         ZoneInfo(name)
@@ -82,6 +108,7 @@ def _has_date(text: str, weekdays: set[int]) -> bool:
     return False
 
 
+@cache
 def _values(unit: Unit, text: str) -> set[int]:
     """The whole numbers that it stands for."""
     if text == "*":
