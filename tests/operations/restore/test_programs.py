@@ -9,7 +9,7 @@ from datetime import datetime
 
 import pytest
 
-from colonnade.components.pgbackrest.api import COPY_SOCKETS, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.pgbackrest.api import CONFIG, COPY_SOCKETS, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.model.postgres import DEFAULT
 from colonnade.operations.backup.recovery_target import Goal
@@ -113,6 +113,37 @@ def test_a_backup_that_a_restore_has_left_behind_is_passed_over(server):
     server.archive()
     rehearse(server)
     assert server.rows(*REHEARSAL) == [1, 3]
+
+
+def test_a_keeper_that_was_away_when_a_timeline_began_still_serves_its_backup(server):
+    first = server.write(1)
+    server.write(2)
+    server.archive()
+    restore(server, first)
+    server.start()
+    moment = server.write(3)
+    server.write(4)
+    server.archive()
+    restore(server, moment)
+    server.start()
+    server.archive()
+    # A second repository has everything. The first lacks the history of the moment's timeline.
+    server.run(
+        f"""cp {CONFIG} /tmp/one.conf; cp -a /var/lib/pgbackrest /tmp/second; mv /tmp/second /var/lib/pgbackrest/second
+        sed -i -e '/^repo1-/{{p;s/^repo1-/repo2-/;s|=/var/lib/pgbackrest$|&/second|}}' {CONFIG}
+        rm {ARCHIVE}/*/00000002.history"""
+    )
+    try:
+        target = server.target(Goal(moment, 2))
+        assert {"--repo=1", "--target-timeline=2"} < {*target.options}
+        server.run(f"{ROOT}/beside start {shlex.join(target.options)}")
+        assert server.rows(COPY_SOCKETS) == [1, 3]
+        server.stop()
+        server.run(restore_commands(DEFAULT, "a", "a", target)["a"])
+    finally:
+        server.run(f"cp /tmp/one.conf {CONFIG}")
+    server.start()
+    assert server.rows() == [1, 3]
 
 
 def test_a_backup_with_a_corrupt_page_is_passed_over(server):

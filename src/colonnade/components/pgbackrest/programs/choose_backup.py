@@ -76,7 +76,7 @@ class Choice(NamedTuple):
     repository: int
     label: str
     timeline: str
-    """For pgBackRest's --target-timeline."""
+    """For PostgreSQL's recovery_target_timeline."""
     last_segment: str
     """The last one that replay can reach."""
     archived: int
@@ -191,7 +191,6 @@ def latest_timeline(database: Database, backups: list[Backup]) -> int:
 
 def _choice(databases: list[Database], database: Database, timeline: Timeline, backup: Backup) -> Choice:
     number, last = timeline.numbers[-1], timeline.segments[timeline.reach(backup)]
-    # For a number pgBackRest wants the history file in the backup's own repository, which may have been away.
     name = "current" if number == timeline_of(backup.last_wal) else str(number)
     name = "latest" if number >= max(database.histories, default=0) else name
     age = "current" if database is databases[-1] else "earlier"

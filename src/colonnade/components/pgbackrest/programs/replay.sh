@@ -25,9 +25,18 @@ with_progress() {
 }
 
 # restore_files OPTIONS: of pgBackRest, whose own timeouts end it when the storage is silent.
+# The timeline goes to PostgreSQL directly, which takes its history from any repository. pgBackRest would demand the history
+# from the backup's own repository, which may have been away when the timeline began.
 restore_files() {
+    target_timeline=
+    for option; do
+        shift
+        case $option in --target-timeline=*) target_timeline=${option#*=} option=--target-timeline=current ;; esac
+        set -- "$@" "$option"
+    done
     with_progress "restores files" \
-        as_postgres nice -n "${NICE:-0}" pgbackrest --stanza="$STANZA" --log-level-console=detail "$@" restore
+        as_postgres nice -n "${NICE:-0}" pgbackrest --stanza="$STANZA" --log-level-console=detail "$@" restore || return
+    [ -z "$target_timeline" ] || echo "recovery_target_timeline = '$target_timeline'" >>"$FOLDER/postgresql.auto.conf"
 }
 
 # replay_activity POSTMASTER: prints a line that changes for as long as PostgreSQL replays WAL or writes its result.
