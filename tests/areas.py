@@ -64,7 +64,6 @@ AREAS = {
         _in("lab/backups", "beside rehearsal damage restore"),
         "components/pgbackrest operations/backup operations/restore operations/rehearse operations/database_servers "
         "cli/backup cli/restore",
-        minutes=16,
     ),
     "balancing": Area(
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool deploy reboot"),
@@ -93,6 +92,7 @@ AREAS = {
         _in("lab", "deploy_key"),
         "components/deploy_keys onhost/deploy_ operations/deploy/*key model/deploy_key onhost/release "
         "operations/deploy/connect",
+        minutes=5,
     ),
     "damage": Area(
         _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
@@ -167,6 +167,7 @@ AREAS = {
     "migrations": Area(
         _in("operations/deploy/migrations", "guard") + _in("lab/sessions", "migrations"),
         "operations/deploy/migration onhost/migrate components/app/*migration",
+        minutes=8,
     ),
     "model": Area(
         _in("failover_model", "every_order reads") + _in("components", "mover"),
@@ -221,6 +222,7 @@ AREAS = {
         _in("operations/restore", "programs"),
         "components/pgbackrest/programs/choose_ components/pgbackrest/programs/fetch- "
         "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox operations/backup/server_programs",
+        minutes=7,
     ),
     "rules": Area(
         _in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus", minutes=3
