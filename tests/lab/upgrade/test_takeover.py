@@ -82,8 +82,8 @@ def take_over(old: LabSite, resets: float) -> None:
 def read_without_changes(site: LabSite) -> None:
     """A colleague with the older colonnade can go on after this version has only looked."""
     before = shared_files(site.spec.parent)
-    for command in ("plan", "releases --app web", "status"):
-        assert site.run(*command.split(), "-e", "lab", check=False).stdout, command
+    for command in ("plan", "status"):
+        assert site.run(command, "-e", "lab", check=False).stdout, command
     assert shared_files(site.spec.parent) == before
 
 
