@@ -152,7 +152,7 @@ AREAS = {
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
         minutes=11,
     ),
-    "life": Area(_in("lab/life", "life"), "operations/opening", minutes=12),
+    "life": Area(_in("lab/life", "life"), "operations/opening"),
     "histories": Area(_in("lab/life", "histories")),
     "lua": Area(
         "lua",
