@@ -4,10 +4,29 @@ from __future__ import annotations
 
 from datetime import datetime
 
+import pytest
+
+from colonnade.cli.common.habits import follow_as_option
 from colonnade.cli.output.logs import as_document, as_text
 from colonnade.observe.logs import Line
 
 LINE = Line(datetime(2026, 1, 15, 12, 0, 0, 7000).timestamp(), "web1", "nginx", 6, "hello")
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("logs -f", "logs --follow"),
+        ("logs -f -e lab", "logs --follow -e lab"),
+        ("logs -f site.toml -f", "logs -f site.toml --follow"),
+        ("logs --tail 20 -f", "logs --lines 20 --follow"),
+        ("logs --tail=20", "logs --lines=20"),
+        ("logs --tail --app web", "logs --tail --app web"),
+        ("exec -- tail -f", "exec -- tail -f"),
+    ],
+)
+def test_f_follows_unless_it_names_a_file(typed: str, meant: str) -> None:
+    assert follow_as_option(typed.split()) == meant.split()
 
 
 def test_plain() -> None:

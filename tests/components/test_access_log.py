@@ -48,6 +48,8 @@ def log(tmp_path: Path) -> Path:
         ("--since=@30.1", [30.2, 40]),
         ("--since=@15 --lines=1", [40]),
         ("--grep=request-20", [20]),
+        ("--grep=request-30 --lines=1", [30]),
+        ("--grep=request-10 --lines=2", [10]),
     ],
 )
 def test_options_select_lines_of_both_files(log: Path, options: str, expected: list[float]) -> None:

@@ -10,6 +10,7 @@ from typer._click.exceptions import BadParameter, MissingParameter, UsageError
 from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import verb_first
+from colonnade.cli.common.habits import follow_as_option
 from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import UserError
@@ -30,7 +31,7 @@ def root() -> Command:
 def complaint(line: str) -> str | None:
     """What is wrong with a line that begins with `colonnade`, or None. A command's name alone needs no arguments."""
     try:
-        words = verb_first(shlex.split(without_shell(line))[1:])
+        words = follow_as_option(verb_first(shlex.split(without_shell(line))[1:]))
     except ValueError as error:
         return str(error)
     command = root()

@@ -8,7 +8,6 @@ from datetime import datetime
 
 import pytest
 
-from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
 from colonnade.observe.logs import Line, Selection, command, file_readers, journal_reader, parsed, selected_servers
 from tests.sites import designed
@@ -43,17 +42,7 @@ def test_an_app_means_what_runs_its_release() -> None:
 
 def test_servers_narrow_everything_else() -> None:
     assert set(asked(role=Role.DB, servers=("db2",))) == {"db2"}
-    assert asked(unit="ssh", servers=("db2", "lb1")) == {"db2": ("ssh",), "lb1": ("ssh",)}
-
-
-@pytest.mark.parametrize(
-    "wanted", [{"servers": ("db9",)}, {"app": "shop"}, {"role": Role.DB, "servers": ("lb1",)}], ids=str
-)
-def test_what_the_site_does_not_have(wanted: dict[str, object]) -> None:
-    with pytest.raises(UserError) as caught:
-        asked(**wanted)
-    assert caught.value.exit_code is Exit.USAGE
-    assert caught.value.hint
+    assert asked(units=("ssh",), servers=("db2", "lb1")) == {"db2": ("ssh",), "lb1": ("ssh",)}
 
 
 def test_words_for_journalctl() -> None:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
-from collections import deque
+from collections.abc import Callable
 from contextlib import aclosing
+from dataclasses import replace
 from datetime import datetime
+from time import monotonic, time
 from typing import Annotated
 
 import typer
@@ -18,15 +20,23 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_time
 from colonnade.cli.output.logs import Writer, writer
-from colonnade.errors import Exit
+from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
+from colonnade.observe.log_entries import Entry, Grouping, grouped, last_entries
+from colonnade.observe.log_filter import is_selected, log_readers, parse_filter
 from colonnade.observe.log_stream import LogQuery, merged_lines
-from colonnade.observe.logs import Selection, selected_servers
+from colonnade.observe.logs import Selection
 
 # About two screens.
 LINES = 100
-# Of each server, to show what came before the stream begins.
-BEFORE = 5
+# To show what came before the stream begins.
+BEFORE = 10
+# So many more lines are read of each log, for the beginning of a traceback.
+MARGIN = 500
+# Seconds that a search looks back: a whole journal takes long.
+BACK = 3600
+# Seconds between two looks for complete entries of a stream.
+TICK = 0.1
 
 ServersOption = Annotated[
     list[str] | None,
@@ -34,16 +44,32 @@ ServersOption = Annotated[
 ]
 RoleOption = Annotated[Role | None, typer.Option("--role", help="only units of this role")]
 AppOption = Annotated[
-    str | None, typer.Option("--app", metavar="NAME", autocompletion=app_names, help="only this app's processes")
+    str | None, typer.Option("--app", metavar="NAME", autocompletion=app_names, help="only this app and its requests")
 ]
-UnitOption = Annotated[str | None, typer.Option("--unit", "-u", help="only this systemd unit; may contain *")]
+UnitOption = Annotated[
+    list[str] | None,
+    typer.Option("--unit", "-u", metavar="UNIT", help="only this systemd unit; may contain *; repeatable"),
+]
+GrepOption = Annotated[
+    str | None, typer.Option("--grep", "-g", metavar="TEXT", help="only messages with this text; tracebacks stay whole")
+]
+LevelOption = Annotated[
+    str | None,
+    typer.Option("--level", metavar="LEVEL", help="error: only errors, tracebacks and 5xx; warning: warnings too"),
+]
+StatusOption = Annotated[
+    list[str] | None,
+    typer.Option("--status", metavar="STATUS", help="only requests with a status like 404 or 5xx; repeatable"),
+]
 SinceOption = Annotated[
     str | None, typer.Option("--since", metavar="TIME", help="10min, 2h, 1d or a time, like 2026-11-26 06:30")
 ]
 LinesOption = Annotated[int | None, typer.Option("-n", "--lines", min=0, help="only the last lines")]
-FollowOption = Annotated[bool, typer.Option("--follow", help="print new lines until Ctrl-C")]
+FollowOption = Annotated[
+    bool, typer.Option("--follow", "--tail", help="print new lines until Ctrl-C; so does -f without a file")
+]
 RequestOption = Annotated[
-    str | None, typer.Option("--request", metavar="ID", help="the lines of one request, by its X-Request-ID")
+    str | None, typer.Option("--request", metavar="ID", help="one request and its traceback, by its X-Request-ID")
 ]
 
 
@@ -52,6 +78,9 @@ def logs(
     role: RoleOption = None,
     app: AppOption = None,
     unit: UnitOption = None,
+    grep: GrepOption = None,
+    level: LevelOption = None,
+    status: StatusOption = None,
     since: SinceOption = None,
     lines: LinesOption = None,
     follow: FollowOption = False,
@@ -60,31 +89,40 @@ def logs(
     environment: EnvironmentOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """Merge the logs of all servers, sorted by time."""
+    """Merge the logs of all servers, sorted by time. Filters search the last hour, unless --since says otherwise."""
+    wanted = parse_filter(grep, level, status or [])
     session = open_session(file, environment)
     write = writer(output, list(session.site.by_name))
     begin = parse_time("--since", since, datetime.now()).timestamp() if since else None
+    if begin is None and (wanted or request):
+        begin = time() - BACK
     if request:
         # Here, not above: only this way needs what a trace needs.
         from colonnade.cli.logs_of_request import print_request
 
-        asyncio.run(print_request(session, request, begin, output, write))
+        asyncio.run(print_request(session, request, begin or 0.0, output, write))
         return
     stored_name = selected_app(session.site, app).name if app else None
-    tail = _tail(session, Selection(role, stored_name, unit, tuple(on or ())), begin, lines, follow)
-    _until_interrupted(session, tail, write)
-
-
-def _tail(session: Session, selection: Selection, since: float | None, lines: int | None, follow: bool) -> LogQuery:
-    units = selected_servers(session.known_design(), selection)
-    if lines is None and since is None:
+    selection = Selection(role, stored_name, tuple(unit or ()), tuple(on or ()))
+    if lines is None and not since and (follow or not wanted):
         lines = BEFORE if follow else LINES
-    return LogQuery(units, session.site.access, lines, since, follow, log)
+    readers = log_readers(session.known_design(), selection, wanted)
+    query = LogQuery(readers, session.site.access, None if wanted else lines, begin, follow, log)
 
+    def is_shown(entry: Entry) -> bool:
+        return is_selected(entry, selection) and wanted.accepts(entry)
 
-def _until_interrupted(session: Session, tail: LogQuery, write: Writer) -> None:
+    async def print_logs() -> None:
+        grouping = Grouping()
+        entries = [entry for entry in await _past(session, query, grouping) if is_shown(entry)]
+        write(last_entries(entries, lines), lines)
+        if follow:
+            await _follow(session, query, grouping, is_shown, write)
+        elif wanted and not entries:
+            log("no line matches" if since else "no line of the last hour matches; --since 1d looks further back")
+
     try:
-        asyncio.run(_follow(session, tail, write) if tail.follow else _last(session, tail, write))
+        asyncio.run(print_logs())
     except BrokenPipeError:
         # `| head` has seen enough; what Python would still flush at its end goes nowhere.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
@@ -93,15 +131,32 @@ def _until_interrupted(session: Session, tail: LogQuery, write: Writer) -> None:
         raise SystemExit(Exit.INTERRUPTED) from None
 
 
-async def _follow(session: Session, tail: LogQuery, write: Writer) -> None:
-    async with aclosing(merged_lines(tail, session.site.by_name)) as stream:
-        async for line in stream:
-            write(line)
+async def _past(session: Session, query: LogQuery, grouping: Grouping) -> list[Entry]:
+    """Returns the entries that the servers have logged so far."""
+    past = replace(query, follow=False, lines=None if query.lines is None else query.lines + MARGIN)
+    try:
+        return grouped([line async for line in merged_lines(past, session.site.by_name)], grouping)
+    except UserError:
+        # A stream waits for the servers, which are reported already.
+        if query.follow:
+            return []
+        raise
 
 
-async def _last(session: Session, tail: LogQuery, write: Writer) -> None:
-    """Each server gave its last so many; of all together only as many are wanted."""
-    lines = [line async for line in merged_lines(tail, session.site.by_name)]
-    # A log file that several processes write is only roughly in order.
-    for line in deque(sorted(lines, key=lambda line: line.time), tail.lines):
-        write(line)
+async def _follow(
+    session: Session, query: LogQuery, grouping: Grouping, is_shown: Callable[[Entry], bool], write: Writer
+) -> None:
+    async def read() -> None:
+        async with aclosing(merged_lines(query, session.site.by_name)) as stream:
+            async for line in stream:
+                grouping.add(line, monotonic())
+
+    reading = asyncio.create_task(read())
+    try:
+        while not reading.done():
+            await asyncio.wait([reading], timeout=TICK)
+            write([entry for entry in grouping.take(monotonic()) if is_shown(entry)], None)
+        reading.result()
+    finally:
+        reading.cancel()
+        await asyncio.wait([reading])

@@ -17,7 +17,7 @@ import typer
 from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
-from colonnade.cli.common.habits import counterpart_error, help_as_option
+from colonnade.cli.common.habits import counterpart_error, follow_as_option, help_as_option
 from colonnade.cli.common.verbs import TOPICS, VERBS, connects
 from colonnade.errors import Exit, UserError
 from colonnade.version import VERSION
@@ -100,7 +100,7 @@ def main() -> None:
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     # asyncssh 2.24 supports DSA keys, which cryptography 51 calls deprecated. colonnade creates none.
     warnings.filterwarnings("ignore", "DSA is deprecated", module="asyncssh")
-    sys.argv[1:] = help_as_option(verb_first(sys.argv[1:]))
+    sys.argv[1:] = follow_as_option(help_as_option(verb_first(sys.argv[1:])))
     remember(sys.argv[1:])
     name = next((word for word in sys.argv[1:] if not word.startswith("-")), "")
     if name not in VERBS:

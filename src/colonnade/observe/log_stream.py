@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from contextlib import aclosing, suppress
 from dataclasses import dataclass, field
 from time import monotonic
@@ -12,7 +12,7 @@ from typing import NamedTuple
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
 from colonnade.observe.log_merge import LogMerge
-from colonnade.observe.logs import Line, command, file_readers, journal_reader, parsed
+from colonnade.observe.logs import Line, command, parsed
 from colonnade.remote.connection import Remote, connect
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
@@ -38,21 +38,25 @@ Queue = asyncio.Queue[tuple[Log, Line | None]]
 
 @dataclass(frozen=True)
 class LogQuery:
-    """Which units of which servers, from when on. `log` reports servers that do not answer."""
+    """Which logs of which servers, from when on. `log` reports servers that do not answer.
 
-    units: Mapping[str, tuple[str, ...]]
+    A copy made by `replace` shares `cursors` and `problems`, so it goes on after the last line of this query.
+    """
+
+    readers: Mapping[str, Sequence[str]]
+    """By server."""
     access: Access
     lines: int | None
     since: float | None
     follow: bool
     log: Callable[[str], None]
+    cursors: dict[Log, str] = field(default_factory=dict)
+    problems: dict[str, str] = field(default_factory=dict)
+    """By server: what was last reported."""
 
-    def readers(self, server: Server) -> list[str]:
-        units = self.units[server.name]
-        return [journal_reader(units), *file_readers(server, units)]
-
-    def command(self, reader: str, after: str) -> str:
-        return command(reader, lines=self.lines, since=self.since, follow=self.follow, after=after)
+    def command(self, log: Log) -> str:
+        after = self.cursors.get(log, "")
+        return command(log.reader, lines=self.lines, since=self.since, follow=self.follow, after=after)
 
 
 @dataclass
@@ -62,14 +66,11 @@ class Source:
     tail: LogQuery
     server: Server
     queue: Queue
-    cursors: dict[str, str] = field(default_factory=dict)
-    """By reader."""
-    last_problem: str = ""
     failure: UserError | None = field(default=None, init=False)
 
     @property
     def logs(self) -> list[Log]:
-        return [Log(self.server.name, reader) for reader in self.tail.readers(self.server)]
+        return [Log(self.server.name, reader) for reader in self.tail.readers[self.server.name]]
 
     async def run(self) -> None:
         await self._once()
@@ -80,9 +81,8 @@ class Source:
     async def _once(self) -> None:
         try:
             async with connect(self.server, self.tail.access) as remote:
-                if self.last_problem:
+                if self.tail.problems.pop(self.server.name, None):
                     self.tail.log(f"{self.server.name}: answers again")
-                    self.last_problem = ""
                 await asyncio.gather(*(self._read(remote, log) for log in self.logs))
         except UserError as error:
             self._report(error)
@@ -90,12 +90,11 @@ class Source:
             await self.queue.put((log, None))
 
     async def _read(self, remote: Remote, log: Log) -> None:
-        words = self.tail.command(log.reader, self.cursors.get(log.reader, ""))
         try:
-            async with aclosing(remote.lines(words)) as lines:
+            async with aclosing(remote.lines(self.tail.command(log))) as lines:
                 async for raw in lines:
                     if line := parsed(self.server.name, raw):
-                        self.cursors[log.reader] = line.cursor
+                        self.tail.cursors[log] = line.cursor
                         await self.queue.put((log, line))
         except UserError as error:
             if NOTHING not in error.problem:
@@ -103,15 +102,15 @@ class Source:
 
     def _report(self, error: UserError) -> None:
         self.failure = error
-        if error.problem != self.last_problem:
+        if error.problem != self.tail.problems.get(self.server.name):
             self.tail.log(f"{error.where}: {error.problem}")
-        self.last_problem = error.problem
+        self.tail.problems[self.server.name] = error.problem
 
 
 async def merged_lines(tail: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[Line, None]:
     """Lines in the order of time; ends with the last server's, or never. UserError when no server answers at all."""
     queue: Queue = asyncio.Queue(AHEAD)
-    sources = [Source(tail, servers[name], queue) for name in tail.units]
+    sources = [Source(tail, servers[name], queue) for name in tail.readers]
     tasks = [asyncio.create_task(source.run()) for source in sources]
     try:
         merging = LogMerge((log for source in sources for log in source.logs), PATIENCE if tail.follow else None)

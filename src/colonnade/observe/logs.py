@@ -14,7 +14,11 @@ from colonnade.model.design import Design, ServerDesign
 from colonnade.model.resources import Unit
 from colonnade.model.site import Role, Server
 
-FIELDS = "MESSAGE,PRIORITY,UNIT,_SYSTEMD_UNIT,SYSLOG_IDENTIFIER"
+FIELDS = "MESSAGE,PRIORITY,UNIT,_SYSTEMD_UNIT,SYSLOG_IDENTIFIER,_PID"
+# Priorities, as syslog has them.
+ERROR, WARNING, INFO = 3, 4, 6
+# The units that log requests.
+BALANCER, WEB_SERVER, LOCAL_PROXY = "haproxy", "nginx", "colonnade-endpoints"
 # Until its next apply, a site of an older colonnade has these lines in the journal.
 IF_INSTALLED = '[ ! -x "$0" ] || exec "$0" "$@"'
 
@@ -25,8 +29,8 @@ class Selection:
 
     role: Role | None = None
     app: str | None = None
-    unit: str | None = None
-    """A unit's name or part of it, as journalctl takes them: `patroni`, `colonnade-web@1`, `ssh*`."""
+    units: tuple[str, ...] = ()
+    """Names or patterns, as journalctl takes them: `patroni`, `colonnade-web@1`, `ssh*`."""
     servers: tuple[str, ...] = ()
 
 
@@ -43,18 +47,15 @@ class Line:
     message: str
     cursor: str = ""
     """Where to go on reading after this line."""
+    process: str = ""
+    """The ID of the process that wrote it."""
 
 
 def selected_servers(design: Design, selection: Selection) -> dict[str, tuple[str, ...]]:
     """Units by server; servers with none of them are not asked. UserError for names that the site does not have."""
     _require_known(design, selection)
     units_on = {name: _units(server, selection) for name, server in design.servers.items()}
-    selected = {
-        n: units for n, units in units_on.items() if units and (not selection.servers or n in selection.servers)
-    }
-    if not selected:
-        raise UserError("", "no server has such logs", "colonnade check lists servers and roles", exit_code=Exit.USAGE)
-    return selected
+    return {name: units for name, units in units_on.items() if units and name in (selection.servers or units_on)}
 
 
 def _require_known(design: Design, selection: Selection) -> None:
@@ -71,8 +72,8 @@ def _require_known(design: Design, selection: Selection) -> None:
 def _units(server: ServerDesign, selection: Selection) -> tuple[str, ...]:
     if selection.role and not server.server.has(selection.role):
         return ()
-    if selection.unit:
-        return (selection.unit,)
+    if selection.units:
+        return selection.units
     if selection.app:
         # A worker is an instance of the app's own template, what else belongs to it has a name of its own.
         patterns = (f"colonnade-{selection.app}@*", f"colonnade-{selection.app}-*")
@@ -91,15 +92,16 @@ def _of_role(server: ServerDesign, role: Role | None) -> Iterable[str]:
 
 def journal_reader(units: Iterable[str]) -> str:
     """journalctl on one server. It ends by itself when nothing reads its output."""
-    words = ["journalctl", "--quiet", "--no-pager", "--output=json", f"--output-fields={FIELDS}"]
+    # Without --all, a message of more than 4 kB is null.
+    words = ["journalctl", "--quiet", "--no-pager", "--output=json", "--all", f"--output-fields={FIELDS}"]
     return shlex.join([*words, *(f"--unit={unit}" for unit in units)])
 
 
-def file_readers(server: Server, units: Collection[str]) -> list[str]:
-    """Commands like `journal_reader` for the log files of these units."""
+def file_readers(server: Server, units: Collection[str], text: str = "") -> list[str]:
+    """Returns commands like `journal_reader` for the log files of these units, and only for lines with the text."""
     files = (file for component in discover().values() if component.on(server) for file in component.log_files)
     return [
-        shlex.join(["sh", "-c", IF_INSTALLED, file.reader, file.path])
+        shlex.join(["sh", "-c", IF_INSTALLED, file.reader, file.path, *([f"--grep={text}"] if text else [])])
         for file in files
         if any(fnmatch(file.unit, unit) or file.unit == f"{unit}.service" for unit in units)
     ]
@@ -130,9 +132,10 @@ def parsed(server: str, raw: bytes) -> Line | None:
         time=int(entry["__REALTIME_TIMESTAMP"]) / 1e6,
         server=server,
         unit=str(unit).removesuffix(".service"),
-        priority=int(entry.get("PRIORITY", 6)),
+        priority=int(entry.get("PRIORITY", INFO)),
         message=_text(entry.get("MESSAGE")),
         cursor=str(entry["__CURSOR"]),
+        process=str(entry.get("_PID", "")),
     )
 
 

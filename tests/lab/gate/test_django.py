@@ -12,6 +12,7 @@ from tests.lab.browser import Browser
 from tests.lab.curl import asked
 from tests.lab.django_projects import create_superuser, run_tool
 from tests.lab.sites import LabSite
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 DJANGO, HOST, APP = "django==5.2.9", "mysite.example.com", ("--app", "mysite")
@@ -20,6 +21,7 @@ FIRST_MODEL = {
     "papers/models.py": "\nclass Paper(models.Model):\n    file = models.FileField()\n",
     "papers/admin.py": "from .models import Paper\n\nadmin.site.register(Paper)\n",
     "mysite/settings.py": 'INSTALLED_APPS += ["papers"]\nMEDIA_ROOT = BASE_DIR / "media"\nMEDIA_URL = "/media/"\n',
+    "mysite/urls.py": 'urlpatterns += [path("boom", lambda request: 1 / 0)]\n',
     "requirements.txt": f"{DJANGO}\n",
 }
 
@@ -49,8 +51,26 @@ def test_an_admin_logs_in_and_uploads_a_file(guestbook: LabSite, tmp_path: Path)
     sleep(5)
     assert [asked(site, HOST, "/media/paper.txt")[0] for _ in range(4)] == [404] * 4
 
+    check_exception_is_found(site)
     site.await_verdict()
     assert "Served by" in Browser(site).get(site.addresses[0])[1]
+
+
+def check_exception_is_found(site: LabSite) -> None:
+    """Raises an exception in a view, and finds its request and its whole traceback with `logs`."""
+    status, headers, _ = asked(site, HOST, "/boom")
+    assert status == 500
+    request = headers["x-request-id"]
+    parts = (f"500 GET {HOST}/boom", "Internal Server Error: /boom", "urls.py", "ZeroDivisionError: division by zero")
+
+    def logs(*options: str) -> str:
+        return site.run("logs", "-e", "lab", *options).stdout
+
+    # nginx writes its access log from a buffer.
+    until(lambda: parts[0] in logs(*APP, "--status", "5xx"), "the request is not in the app's logs", 60)
+    for output in (logs(*APP, "--level", "error"), logs("--request", request)):
+        assert all(part in output for part in parts), output
+        assert output.count(f"id={request}") == 1, output
 
 
 def new_project(folder: Path) -> str:

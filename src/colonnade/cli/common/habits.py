@@ -28,6 +28,21 @@ def help_as_option(words: Sequence[str]) -> list[str]:
     return list(words)
 
 
+def follow_as_option(words: Sequence[str]) -> list[str]:
+    """Returns `logs -f` as `logs --follow` unless a file follows, and Docker's `--tail 20` as `--lines 20`."""
+    if list(words[:1]) != ["logs"]:
+        return list(words)
+    return [_logs_option(word, following) for word, following in zip(words, [*words[1:], "-"], strict=True)]
+
+
+def _logs_option(word: str, following: str) -> str:
+    if word == "-f" and following.startswith("-"):
+        return "--follow"
+    if word.startswith("--tail=") or (word == "--tail" and following.isdigit()):
+        return word.replace("--tail", "--lines")
+    return word
+
+
 def counterpart_error(word: str) -> UserError | None:
     """Return the error for a command of Heroku or Kamal, such as `run` or `config:set`; None for other words."""
     hint = COUNTERPARTS.get(word) or COUNTERPARTS.get(word.partition(":")[0])

@@ -1,29 +1,52 @@
-"""A line of a journal for the reader: plain, coloured on a terminal, or as JSON."""
+"""Entries of the logs for the reader: plain, coloured on a terminal, or as JSON."""
 
 from __future__ import annotations
 
 import json
 import os
 import sys
+from collections import deque
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime
 
-from colonnade.observe.logs import Line
+from colonnade.observe.log_entries import Entry
+from colonnade.observe.logs import ERROR, WARNING, Line
 
 VERSION = 1
 # Of a terminal's sixteen those that can be read on black and on white.
 COLOURS = (36, 32, 35, 34, 33, 96, 92, 95, 94)
-ERROR, WARNING = 3, 4
 
-Writer = Callable[[Line], None]
+Writer = Callable[[Sequence[Entry], int | None], None]
+"""Prints entries. JSON has an object for each of their lines, and no more objects than the number."""
 
 
 def writer(output: str, servers: Sequence[str]) -> Writer:
     if output == "json":
-        return lambda line: print(json.dumps(as_document(line), ensure_ascii=False), flush=True)
+        return _write_json
     colours = {name: COLOURS[rank % len(COLOURS)] for rank, name in enumerate(servers)} if _coloured() else {}
     width = max(map(len, servers))
-    return lambda line: print(as_text(line, width, colours.get(line.server)), flush=True)
+
+    def write_text(entries: Sequence[Entry], _: int | None) -> None:
+        for line in (readable_line(entry) for entry in entries if not entry.is_repeat):
+            print(as_text(line, width, colours.get(line.server)), flush=True)
+
+    return write_text
+
+
+def _write_json(entries: Sequence[Entry], most: int | None) -> None:
+    lines = sorted((line for entry in entries for line in entry.lines), key=lambda line: line.time)
+    for line in deque(lines, most):
+        print(json.dumps(as_document(line)), flush=True)
+
+
+def readable_line(entry: Entry) -> Line:
+    """Returns the entry as one message. A line break in a request's path begins no line of its own."""
+    if entry.records:
+        return replace(
+            entry.lines[-1], time=entry.time, unit="request", priority=entry.priority, message=visible(entry.text)
+        )
+    return replace(entry.lines[0], priority=entry.priority, message=entry.text)
 
 
 def as_document(line: Line) -> dict[str, object]:

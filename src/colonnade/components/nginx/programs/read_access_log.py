@@ -38,7 +38,7 @@ def main() -> None:
     if options.after_cursor:
         seek_cursor(files, options.after_cursor)
     else:
-        seek_back(files.values(), options.lines, options.since)
+        seek_back(files.values(), options.lines, options.since, options.grep.encode())
     while True:
         for inode, file in files.items():
             for entry in entries(inode, file, options.since, options.grep.encode()):
@@ -84,8 +84,8 @@ def seek_cursor(files: dict[int, BinaryIO], cursor: str) -> None:
             return
 
 
-def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float) -> None:
-    """Skips what is older than the time, and all but the last so many lines."""
+def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float, text: bytes) -> None:
+    """Skips what is older than the time, and all but the last so many lines with the text."""
     for file in reversed(files):
         if not os.fstat(file.fileno()).st_size:
             continue
@@ -93,7 +93,10 @@ def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float) -> N
             first = bisect_left(range(len(content)), since - DISORDER, key=partial(time_after, content))
             position = first if lines is None else content.rfind(b"\n") + 1
             while lines and position > first:
-                position, lines = content.rfind(b"\n", 0, position - 1) + 1, lines - 1
+                if (match := content.rfind(text, first, position - 1)) < 0:
+                    position = first
+                else:
+                    position, lines = content.rfind(b"\n", 0, match) + 1, lines - 1
         file.seek(position)
 
 

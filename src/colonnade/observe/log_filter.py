@@ -1,0 +1,108 @@
+"""Which entries `logs` shows, and which logs it must read for them. Pure."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from os.path import commonprefix
+
+from colonnade.errors import Exit, UserError
+from colonnade.model.design import Design
+from colonnade.model.site import Role, Server
+from colonnade.observe.log_entries import Entry
+from colonnade.observe.log_requests import logged_word
+from colonnade.observe.logs import (
+    BALANCER,
+    ERROR,
+    LOCAL_PROXY,
+    WARNING,
+    WEB_SERVER,
+    Selection,
+    file_readers,
+    journal_reader,
+    selected_servers,
+)
+
+LEVELS = {"error": ERROR, "warning": WARNING, "warn": WARNING, "info": 7}
+
+
+@dataclass(frozen=True, slots=True)
+class LogFilter:
+    """An entry must meet every condition that is set."""
+
+    text: str = ""
+    priority: int | None = None
+    """This priority, or a more severe one."""
+    statuses: tuple[str, ...] = ()
+    """The first digits of a request's status: `5`, `404`."""
+
+    def __bool__(self) -> bool:
+        return bool(self.text or self.statuses) or self.priority is not None
+
+    def accepts(self, entry: Entry) -> bool:
+        if self.priority is not None and entry.priority > self.priority:
+            return False
+        if self.statuses and not _has_status(entry, self.statuses):
+            return False
+        return not self.text or self.text in entry.text or any(self.text in line.message for line in entry.lines)
+
+    @property
+    def in_access_log(self) -> str:
+        """Returns a text that the access log has for every accepted request, so that servers send only those."""
+        if self.priority is not None and self.priority <= WARNING:
+            return '"status":5'
+        if digits := commonprefix(self.statuses):  # noqa: RUF071  digits, not paths
+            return f'"status":{digits}'
+        return logged_word(self.text)
+
+
+def parse_filter(text: str | None, level: str | None, statuses: list[str]) -> LogFilter:
+    """Returns the filter for the options `--grep`, `--level` and `--status`."""
+    if level and level.lower() not in LEVELS:
+        raise UserError("--level", f"{level!r} is no level", "error, warning or info", exit_code=Exit.USAGE)
+    words = [word.strip().lower() for status in statuses for word in status.split(",")]
+    for word in words:
+        if not re.fullmatch(r"[1-5](\d\d|\dx|xx)?", word):
+            hint = "a status like 404, or a class like 5xx"
+            raise UserError("--status", f"{word!r} is no HTTP status", hint, exit_code=Exit.USAGE)
+    return LogFilter(text or "", LEVELS[level.lower()] if level else None, tuple(word.rstrip("x") for word in words))
+
+
+def is_selected(entry: Entry, selection: Selection) -> bool:
+    """Returns False for the lines of other apps, and of the proxies themselves, that come with an app's requests."""
+    if not _adds_requests(selection) or entry.lines[0].unit not in (BALANCER, WEB_SERVER, LOCAL_PROXY):
+        return True
+    request = entry.request
+    return request is not None and request.app == selection.app
+
+
+def log_readers(design: Design, selection: Selection, wanted: LogFilter) -> dict[str, list[str]]:
+    """Returns by server the commands that print its logs. Raises UserError if no server has such logs."""
+    units_on, readers = selected_servers(design, selection), {}
+    for name, server in design.layout.site.by_name.items():
+        commands = []
+        if units := units_on.get(name):
+            commands += [journal_reader(units), *file_readers(server, units, wanted.in_access_log)]
+        if _adds_requests(selection) and name in (selection.servers or (name,)):
+            commands += _request_readers(server, wanted.in_access_log or f'"app":"{selection.app}"')
+        if commands:
+            readers[name] = commands
+    if not readers:
+        raise UserError("", "no server has such logs", "colonnade check lists servers and roles", exit_code=Exit.USAGE)
+    return readers
+
+
+def _adds_requests(selection: Selection) -> bool:
+    return bool(selection.app) and not selection.units and selection.role is None
+
+
+def _request_readers(server: Server, text: str) -> list[str]:
+    """Returns readers of their own: in one with the app's, requests of other apps would displace its last lines."""
+    units = [unit for role, unit in ((Role.LB, BALANCER), (Role.WEB, LOCAL_PROXY)) if server.has(role)]
+    return [journal_reader(units), *file_readers(server, (WEB_SERVER,), text)] if units else []
+
+
+def _has_status(entry: Entry, statuses: tuple[str, ...]) -> bool:
+    # A local proxy's line has no method. The web server may have asked another worker after that line.
+    request = entry.request
+    return request is not None and bool(request.method) and str(request.status).startswith(statuses)
