@@ -26,6 +26,7 @@ from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.connect import bundles
+from colonnade.spec import Loaded, load
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import delete_lab_host_numbers, lab_host_numbers, lab_network
 from colonnade.spec.lab_site import INTERNET_CAS
@@ -53,26 +54,34 @@ app = typer.Typer(help="Run the same site on machines of this computer. Requires
 
 def spec_of(session: Session) -> lab.LabSpec:
     """What the lab must know of a site; the image holds the packages of every component, so one serves all sites."""
-    network = lab_network(session.site.name)
-    machines = tuple((server.name, server.address) for server in session.site.servers)
-    public = tuple((server.name, address) for server in session.site.servers for address in server.public)
-    outside = bool(ordered_names(session.site))
-    if provider.is_needed(session.site):
+    return replace(
+        _without_packages(session.loaded),
+        packages=(*packages(session), *(internet.PACKAGES if ordered_names(session.site) else ())),
+        suites={name: (suite, packages(session, suite)) for name, suite in session.loaded.suites.items()},
+    )
+
+
+def _without_packages(loaded: Loaded) -> lab.LabSpec:
+    """Returns the machines and their network, which is enough for commands that boot no machine. Needs no secret."""
+    site, network = loaded.site, lab_network(loaded.site.name)
+    machines = tuple((server.name, server.address) for server in site.servers)
+    public = tuple((server.name, address) for server in site.servers for address in server.public)
+    outside = bool(ordered_names(site))
+    if provider.is_needed(site):
         machines = (*machines, (provider.NAME, network.provider))
         public = (*public, (provider.NAME, network.public_provider)) if public else public
-    if front.is_needed(session.site):
+    if front.is_needed(site):
         machines = (*machines, (front.NAME, network.front))
     return lab.LabSpec(
-        site=session.site.name,
+        site=site.name,
         bridge=network.bridge,
         gateway=network.gateway,
         machines=(*machines, (internet.NAME, network.internet)) if outside else machines,
-        packages=(*packages(session), *internet.PACKAGES) if outside else packages(session),
-        state=session.loaded.state,
+        packages=(),
+        state=loaded.state,
         name_server=network.internet if outside else None,
         public_gateways=network.public_gateways(address for _, address in public),
         public=public,
-        suites={name: (suite, packages(session, suite)) for name, suite in session.loaded.suites.items()},
     )
 
 
@@ -174,15 +183,15 @@ def host_numbers_of(session: Session) -> dict[str, str]:
 @app.command()
 def down(file: FileOption = DEFAULT_FILE) -> None:
     """Delete the machines; the image stays for the next time."""
-    session = open_session(file, LAB)
-    lab.down(spec_of(session))
-    delete_lab_host_numbers(session.loaded.state)
+    spec = _without_packages(load(file, LAB))
+    lab.down(spec)
+    delete_lab_host_numbers(spec.state)
 
 
 @app.command()
 def ps(file: FileOption = DEFAULT_FILE, output: OutputOption = "text") -> None:
     """List the machines."""
-    machines = lab.ps(spec_of(open_session(file, LAB)))
+    machines = lab.ps(_without_packages(load(file, LAB)))
     if output == "json":
         print_json(
             [
@@ -199,13 +208,13 @@ def ps(file: FileOption = DEFAULT_FILE, output: OutputOption = "text") -> None:
 @app.command()
 def stop(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Stop a machine at once, as in a power failure."""
-    lab.stop(spec_of(open_session(file, LAB)), name)
+    lab.stop(_without_packages(load(file, LAB)), name)
 
 
 @app.command()
 def pause(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Pause a machine, as a hypervisor would. `lab start` resumes it."""
-    lab.pause(spec_of(open_session(file, LAB)), name)
+    lab.pause(_without_packages(load(file, LAB)), name)
 
 
 @app.command()
@@ -217,10 +226,10 @@ def start(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
 @app.command()
 def cut(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Disconnect a server's network."""
-    lab.cut(spec_of(open_session(file, LAB)), name)
+    lab.cut(_without_packages(load(file, LAB)), name)
 
 
 @app.command()
 def heal(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Reconnect a server's network."""
-    lab.heal(spec_of(open_session(file, LAB)), name)
+    lab.heal(_without_packages(load(file, LAB)), name)
