@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 from datetime import datetime
 from typing import Any
 
 import pytest
 
+from colonnade.components.pgbackrest.programs import watch_and_prune
 from colonnade.components.pgbackrest.programs.backup import choose_type
 from colonnade.components.pgbackrest.programs.watch_and_prune import (
     continuous_since,
@@ -105,6 +108,38 @@ def test_the_wal_since_the_newest_good_backup_stays_on_a_full_disk(letters, kept
 
 def test_a_full_backup_without_its_own_wal_replaces_no_older_one() -> None:
     assert counts(retention(history("FF"), archived(segment(1), segment(3)), 9 * DAY)) == [2]
+
+
+@pytest.fixture
+def repository(tmp_path, monkeypatch):
+    """Returns a repository with two full backups. `expired` gets the counts of each `pgbackrest expire`."""
+    repository = watch_and_prune.Backups("pgbackrest.conf", "colonnade", str(tmp_path))
+    repository.backups, repository.archived, repository.expired = lambda: history("FDFD"), lambda: WAL, []
+    monkeypatch.setattr(watch_and_prune.subprocess, "run", lambda words, **_: repository.expired.append(counts(words)))
+    return repository
+
+
+@pytest.mark.parametrize(("free", "expired"), [(0.21, []), (0.19, [[1]]), (0.11, [[1]]), (0.09, [[1, 1]])])
+def test_old_backups_go_below_a_fifth_of_the_disk_and_wal_below_a_tenth(repository, free, expired) -> None:
+    watch_and_prune.make_room(repository, free)
+    assert repository.expired == expired
+
+
+@pytest.mark.parametrize(("copies", "expired"), [(0, [[1, 1]]), (60, [])])
+def test_a_copy_of_the_database_costs_no_backup(repository, monkeypatch, copies, expired) -> None:
+    monkeypatch.setattr(watch_and_prune, "free_bytes", lambda _: 50)
+    monkeypatch.setattr(watch_and_prune, "size_of_copies", lambda _: copies)
+    assert "there is no room" in watch_and_prune.room_for_backup(repository, "backups", needed=100)
+    assert repository.expired == expired
+
+
+def test_nothing_is_deleted_while_a_backup_is_made(repository) -> None:
+    lock = os.open(repository.state, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    with pytest.raises(watch_and_prune.Busy):
+        watch_and_prune.make_room(repository, 0)
+    os.close(lock)
+    assert repository.expired == []
 
 
 def test_a_marked_backup_is_not_repeated_by_the_watcher() -> None:

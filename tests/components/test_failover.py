@@ -320,3 +320,19 @@ def test_without_etcd_a_primary_opens_again_if_all_others_are_replicas(
     primary.program.run = lambda *words: json.dumps({"role": next(answers)}) if words[0] == "curl" else ""
     primary.review_fence_later()
     assert primary.has_fence is stays
+
+
+@pytest.mark.parametrize("key", [f"{SCOPE}leader", f"{SCOPE}sync", f"{VOTES}db2"])
+def test_the_lease_stays_if_a_key_changes_between_the_decision_and_the_deletion(etcd, tmp_path, key, monkeypatch):
+    """Such as a new synchronous replica, or a vote that has ended: commits could be confirmed again."""
+    transact = etcd.transact
+    changed = {f"{SCOPE}leader": "db1", f"{SCOPE}sync": '{"leader": "db1", "sync_standby": "db2,db3,db4"}'}
+
+    def change_and_transact(text):
+        etcd.put(key, changed.get(key, "0"))
+        return transact(text)
+
+    monkeypatch.setattr(etcd, "transact", change_and_transact)
+    for name in ("db2", "db3"):
+        Member(name, etcd, tmp_path, follows="db1").replace_if_lost("db1")
+    assert leader(etcd) == "db1" and not etcd.revoked

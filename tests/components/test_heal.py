@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+from unittest.mock import create_autospec
 
 import pytest
 
 from colonnade.components.patroni.guards import HEAL
+from colonnade.components.patroni.programs import heal
+from colonnade.components.patroni.programs.cluster import Key
 from colonnade.components.patroni.programs.heal import BATCH, Member, completed_sync, reason_to_wait, segment_names
 from tests.sites import designed, file_of
 
@@ -70,3 +73,50 @@ def test_an_election_without_listed_replicas_needs_them_all():
     assert completed_sync({"leader": "a"}, set("abcd")) == {"leader": "a", "sync_standby": "b,c,d", "quorum": 2}
     assert completed_sync({"leader": "a", "sync_standby": "b"}, set("abc")) is None
     assert completed_sync({}, set("abc")) is None
+
+
+@pytest.fixture
+def member():
+    """Returns the member b of three, whose daemons answer what a test sets."""
+    member = create_autospec(Member, instance=True)
+    member.configure_mock(site="trio", server="b", members=["a", "b", "c"], dynamic_file="dynamic.yml")
+    return member
+
+
+@pytest.mark.parametrize(
+    ("before", "problem", "after", "is_copied"),
+    [("", "", "", True), ("paused", "", "", False), ("", "a bad page", "", False), ("", "", "c goes first", False)],
+)
+def test_a_replica_is_erased_only_for_a_checked_primary_that_still_leads(member, before, problem, after, is_copied):
+    member.reason_to_wait.side_effect, member.primary_problem.return_value = [before, after], problem
+    heal.copy_anew(member, "segment")
+    assert member.patronictl.called == is_copied
+
+
+@pytest.mark.parametrize(
+    ("asked", "fetched", "is_copied"),
+    [(["1", "1"], 0, True), (["1", "", ""], 0, False), (["1", "2", ""], 0, False), (["1", ""], 1, False)],
+)
+def test_a_replica_is_erased_only_while_it_asks_for_wal_that_is_gone(member, monkeypatch, asked, fetched, is_copied):
+    monkeypatch.setattr(heal, "removed_segment", iter(asked).__next__)
+    monkeypatch.setattr(heal, "fetch_wal", lambda *_: fetched)
+    monkeypatch.setattr(heal.time, "sleep", lambda _: None)
+    member.reason_to_wait.return_value = member.primary_problem.return_value = ""
+    heal.repair_replica(member)
+    assert member.patronictl.called == is_copied
+
+
+@pytest.mark.parametrize(("leader", "is_listed"), [({}, True), ({"leader": Key("a")}, False)])
+def test_replicas_are_listed_only_while_nobody_leads(member, leader, is_listed):
+    member.dynamic.return_value = {"synchronous_mode": "quorum", "synchronous_mode_strict": True}
+    member.has_upstream.return_value = False
+    member.patroni_keys.return_value = {"sync": Key('{"leader": "a"}'), **leader}
+    heal.allow_election(member)
+    assert member.replace_sync.called == is_listed
+
+
+@pytest.mark.parametrize(("streaming", "is_strict"), [([], False), (["pg_basebackup"], False), (["c"], True)])
+def test_commits_wait_again_once_a_replica_streams_and_not_for_its_copy(member, streaming, is_strict):
+    member.dynamic.return_value, member.sql.return_value = {heal.WITHOUT_REPLICA: True}, streaming
+    heal.require_replica_again(member)
+    assert member.patronictl.called == is_strict
