@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import tomllib
 from itertools import islice
@@ -11,9 +12,11 @@ import typer
 
 from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
+from colonnade.spec import load
 from colonnade.spec.tables.apps import AppTable
-from tests.lab.life.generator import generate
-from tests.lab.life.model import Site
+from tests.docs.command_parser import complaint
+from tests.lab.life.generator import generate, possible
+from tests.lab.life.model import APP_SETTINGS, SITE_SETTINGS, Site
 from tests.lab.life.observer import Violation
 from tests.lab.life.project import app_keys
 from tests.lab.life.runner import finishing_command
@@ -40,18 +43,24 @@ def test_each_command_is_a_step_or_has_a_reason():
     assert sorted([*in_steps, *ONLY_READ, *LEFT_OUT]) == sorted(commands), "see docs/contributing/life.md"
 
 
-def test_seeds_choose_each_step_and_it_runs_the_commands_that_it_stands_for():
-    scripts = dict.fromkeys(STEPS, "")
+def test_seeds_choose_each_step():
+    unseen = set(STEPS)
     for seed in range(50):
-        site = Site()
-        for step in islice(generate(seed, site), 30):
-            script = step.script(site)
-            scripts[step.name] += "\n".join([*script.before, script.command, *script.after, ""])
-            site = step.result(site)
-        if all(scripts.values()):
+        if not (unseen := unseen - {step.name for step in islice(generate(seed, Site()), 30)}):
             break
-    missing = [(name, command) for name, entry in STEPS.items() for command in entry.commands]
-    assert [(name, command) for name, command in missing if f"colonnade {command}" not in scripts[name]] == []
+    assert unseen == set()
+
+
+def test_the_tour_has_each_step_and_each_runs_the_commands_that_it_stands_for():
+    site, steps = Site(), parse_steps((LIFE / "tour.steps").read_text())
+    assert possible(steps, site) == steps
+    assert {step.name for step in steps} == set(STEPS), "add the step to tests/lab/life/tour.steps"
+    for step in steps:
+        script = step.script(site)
+        lines = re.findall(r"\bcolonnade .*", "\n".join([*script.before, script.command, *script.after]))
+        assert [name for name in step.commands if not any(line.startswith(f"colonnade {name}") for line in lines)] == []
+        assert {line: complaint(line) for line in lines} == dict.fromkeys(lines)
+        site = step.result(site)
 
 
 def test_the_apps_use_every_key():
@@ -60,9 +69,30 @@ def test_the_apps_use_every_key():
     assert sorted([*used, *KEYS_LEFT_OUT]) == sorted(AppTable.model_fields), "see tests/lab/life/project.py"
 
 
+def edit_project(folder, lines):
+    """Run what these steps do to the project's files, and nothing of colonnade."""
+    site, commands = Site(), ["colonnade() { cat >/dev/null; }"]
+    for step in parse_steps(lines):
+        commands += [*step.script(site).before, *step.advice(site, 'write stored_as = "shop" in [apps.shop2].')]
+        site = step.result(site)
+    variables = {**os.environ, "LIFE": str(LIFE)}
+    subprocess.run(["bash", "-ec", "\n".join(commands)], cwd=folder, env=variables, input=b"", check=True)
+
+
+def test_the_spec_is_valid_with_the_other_value_of_each_key_and_without_its_first_app(tmp_path):
+    steps = [
+        "create",
+        *(f"set-site-key key={key}" for key in SITE_SETTINGS),
+        *("add-app app=blog", "remove-app app=web"),
+        *(f"set-app-key app={app} key={key}" for app in ("shop", "blog") for key in APP_SETTINGS),
+    ]
+    edit_project(tmp_path, "\n".join(f"{number} {step}" for number, step in enumerate(steps)))
+    assert {app.name for app in load(tmp_path / "colonnade.toml").site.apps} == {"shop", "blog"}
+
+
 def test_the_edits_of_steps_change_the_spec_as_they_change_the_model(tmp_path):
-    site, commands = Site(), []
-    for step in parse_steps(
+    edit_project(
+        tmp_path,
         """0 create
         1 set-variable app=web variable=COLOUR value=1
         2 rename-app app=shop
@@ -70,12 +100,8 @@ def test_the_edits_of_steps_change_the_spec_as_they_change_the_model(tmp_path):
         4 set-site-key key=postgres.durability
         5 add-app app=blog
         6 remove-app app=web
-        7 add-app app=web"""
-    ):
-        commands += [*step.script(site).before, *step.advice(site, 'write stored_as = "shop" in [apps.shop2].')]
-        site = step.result(site)
-    script = "\n".join(["colonnade() { cat >/dev/null; }", *commands])
-    subprocess.run(["bash", "-ec", script], cwd=tmp_path, env={**os.environ, "LIFE": str(LIFE)}, input=b"", check=True)
+        7 add-app app=web""",
+    )
     spec = tomllib.loads((tmp_path / "colonnade.toml").read_text())
     apps = {name: (app.get("stored_as"), app["env"]["COLOUR"], app["health"]) for name, app in spec["apps"].items()}
     assert apps == {

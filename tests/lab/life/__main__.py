@@ -13,7 +13,7 @@ from time import monotonic
 from tests.lab.life.generator import generate, possible, shorten
 from tests.lab.life.lives import life_in, live
 from tests.lab.life.model import Site
-from tests.lab.life.observer import Violation
+from tests.lab.life.observer import PATIENCE, Violation
 from tests.lab.life.steps import STEPS, parse_steps
 from tests.lab.sites import COMMAND
 from tests.promises.releases import check_out, command_of
@@ -36,6 +36,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", help="leave out all steps but these")
     parser.add_argument("--release", metavar="COMMIT", help="test the colonnade of this commit")
     parser.add_argument("--keep", metavar="FOLDER", type=Path, help="keep the lab; go on with the life in this folder")
+    parser.add_argument("--patience", type=float, default=PATIENCE, help="seconds until the invariants must hold")
     return parser.parse_args()
 
 
@@ -60,9 +61,11 @@ def main() -> None:
     deadline = monotonic() + 60 * options.minutes
     folder = options.keep.resolve() if options.keep else new_folder()
     with life_in(folder, without, colonnade, keep=bool(options.keep)) as life:
+        life.patience = options.patience
         number = life.steps[-1].number + 1 if life.steps else 0
         if options.verb == "run":
-            life.site.without |= without
+            # A key that the spec lacks stays out. Which steps to leave out is decided for each run.
+            life.site.without = life.site.without - {*STEPS, "interrupt", "slow-boot"} | without
             steps, origin = generate(int(options.source), life.site, number), f"Seed {options.source}"
         else:
             steps, origin = parse_steps(Path(options.source).read_text()), options.source

@@ -16,7 +16,7 @@ from tests.lab.life.model import NAMES
 from tests.lab.life.project import host
 from tests.lab.life.shell import Shell
 
-PAUSE = 0.4
+PAUSE = 0.8
 TIMEOUT = 15
 KINDS = ("rows", "files", "rows", "rows")
 

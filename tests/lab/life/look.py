@@ -19,8 +19,8 @@ CONTENT = """SELECT json_build_object(
 SAMPLE = 20
 
 
-def output(*words):
-    done = subprocess.run(words, capture_output=True, text=True, cwd="/", timeout=30)
+def output(*words, user=None):
+    done = subprocess.run(words, capture_output=True, text=True, cwd="/", timeout=30, user=user)
     return done.stdout.strip() if done.returncode == 0 else None
 
 
@@ -42,7 +42,9 @@ def link(file):
 
 
 def as_postgres(database, query):
-    return output("runuser", "-u", "postgres", "--", "psql", "-AtXq", "-d", database, "-c", query)
+    # Debian's wrapper and runuser would take longer than the query.
+    psql = max(Path("/usr/lib/postgresql").glob("*/bin/psql"), default=None)
+    return psql and output(psql, "-AtXq", "-U", "postgres", "-d", database, "-c", query, user="postgres")
 
 
 def database():

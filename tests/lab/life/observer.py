@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from time import monotonic, sleep, strftime
 
 from tests.lab.life import invariants
@@ -13,11 +13,12 @@ from tests.lab.life.model import Site
 from tests.lab.life.project import host
 from tests.lab.life.shell import Shell
 
-# Seconds. A site heals after a crash in less, also on two busy cores.
-PATIENCE = 150
-PAUSE = 3
+# Seconds. Alerts end in less, and so does the wait of a job whose last run was lost with its server.
+PATIENCE = 240
+PAUSE = 2
 Problems = dict[str, Iterable[str]]
 """By the name of the invariant."""
+Check = Callable[[], Problems]
 
 
 class Violation(AssertionError):
@@ -25,6 +26,13 @@ class Violation(AssertionError):
         self.invariants = set(problems)
         lines = [f"{name}: {problem}" for name, texts in problems.items() for problem in list(texts)[:6]]
         super().__init__("\n".join(lines))
+
+
+def problems_of(check: Check) -> Problems:
+    try:
+        return {name: problems for name, texts in check().items() if (problems := list(texts))}
+    except ConnectionError as error:
+        return {"reachable": [str(error)]}
 
 
 @dataclass
@@ -36,23 +44,28 @@ class Observer:
     """When the step began, in seconds since 1970. The machines have this computer's clock."""
     ended: float
     """When its last command ended."""
+    seen: invariants.Seen = field(default_factory=dict)
+    """What the last look has shown."""
 
-    def require(self, find_problems: Callable[[], Problems], patience: float = PATIENCE) -> None:
+    def require(self, *checks: Check, patience: float) -> None:
+        """Repeat each check until it has passed once. Raises Violation for the first check that never passes.
+
+        The checks take turns, so that their waits overlap.
+        """
         deadline = monotonic() + patience
         while True:
-            try:
-                found = {name: list(texts) for name, texts in find_problems().items()}
-            except ConnectionError as error:
-                found = {"reachable": [str(error)]}
-            if not (problems := {name: texts for name, texts in found.items() if texts}):
+            if not (failed := {check: problems for check in checks if (problems := problems_of(check))}):
                 return
             if monotonic() >= deadline:
-                raise Violation(problems)
-            self.shell.append("life.log", f"{strftime('%T')} waits: {[texts[0] for texts in problems.values()]}")
+                raise Violation(next(iter(failed.values())))
+            checks = tuple(failed)
+            reasons = [texts[0] for problems in failed.values() for texts in problems.values()]
+            self.shell.append("life.log", f"{strftime('%T')} waits: {reasons}")
             sleep(PAUSE)
 
     def look(self, *parts: str) -> invariants.Seen:
-        return self.shell.look(self.site.up, self.began, *parts)
+        self.seen = self.shell.look(self.site.up, self.began, *parts)
+        return self.seen
 
     def started_workers(self) -> Problems:
         return {"workers": invariants.started_workers(self.site, self.look("programs"))}
@@ -87,13 +100,15 @@ class Observer:
         }
 
     def reported(self) -> Problems:
-        printed = self.shell.run("colonnade status -e lab -o json", is_step=False)
-        seen = self.look("database", "alerts")
-        return {
-            "status": invariants.status(self.site, seen, json.loads(printed.output)),
-            "alerts": invariants.alerts(self.site, seen),
-            "maintenance": self._wrong_maintenance(),
-        }
+        if not (printed := self.shell.run("colonnade status -e lab -o json", is_step=False).output):
+            return {"status": ["status has failed: see life.log"]}
+        return {"status": invariants.status(self.site, self.look("database"), json.loads(printed))}
+
+    def alerted(self) -> Problems:
+        return {"alerts": invariants.alerts(self.site, self.look("alerts"))}
+
+    def visited(self) -> Problems:
+        return {"maintenance": self._wrong_maintenance()}
 
     def _wrong_maintenance(self) -> Iterator[str]:
         """Ask from a server, because the operator's computer never gets the maintenance page."""

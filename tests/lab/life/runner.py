@@ -6,6 +6,7 @@ import math
 import pickle
 import re
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from time import sleep, time
 
@@ -42,6 +43,7 @@ class Life:
     keys: dict[str, tuple[int, str]] = field(default_factory=dict)
     known_faults: list[str] = field(default_factory=list)
     """The names of the known faults that this life has met."""
+    patience: float = PATIENCE
     notes: list[str] = field(default_factory=list)
     """What happened in the last step that breaks no invariant."""
 
@@ -96,16 +98,18 @@ class Life:
             if step.changes_machines:
                 self.shell.find_machines()
             observer = Observer(self.shell, self.load, self.site, began, time())
+            self.notes.append(f"commands {observer.ended - began:.0f} s")
             if step.awaits_workers:
                 observer.require(observer.started_workers, patience=0)
             if not self.site.down:
-                observer.require(observer.planned, patience=0 if step.awaits_workers else PATIENCE)
+                observer.require(observer.planned, patience=0 if step.awaits_workers else self.patience)
             # An interrupted command that fails is run anew.
             most_migrations = 2 if step.must_fail and step.interrupt else 1
-            observer.require(lambda: observer.running(self.keys, most_migrations))
-            observer.require(observer.reported, patience=240)
+            running = partial(observer.running, self.keys, most_migrations)
+            observer.require(running, observer.reported, observer.visited, observer.alerted, patience=self.patience)
+        paused = time()
         observer.require(observer.stored, patience=30)
-        self._remember(step, observer)
+        self._remember(step, observer.seen[self.site.up[0]]["programs"], paused)
 
     def _finish(self, step: Step, command: str) -> Ended:
         """Run the step's command, and after a failure the command that it names."""
@@ -156,15 +160,16 @@ class Life:
             raise Violation({"finishes": [f"{command} has failed:\n{ended.errors[-1500:]}"]})
         return ended.output
 
-    def _remember(self, step: Step, observer: Observer) -> None:
+    def _remember(self, step: Step, programs: list[dict], paused: float) -> None:
         """Write the files that the commands of later steps read: the releases' names, and this moment."""
-        programs = observer.look("programs")[self.site.up[0]]["programs"]
+        # An app whose data was deleted may come back with its former key.
+        self.keys = {name: key for name, key in self.keys.items() if name in self.site.apps}
         for program in programs:
             self.keys[program["app"]] = self.site.apps[program["app"]].key, program["key"]
         for name, release in {f"{item['app']}-{item['version']}": item["release"] for item in programs}.items():
             if not (file := self.shell.folder / "releases" / name).exists() or file.read_text().strip() != release:
                 self._require(f"mkdir -p releases; echo {release} >releases/{name}")
         # The moment has whole seconds, and no write or deploy is within that second.
-        sleep(math.ceil(time()) - time())
+        sleep(max(0, math.ceil(paused) - time()))
         self._require(f"mkdir -p moments; date -u +%FT%TZ >moments/{step.number}")
-        sleep(1)
+        sleep(math.ceil(time()) - time())

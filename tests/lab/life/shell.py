@@ -96,7 +96,7 @@ class Shell:
         """Return what look.py sees on each server. Raises ConnectionError if a server does not answer."""
 
         def look_at(server: str) -> dict:
-            done = self.ssh(server, f"python3 -I - {since} {' '.join(parts)}", (LIFE / "look.py").read_text())
+            done = self.ssh(server, f"python3 -IS - {since} {' '.join(parts)}", (LIFE / "look.py").read_text())
             if done.returncode:
                 raise ConnectionError(f"{server} cannot be looked at: {done.stderr[-500:]}")
             return json.loads(done.stdout)

@@ -124,7 +124,7 @@ class Rehearse(AppStep):
 @dataclass(frozen=True)
 class RunJob(AppStep):
     name, commands, weight, while_down = "run-job", ("run-once",), 0.5, True
-    refusals = ("runs it, for",)
+    refusals = ("runs it, for", "ran it, for")
 
     @classmethod
     def choices(cls, site, number):

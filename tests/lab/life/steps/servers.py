@@ -113,7 +113,7 @@ class Patch(Step):
     """Installs a newer version of a package, which `repackage.py` makes on each server."""
 
     name, commands, seconds = "patch", ("patch",), 60
-    refusals = ("ErrorBudgetBurns",)
+    refusals = ("critical alert: ErrorBudgetBurns", "critical alert: LatencyBudgetBurns")
     package: str
 
     @classmethod
