@@ -26,7 +26,9 @@ CHANGING = sorted({command for entry in STEPS.values() for command in entry.comm
 def finishing_command(command: str, errors: str) -> str | None:
     """Return the command that the error of this command names to finish the work."""
     error = re.split(r"^(?=error: |interrupted: )", errors, flags=re.M)[-1]
-    if named := re.search(rf"""colonnade ({"|".join(CHANGING)})( [-\w=]+| "[^"]*")*$""", error, flags=re.M):
+    # Words with which a hint goes on after its command.
+    hints = re.sub(r"(colonnade .*) (again|first|finishes it)$", r"\1", error, flags=re.M)
+    if named := re.search(rf"""colonnade ({"|".join(CHANGING)})( [-\w=]+| "[^"]*")*$""", hints, flags=re.M):
         if not re.search(r" -e lab\b|^colonnade lab ", named[0]):
             raise Violation({"finishes": [f"the error names a command for production: {named[0]}"]})
         needs_yes = "--yes" in command and named[1] in ("apply", "restore", "recover", "secrets rotate", "scale")

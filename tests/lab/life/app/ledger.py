@@ -63,7 +63,7 @@ def show(kind):
     file, record = os.memfd_create("ledger"), {**identity(kind), "served": 0, "error": "no answer yet"}
     while True:
         os.pwrite(file, json.dumps(record).ljust(2000).encode(), 0)
-        time.sleep(5 if record["served"] else 0.5)
+        time.sleep(3 if record["served"] else 0.5)
         try:
             use_services()
             record.update(served=time.time(), error="")

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from tests.lab.life.model import Site
 from tests.lab.life.step import APPLY, AppStep, Script, Step
+
+
+def await_databases(site: Site) -> str:
+    """Return the command that waits until each server's database is back. `lab start` waits only for SSH."""
+    is_missing = f'json.load(sys.stdin)["tiers"]["database"]["alive"] < {len(site.servers)}'
+    are_back = f"colonnade status -e lab -o json | python3 -c 'import json, sys; sys.exit({is_missing})'"
+    return f"for _ in $(seq 40); do {are_back} && break; sleep 3; done"
 
 
 @dataclass(frozen=True)
@@ -102,7 +110,7 @@ class Start(Step):
 
     def script(self, site):
         deploys = [f"colonnade deploy -e lab --app {site.apps[name].spec_name}" for name in sorted(site.behind)]
-        return Script(f"colonnade lab start {site.down}", after=deploys)
+        return Script(f"colonnade lab start {site.down}", after=[await_databases(site), *deploys] if deploys else [])
 
     def change(self, site):
         site.down, site.behind = "", set()
@@ -147,7 +155,7 @@ class Recover(Step):
         lost = [server for server in site.servers if server != self.survivor]
         command = f"colonnade recover -e lab --yes {' '.join(f'--lost {server}' for server in lost)}"
         stops, starts = ([f"colonnade lab {verb} {server}" for server in lost] for verb in ("stop", "start"))
-        return Script(command, stops, [*starts, APPLY])
+        return Script(command, stops, [*starts, await_databases(site), APPLY])
 
     def change(self, site):
         # Only a lost server may have had the last commits.
