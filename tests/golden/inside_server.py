@@ -36,11 +36,13 @@ class Worker(BaseHTTPRequestHandler):
         self.send_response(200)
         self.send_header("Cache-Control", "public, max-age=60")
         self.send_header("Location", f"https://{headers.get('host')}/next")
+        if "x-redirect" in headers and self.path.endswith("/hand-over"):
+            self.send_header("X-Accel-Redirect", headers["x-redirect"])
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(body.encode())
+        self.wfile.write(b"" if self.command == "HEAD" else body.encode())
 
-    do_POST = do_GET
+    do_POST = do_HEAD = do_GET
 
     def log_message(self, *_: object) -> None:
         pass
@@ -68,7 +70,7 @@ def answer(request: dict) -> dict:
         connection = context.wrap_socket(connection, server_hostname=name)
     with connection:
         connection.sendall(request["text"].encode())
-        response = http.client.HTTPResponse(connection)
+        response = http.client.HTTPResponse(connection, method=request["text"].split()[0])
         response.begin()
         headers = {name.lower(): ", ".join(response.headers.get_all(name, ())) for name in response.headers}
         return {"status": response.status, "headers": headers, "body": response.read().decode()}

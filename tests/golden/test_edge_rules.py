@@ -20,6 +20,7 @@ SECRETS = {"ADA": "pässword: with 'signs'", "BEN": "another one\n"}
 APPS = f"""
 apps.web = {{ path = ".", command = "serve", workers = 1, host = ["{DOMAIN}", "{STAGING}", "*.tenants.example.com"] }}
 apps.api = {{ path = ".", command = "serve", workers = 1, host = "api.example.com" }}
+apps.manual = {{ path = ".", command = "serve", workers = 1, prefix = "/manual", static = "." }}
 """
 RULES = rf"""
 balance = {{ trusted = ["{TRUSTED}"] }}
@@ -57,6 +58,12 @@ users = {{ ada = "ADA", ben = "BEN" }}
 path = "/login"
 methods = ["POST"]
 requests = 3
+seconds = 3600
+
+[rate_limits.export]
+path = "/export"
+methods = ["GET"]
+requests = 2
 seconds = 3600
 
 [rate_limits.search]
@@ -230,6 +237,39 @@ def test_a_rate_limit_counts_its_own_requests_of_each_address(server: RunningSer
     assert [post("/search", TRUSTED) for _ in range(3)] == [200, 200, 200]
     sources = ("2001:db8:7::1", "2001:db8:7::2", "2001:db8:7::3", "2001:db8:7:1::1")
     assert [post("/search", source) for source in sources] == [200, 200, 429, 200]
+
+
+def test_a_rate_limit_for_get_counts_head(server: RunningServer) -> None:
+    methods = ("HEAD", "GET", "POST", "HEAD")
+    assert [server.ask("/export", method=method).status for method in methods] == [200, 200, 200, 429]
+
+
+@pytest.mark.parametrize(
+    ("path", "target"),
+    [
+        *(("/manual/hand-over", target) for target in ("/admin", "//admin", "/%61dmin", "/reports?a", "@again-web")),
+        *(("/hand-over", target) for target in ("/manual", "/%6Danual/a", "/manual/static/a.css", "@again-manual")),
+    ],
+)
+def test_an_app_cannot_hand_a_request_to_another_app(server: RunningServer, path: str, target: str) -> None:
+    assert server.ask(path, headers={"X-Redirect": target}).status == 403
+
+
+@pytest.mark.parametrize("target", ["/manual/../admin", "/manual/%2e%2e/admin"])
+def test_nor_through_its_own_prefix(server: RunningServer, target: str) -> None:
+    assert server.ask("/manual/hand-over", headers={"X-Redirect": target}).status == 404
+
+
+def test_an_app_can_hand_a_request_to_itself(server: RunningServer) -> None:
+    echo = server.ask("/manual/hand-over", headers={"X-Redirect": "/manual/page"}).echo
+    assert (echo["app"], echo["path"]) == ("manual", "/manual/page")
+
+
+def test_both_proxies_log_the_app(server: RunningServer) -> None:
+    server.ask("/manual/logged")
+    lines = "echo show events requests | timeout 2 socat stdio /run/haproxy/admin.sock"
+    for log in (lines, "sleep 1; cat /var/log/colonnade-nginx/access.log"):
+        assert server.succeeds(f"""({log}) | grep -q '/manual/logged.*"app":"manual"'""")
 
 
 def test_the_log_names_the_rule(server: RunningServer) -> None:

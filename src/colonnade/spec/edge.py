@@ -65,10 +65,15 @@ def build(spec: SpecTable) -> Edge:
         redirects=tuple(sorted(redirects(spec).values(), key=_precedence)),
         access=(*_closed_metrics(spec), *access),
         rate_limits=tuple(
-            RateLimit(name, _scope(table), table.methods, table.requests, table.seconds)
+            RateLimit(name, _scope(table), _counted_methods(table.methods), table.requests, table.seconds)
             for name, table in spec.rate_limits.items()
         ),
     )
+
+
+def _counted_methods(methods: tuple[str, ...]) -> tuple[str, ...]:
+    """Returns the methods with HEAD beside GET: frameworks run the same view for both."""
+    return (*methods, "HEAD") if "GET" in methods and "HEAD" not in methods else methods
 
 
 def _closed_metrics(spec: SpecTable) -> Iterator[AccessRule]:

@@ -65,4 +65,6 @@ class RateLimitTable(ScopeTable):
 
     requests: int = Field(ge=1, le=1_000_000, examples=[10], description="requests from one address before it gets 429")
     seconds: int = Field(default=60, ge=1, le=86400, description="time in which they are counted")
-    methods: tuple[Method, ...] = Field(default=(), examples=[["POST"]], description="what counts; all when not set")
+    methods: tuple[Method, ...] = Field(
+        default=(), examples=[["POST"]], description="what counts; GET includes HEAD; all when not set"
+    )
