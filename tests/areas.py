@@ -180,7 +180,7 @@ AREAS = {
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
     ),
     "observing": Area(
-        _in("lab/observing", "app_metrics slow events forwarding"),
+        _in("lab/observing", "app_metrics slow events forwarding") + _in("golden", "forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "
         "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events "
         "onhost/sum_paths",

@@ -71,6 +71,20 @@ def test_a_site_without_the_keys_gets_nothing():
     assert "remote_write" not in file_of(designed("guestbook"), "mon1", "/etc/prometheus/prometheus.yml")
 
 
+@pytest.mark.parametrize(
+    ("headers", "problem"),
+    [
+        ({"headers": {"Content-Type": "text/plain"}}, "sets the header content-type itself"),
+        ({"secret_headers": {"Authorization": "KEY"}}, "sets the header authorization itself"),
+        ({"headers": {"X-Key": "a"}, "secret_headers": {"x-key": "KEY"}}, "defined twice"),
+        ({"headers": {"X-Key": "a\nb"}}, "expected text"),
+    ],
+)
+def test_a_header_that_prometheus_would_refuse(headers, problem):
+    with pytest.raises(ValueError, match=problem):
+        ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write", **headers}})
+
+
 def test_monitors_send_metrics_under_their_names_and_all_servers_send_logs():
     metrics = {"url": "https://metrics.example.com:8428/write", "token": "TOKEN", "monitor_label": "__replica__"}
     options = ForwardOptions.model_validate({"metrics": metrics, "logs": {"host": "logs.example.com:6514"}})

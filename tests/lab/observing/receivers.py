@@ -40,6 +40,11 @@ class Receivers:
     lines: list[str] = field(default_factory=list)
     writes: list[tuple[str, bytes]] = field(default_factory=list)
     """The header Authorization, and the request's protobuf."""
+    headers: list[dict[str, str]] = field(default_factory=list)
+    refused: list[bytes] = field(default_factory=list)
+    """The protobuf of each request that got 429."""
+    refusals: int = 0
+    """So many requests get 429."""
     connections: list[socket.socket] = field(default_factory=list)
     reading: Event = field(default_factory=Event)
     """Cleared, the receiver of logs hangs."""
@@ -61,8 +66,13 @@ class Receivers:
         class RemoteWrite(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body = uncompressed(self.rfile.read(int(self.headers["Content-Length"])))
-                received.writes.append((self.headers["Authorization"], body))
-                self.send_response_only(204)
+                if len(received.refused) < received.refusals:
+                    received.refused.append(body)
+                    self.send_response_only(429)
+                else:
+                    received.headers.append({name.lower(): value for name, value in self.headers.items()})
+                    received.writes.append((self.headers["Authorization"], body))
+                    self.send_response_only(204)
                 self.end_headers()
 
         self._servers = [self._serve(LOGS_PORT, Syslog), self._serve(METRICS_PORT, RemoteWrite)]

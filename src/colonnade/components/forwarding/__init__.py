@@ -37,10 +37,20 @@ def read_destinations(answer: Answer) -> Iterable[Problem]:
         yield Problem(text, "correct [forward], or the receiver's firewall", 0)
 
 
+def read_certificate(answer: Answer) -> Iterable[Problem]:
+    if reason := answer.text.strip().partition("\n")[0]:
+        text = f"logs cannot be forwarded: the receiver's certificate is not accepted: {reason}"
+        yield Problem(text, "correct host or ca in [forward.logs]", 0)
+
+
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     if receivers := destinations(layout.site, server):
         command = "\n".join([*(connect(host, port) for host, port in receivers), "wait"])
         yield Diagnostic("forwarding", "receivers of logs and metrics", read_destinations, command)
+    if table := layout.site.option(ForwardOptions).logs:
+        yield Diagnostic(
+            "forwarding", "certificate of the logs' receiver", read_certificate, logs.certificate_check(table)
+        )
 
 
 COMPONENT = Component(

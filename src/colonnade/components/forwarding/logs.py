@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.forwarding.options import ForwardOptions
+from colonnade.components.forwarding.options import ForwardOptions, LogsTable
 from colonnade.components.nginx.api import ACCESS_LOG
 from colonnade.components.shared.rendering import render
 from colonnade.model.design import Note
@@ -30,18 +31,21 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     token = layout.vault.value(logs.structured_data) if logs.structured_data else None
     access_log = ACCESS_LOG.path if server.has(Role.WEB) else None
     host, port = logs.destination
+    # Only the driver of GnuTLS sends the receiver's name (SNI). An address has no name to send.
+    driver, library = ("ossl", "openssl") if is_address(host) else ("gtls", "gnutls")
     text = render(
         "forwarding",
         CONFIG,
         name=f"{server.name}.{layout.site.name}",
         host=host,
         port=port,
+        driver=driver,
         ca=CA if logs.ca else PUBLIC_CAS,
         state=STATE,
         access_log=access_log,
         structured_data=_constant(token or "-"),
     )
-    for package in ("rsyslog", "rsyslog-openssl", "ca-certificates"):
+    for package in ("rsyslog", f"rsyslog-{library}", "ca-certificates"):
         yield Package(package)
     yield User(USER)
     yield Directory(ROOT)
@@ -54,6 +58,19 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit("rsyslog.service", running=False)
     watched = (UNIT_FILE, CONFIG, *(file.path for file in own_ca))
     yield Unit(UNIT, restart_on=watched, interrupts=False, effect="log lines are forwarded later")
+
+
+def is_address(host: str) -> bool:
+    return ":" in host or host.replace(".", "").isdigit()
+
+
+def certificate_check(logs: LogsTable) -> str:
+    """Returns a command that prints why the receiver's certificate is not accepted, or nothing."""
+    host, _ = logs.destination
+    # rsyslog compares an address with the names in the certificate too.
+    words = ["openssl", "s_client", "-connect", logs.host, "-verify_hostname", host, "-verify_return_error"]
+    trusted = ["-no-CApath", "-no-CAstore", "-CAfile", CA if logs.ca else PUBLIC_CAS]
+    return f"timeout 5 {shlex.join([*words, *trusted])} </dev/null 2>&1 | sed -n 's/^verify error:num=[0-9]*://p'"
 
 
 def token_notes(site: Site, vault: Vault) -> Iterator[Note]:

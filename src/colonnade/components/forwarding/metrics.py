@@ -14,7 +14,8 @@ from colonnade.model.site import Server
 
 SECRET, CA = "/etc/prometheus/forward.secret", "/etc/prometheus/forward-ca.crt"
 # A dead receiver makes Prometheus add shards, each with a queue in memory: 50 unless set.
-QUEUE = {"max_shards": 4, "min_backoff": "1s", "max_backoff": "30s"}
+# A receiver that limits its rate answers 429 when the backlog of an outage arrives.
+QUEUE = {"max_shards": 4, "min_backoff": "1s", "max_backoff": "30s", "retry_on_http_429": True}
 
 
 def remote_write(layout: Layout, server: Server) -> str:
@@ -29,6 +30,11 @@ def remote_write(layout: Layout, server: Server) -> str:
         "queue_config": QUEUE,
         "write_relabel_configs": [{"target_label": name, "replacement": value} for name, value in labels.items()],
     }
+    if metrics.headers:
+        config["headers"] = metrics.headers
+    if metrics.secret_headers:
+        # From files: Prometheus shows its configuration to every client of its API.
+        config["http_headers"] = {header: {"files": [_header_path(header)]} for header in metrics.secret_headers}
     if metrics.user:
         config["basic_auth"] = {"username": metrics.user, "password_file": SECRET}
     if metrics.token:
@@ -44,14 +50,20 @@ def files(layout: Layout) -> Iterable[File]:
         return
     if name := metrics.password or metrics.token:
         yield File(SECRET, layout.vault.value(name) or "", group="prometheus", mode=0o640, secret=True)
+    for header, name in metrics.secret_headers.items():
+        yield File(_header_path(header), layout.vault.value(name) or "", group="prometheus", mode=0o640, secret=True)
     if metrics.ca:
         yield File(CA, metrics.ca)
+
+
+def _header_path(header: str) -> str:
+    return f"/etc/prometheus/forward-{header.lower()}.secret"
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
     if not layout.site.option(ForwardOptions).metrics:
         return
-    # Prometheus repeats a request after a 5xx or a lost connection, and drops the samples after a 4xx.
+    # Prometheus repeats a request after a 5xx, a 429 or a lost connection, and drops the samples after another 4xx.
     troubles = (f"rate(prometheus_remote_storage_samples_{word}_total[2m]) > 0" for word in ("retried", "failed"))
     yield AlertRule(
         "MetricsNotForwarded",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Annotated, Self
 from urllib.parse import urlsplit
@@ -23,6 +24,13 @@ Url = Annotated[
 HostAndPort = Annotated[str, shaped(rf"{HOST}:(?!0+$){PORT}", "a host and a port", "logs.example.com:6514")]
 Label = Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$")]
 Word = Annotated[str, shaped(r"[^$]+", "text without $", "shop")]
+Header = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9-]*$")]
+HeaderValue = Annotated[str, shaped(r"\S(.*\S)?", "text without spaces around it", "shop")]
+# Prometheus refuses a configuration that sets one of these.
+RESERVED_HEADER = re.compile(
+    r"accept-encoding|authorization|connection|content-(encoding|length|type)|host|keep-alive|user-agent"
+    r"|proxy-(authenticate|authorization)|www-authenticate|x-prometheus-.*|x-amz-(date|security-token|content-sha256)"
+)
 
 
 class MetricsTable(Table):
@@ -39,6 +47,14 @@ class MetricsTable(Table):
         description="name of the secret with a bearer token, instead of a user",
     )
     ca: str | None = Field(default=None, examples=["corp-root.pem"], description="the receiver's own CA, a file")
+    headers: dict[Header, HeaderValue] = Field(
+        default_factory=dict, examples=[{"X-Scope-OrgID": "shop"}], description="HTTP headers of each request"
+    )
+    secret_headers: dict[Header, SecretName] = Field(
+        default_factory=dict,
+        examples=[{"X-Api-Key": "METRICS_KEY"}],
+        description="further headers, each with the name of the secret that has its value",
+    )
     labels: dict[Label, Word] = Field(
         default_factory=dict, examples=[{"cluster": "shop"}], description="added to every series that is sent"
     )
@@ -52,6 +68,17 @@ class MetricsTable(Table):
             raise wrong_value("expected both user and password", 'add user = "…" and password = "METRICS_PASSWORD"')
         if self.user and self.token:
             raise wrong_value("expected a user or a token, not both", "keep the one that the receiver asks for")
+        return self
+
+    @model_validator(mode="after")
+    def _has_own_headers(self) -> Self:
+        names = [name.lower() for name in (*self.headers, *self.secret_headers)]
+        for name in names:
+            if RESERVED_HEADER.fullmatch(name):
+                hint = "use token, or user and password" if name == "authorization" else "remove it"
+                raise wrong_value(f"Prometheus sets the header {name} itself", hint)
+            if names.count(name) > 1:
+                raise wrong_value(f"the header {name} is defined twice", "remove one")
         return self
 
     @property
@@ -88,7 +115,9 @@ class ForwardOptions(Table):
         """Names of secrets, each with its place below [forward]."""
         places = (("metrics", "password"), ("metrics", "token"), ("logs", "structured_data"))
         named = ((keys, getattr(getattr(self, keys[0]), keys[1], None)) for keys in places)
-        return tuple((keys, name) for keys, name in named if name)
+        headers = self.metrics.secret_headers if self.metrics else {}
+        of_headers = ((("metrics", "secret_headers", header), name) for header, name in headers.items())
+        return tuple((keys, name) for keys, name in (*named, *of_headers) if name)
 
     def with_files(self, read: Callable[[tuple[str, ...], str, Callable[[bytes], str]], str]) -> ForwardOptions:
         """With the content of each CA's file in place of its name, as `CertificateOptions.with_files`."""
