@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from colonnade.components.shared.disks import FREE
+from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active
 from colonnade.observe.prometheus import Sample
 
@@ -117,7 +117,7 @@ def load_queries(seconds: float) -> dict[tuple[str, str], str]:
         ),
         ("servers", "processor"): f'1 - avg by (server) (rate(node_cpu_seconds_total{{mode="idle"}}[{span}]))',
         ("servers", "memory"): over_time("max", memory),
-        ("servers", "disk"): f"1 - min by (server) ({FREE})",
+        ("servers", "disk"): f"{FULLEST_PERCENT} / 100",
     }
 
 

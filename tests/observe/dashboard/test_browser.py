@@ -176,6 +176,20 @@ def test_nothing_is_wider_than_a_phone(open_page: Open, story: str) -> None:
         assert not page.locator("svg.wide").is_visible()
 
 
+def test_long_queries_are_folded_on_a_phone(open_page: Open) -> None:
+    columns = ", ".join(f'"shop_order"."column_{n}"' for n in range(40))
+    query = f'SELECT {columns} FROM "shop_order" WHERE id = $1'  # noqa: S608
+    calm = stories.calm()
+    assert calm.top
+    queries = tuple(replace(calm.top.queries[0], query=f"{query} LIMIT {n}") for n in range(10))
+    with served(replace(calm, top=replace(calm.top, queries=queries))) as running, open_page(running, **PHONE) as page:
+        assert page.evaluate("document.querySelector('#queries').offsetHeight") < 2 * 844
+        assert page.evaluate("document.querySelector('#servers').offsetTop < document.querySelector('#slow').offsetTop")
+        assert 'FROM "shop_order"' in page.locator("#queries summary").first.inner_text()
+        page.locator("#queries summary").first.click()
+        assert query in page.locator("#queries details").first.inner_text()
+
+
 def test_500_alerts_leave_the_page_usable(open_page: Open) -> None:
     with served(stories.calm()) as running, open_page(running) as page:
         running.show(stories.storm(500))

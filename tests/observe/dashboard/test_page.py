@@ -11,6 +11,7 @@ from colonnade.model.diagnosis import Diagnosis
 from colonnade.model.finding import Finding
 from colonnade.model.probe import Status
 from colonnade.observe.dashboard.charts import ceiling, charts
+from colonnade.observe.dashboard.formatting import number
 from colonnade.observe.dashboard.page import PAGE, PARTS, parts, render_page
 from colonnade.observe.dashboard.snapshot import Event, Link, Observation, Snapshot
 from colonnade.observe.prometheus import Alert
@@ -137,6 +138,16 @@ def test_old_numbers_are_not_shown_as_those_of_now() -> None:
     assert [chart.now for chart in charts(stories.seen(late))] == ["unknown"] * 3
 
 
+def test_the_scale_of_a_low_error_rate_is_not_zero() -> None:
+    assert [number(ceiling(rate)) for rate in (0.0017, 0.017, 0.04, 0.09, 0.4)] == [
+        "0.002",
+        "0.02",
+        "0.05",
+        "0.1",
+        "0.5",
+    ]
+
+
 @pytest.mark.parametrize(("value", "top"), [(0, 1), (0.003, 0.005), (1, 1), (1.1, 2), (142, 200), (5001, 10_000)])
 def test_scales_are_round(value: float, top: float) -> None:
     assert ceiling(value) == pytest.approx(top)
@@ -149,4 +160,6 @@ def test_findings_of_doctor_with_their_day() -> None:
     assert all(text in html for text in ("9 days", "db1", "try: colonnade patch", "2026-01-15 12:00:00"))
     assert "<script>" not in html
     assert "has not run" in parts(stories.seen(stories.calm()))["findings"]
-    assert "Nothing" in parts(stories.seen(replace(stories.calm(), diagnosis=Diagnosis(stories.NOON, ()))))["findings"]
+    assert (
+        "No findings" in parts(stories.seen(replace(stories.calm(), diagnosis=Diagnosis(stories.NOON, ()))))["findings"]
+    )

@@ -42,7 +42,7 @@ def test_the_page_is_whole_before_any_script_runs(calm: Served) -> None:
     answer = get(calm.url)
     text = answer.read().decode()
     assert answer.status == 200
-    assert all(word in text for word in ("Serving", "web1", "The way of a request", "primary-killed passed"))
+    assert all(word in text for word in ("Serving", "web1", "Request path", "primary-killed passed"))
 
 
 @pytest.mark.parametrize("path", ["/", "/events", "/dashboard.js", "/another/", "/a-tokenx/"])
@@ -100,7 +100,7 @@ def test_a_heartbeat_tells_the_age_of_what_is_shown() -> None:
 
 def test_before_the_first_look_the_page_waits() -> None:
     with served(None) as running:
-        assert "waiting for the first look" in get(running.url).read().decode()
+        assert "waiting for data" in get(running.url).read().decode()
         assert next(events(running.url))["waiting"] is True
 
 

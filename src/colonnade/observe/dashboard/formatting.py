@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+import zlib
 from collections.abc import Mapping
 from datetime import UTC, datetime
 
@@ -16,6 +18,8 @@ VERDICTS = {
     "unknown": Status.UNKNOWN,
 }
 SEVERITIES = {"critical": Status.DOWN, "warning": Status.DEGRADED}
+# Characters: four lines on a phone.
+LONGEST_TEXT = 72
 
 
 def per_second(rate: float) -> str:
@@ -23,8 +27,25 @@ def per_second(rate: float) -> str:
 
 
 def number(value: float) -> str:
-    """Format a number with one decimal below 10, and with none above."""
+    """Returns a number without decimals from 10 on, else with one decimal, or with as many as its first digit needs."""
+    if 0 < value < 0.1:
+        return f"{value:.{-math.floor(math.log10(value))}f}"
     return f"{value:,.0f}" if value >= 10 or value == int(value) else f"{value:.1f}"
+
+
+def shortened(text: str) -> str:
+    """Returns a long query as its beginning and its end. An ORM lists every column first, and the table after them."""
+    line = " ".join(text.split())
+    if len(line) <= LONGEST_TEXT:
+        return line
+    source = line.find(" FROM ", LONGEST_TEXT // 3)
+    end = line[source + 1 :] if source > 0 else line[-LONGEST_TEXT // 2 :]
+    return f"{line[: LONGEST_TEXT // 3]} … {end[: LONGEST_TEXT // 2]}{'…' if len(end) > LONGEST_TEXT // 2 else ''}"
+
+
+def digest(*texts: str) -> str:
+    """Returns an element's ID, by which the page keeps the element open when its part is replaced."""
+    return f"{zlib.crc32(repr(texts).encode()):08x}"
 
 
 def milliseconds(seconds: float | None) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from colonnade.components.shared.disks import FREE
+from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active, worker_name
 from colonnade.components.shared.readings import CERTIFICATE_METRIC, describe_certificate, describe_use
 from colonnade.model.outline import Outline
@@ -26,7 +26,7 @@ NOW = {
     "releases": "colonnade_release_info",
     "uploads": '{__name__=~"juicefs_(used|total)_space"}',
     "cpu": '100 * (1 - avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[1m])))',
-    "disk": f"100 * (1 - min by (server) ({FREE}))",
+    "disk": FULLEST_PERCENT,
     "states": 'haproxy_server_status{proxy=~"web|app-.*|primary|replicas|cache-.*"} == 1',
     "rates": "sum by (server, proxy, exported_server) (rate(haproxy_server_http_responses_total[1m]))",
 }

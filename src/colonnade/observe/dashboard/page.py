@@ -23,7 +23,7 @@ from colonnade.observe.status import certificate_days, public_certificates, uplo
 
 PAGE = Path(__file__).parent / "page"
 # In the order in which an incident is worked.
-PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "slow", "findings", "servers", "sources")
+PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "servers", "slow", "findings", "sources")
 # More are counted and folded away: a page with 500 alerts is unreadable.
 MOST_ALERTS = 20
 MOST_IN_GROUP = 30
