@@ -63,6 +63,11 @@ def test_a_stack_is_one_error(stack):
     assert [(entry.text, entry.priority) for entry in entries] == expected
 
 
+def test_a_traceback_behind_a_level_has_that_level():
+    text = "12:00:00 WARNING: " + python_error().partition("\n")[2]
+    assert [(entry.text, entry.priority) for entry in grouped(printed(text))] == [(text, WARNING)]
+
+
 def test_tracebacks_in_a_row_stay_apart():
     first, second = python_error("/a"), python_error("/b")
     assert texts(printed(f"{first}\n{second}")) == [first, second]
@@ -171,11 +176,13 @@ def test_what_the_site_does_not_have(wanted):
 
 def test_only_a_failed_request_has_a_worker_to_blame():
     records = [{**record, "at": "web1"} for record in (WEB, {**PROXY, "server": "app2-1.http", "status": 502})]
-    assert [period[:2] for period in failed_attempts(records)] == [
+    assert [period[:2] for period in failed_attempts(records, [])] == [
         ("app1", "colonnade-web@2b"),
         ("app2", "colonnade-web@1"),
     ]
-    assert not list(failed_attempts([{**WEB, "at": "web1", "status": 200}]))
+    assert not list(failed_attempts([{**WEB, "at": "web1", "status": 200}], ["app1"]))
+    crashed = {**WEB, "at": "web1", "status": 503, "worker": "<NOSRV> 0 -1 -1"}
+    assert [period[:2] for period in failed_attempts([crashed], ["app1"])] == [("app1", "colonnade-web@*")]
 
 
 def test_the_traceback_of_a_request_is_told_from_its_neighbours():

@@ -67,7 +67,7 @@ def merged_request(records: Sequence[Record]) -> Request:
         status=statuses[0] if statuses else outermost["status"],
         method=_field("method", records),
         host=_field("host", web),
-        path=_field("path", [*balancers, *web]),
+        path=_field("path", [*web, *balancers]),
         milliseconds=outermost.get("total_ms", round(outermost.get("seconds", 0) * 1000)),
         app=_field("app", [*web, *balancers]) or _field("frontend", proxies).removeprefix("app-"),
         client=_field("client", [*web, *balancers]),

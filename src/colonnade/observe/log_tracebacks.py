@@ -25,7 +25,10 @@ LEVEL = re.compile(
 )
 # By their first letters. The numbers are pino's.
 PRIORITIES = dict.fromkeys(("crit", "fata", "pani", "erro", "50", "60"), ERROR) | {"warn": WARNING, "40": WARNING}
-EXCEPTION = re.compile(r"(Uncaught )?[\w.:]*(Error|Exception)(:| \()|panic: |Internal Server Error|PHP Fatal error")
+EXCEPTION = re.compile(
+    r"(Uncaught )?[\w.:]*(Error|Exception)(:| \()|panic: |Internal Server Error|PHP Fatal error"
+    r"|\S+\.service: Main process exited"
+)
 # A time, a tag or JSON.
 NEW_MESSAGE = re.compile(r"[\[{]|\d\d")
 
@@ -57,7 +60,9 @@ def is_heading(lines: Sequence[Line], line: Line) -> bool:
 def priority_of(lines: Sequence[Line]) -> int:
     """Returns the priority of a message. The journal gives all output of an app the same, so its words count too."""
     first = lines[0]
-    if any(TRACEBACK.match(line.message) or FRAME.match(line.message) for line in lines):
+    # `WARNING: Traceback …` says its own level. A line above a traceback may only have come just before it.
+    has_own_level = LEVEL.search(first.message) and TRACEBACK.search(first.message)
+    if not has_own_level and any(TRACEBACK.match(line.message) or FRAME.match(line.message) for line in lines):
         return min(first.priority, ERROR)
     if level := LEVEL.search(first.message):
         return min(first.priority, PRIORITIES.get((level[1] or level[2]).lower()[:4], INFO))
@@ -65,4 +70,4 @@ def priority_of(lines: Sequence[Line]) -> int:
 
 
 def _has_traceback(lines: Sequence[Line]) -> bool:
-    return any(TRACEBACK.match(line.message) for line in lines[:2])
+    return any(TRACEBACK.search(line.message) for line in lines[:2])

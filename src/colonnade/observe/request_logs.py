@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from fnmatch import fnmatch
 from typing import NamedTuple
 
-from colonnade.model.site import Site
+from colonnade.model.site import Role, Site
 from colonnade.observe.log_entries import Entry, grouped
 from colonnade.observe.log_requests import Record, Request, merged_request, worker_of
 from colonnade.observe.logs import FIELDS, WARNING, Line, journal_reader, parsed
@@ -52,7 +53,7 @@ async def request_logs(site: Site, fleet: Fleet, request_id: str, since: float) 
     answers, _ = await fleet.run_on(search_journal)
     marked = [line for lines in answers.values() for line in lines]
     request = merged_request(hop_records) if hop_records else None
-    failures = list(failed_attempts(hop_records))
+    failures = list(failed_attempts(hop_records, [server.name for server in site.with_role(Role.APP)]))
     around = await _read_periods(fleet, [*failures, *_periods_of(marked)])
     entries = grouped({(line.server, line.cursor): line for line in (*around, *marked)}.values())
     with_id = [entry for entry in entries if not entry.records and request_id in entry.text]
@@ -63,12 +64,15 @@ async def request_logs(site: Site, fleet: Fleet, request_id: str, since: float) 
     return RequestLogs(request, hops(hop_records), shown, tuple(by_time))
 
 
-def failed_attempts(hop_records: Sequence[Record]) -> Iterator[Period]:
+def failed_attempts(hop_records: Sequence[Record], app_servers: Sequence[str]) -> Iterator[Period]:
     """Yields each worker that failed the request, with the time that the web server waited for it."""
     for web in (record for record in hop_records if "seconds" in record):
-        failed = (r for r in hop_records if r["at"] == web["at"] and not 0 < r["status"] < 500)
-        for worker in dict.fromkeys(filter(None, map(worker_of, failed))):
-            server, _, instance = worker.removesuffix(".http").rpartition("-")
+        failed = [record for record in hop_records if record["at"] == web["at"] and not 0 < record["status"] < 500]
+        workers = [worker.removesuffix(".http") for worker in map(worker_of, failed) if worker]
+        if failed and not workers:
+            # The worker has ended without an answer, and so without its name.
+            workers = [f"{server}-*" for server in app_servers]
+        for server, _, instance in (worker.rpartition("-") for worker in dict.fromkeys(workers)):
             unit = f"colonnade-{web.get('app') or '*'}@{instance}"
             yield Period(server, unit, web["time"] - web["seconds"], web["time"])
 
@@ -79,8 +83,7 @@ def errors_during(period: Period, entries: Iterable[Entry], path: str) -> list[E
     def distance(entry: Entry) -> float:
         return max(period.start - entry.time, entry.time - period.end, 0.0)
 
-    instance = f"@{period.unit.rpartition('@')[2]}"
-    of_worker = (e for e in entries if e.lines[0].server == period.server and e.lines[0].unit.endswith(instance))
+    of_worker = (e for e in entries if e.lines[0].server == period.server and fnmatch(e.lines[0].unit, period.unit))
     errors = [entry for entry in of_worker if entry.priority <= WARNING and distance(entry) <= TOLERANCE]
     # Django and Flask name the path above the traceback. An app that logs request IDs has named another request.
     names_path = re.compile(rf"(?<!\S){re.escape(path)}(?![^\s?\"])")

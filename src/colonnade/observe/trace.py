@@ -165,6 +165,8 @@ def _web_server(record: dict[str, Any]) -> Hop:
 
 
 def _app_server(member: str, queue_ms: str, connect_ms: str, response_ms: str) -> Hop:
+    if member == NO_SERVER:
+        return Hop("app server", "none", "no worker took the request")
     server, _, worker = member.rpartition("-")
     detail = f"worker {worker}, waited {queue_ms} ms, connected in {connect_ms} ms"
     return Hop("app server", server, detail, float(response_ms))
