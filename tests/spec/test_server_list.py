@@ -6,7 +6,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.spec.server_list import listed_servers
-from colonnade.spec.suggested_roles import Suggestion, suggest
+from colonnade.spec.suggested_roles import Suggestion, _named, suggest
 
 # `hcloud server list`
 HETZNER = """\
@@ -121,3 +121,8 @@ def test_names_that_a_spec_cannot_have_are_changed() -> None:
 def test_two_servers_are_no_site() -> None:
     with pytest.raises(UserError, match="2 servers with an address were found, and a site has one, or three or more"):
         suggested("a 10.0.0.1\nb 10.0.0.2\n")
+
+
+@pytest.mark.parametrize("name", ["d\u00f6-g\u00f6r\u00e4", "do\u0308-go\u0308ra\u0308"])
+def test_a_name_loses_its_accents_and_no_letter(name):
+    assert list(_named(listed_servers(f"{name} 10.0.0.1").servers)) == ["do-gora"]

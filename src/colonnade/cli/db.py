@@ -13,6 +13,7 @@ from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
+from colonnade.model.plurals import volume
 from colonnade.operations.dumps import copy_data
 from colonnade.operations.dumps import dumps as operation
 from colonnade.operations.dumps.sources import source_of
@@ -89,7 +90,7 @@ def export_database(
         raise UserError(str(folder), "there is no such folder", f"mkdir -p {folder}", exit_code=Exit.USAGE)
     session = open_session(file, environment)
     asyncio.run(operation.export_database(session, selected_app(session.site, app), target))
-    print(f"{target}: {target.stat().st_size / 1e6:,.1f} MB")
+    print(f"{target}: {volume(target.stat().st_size)}")
 
 
 @app.command("copy")

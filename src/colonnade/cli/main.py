@@ -9,9 +9,11 @@ import os
 import re
 import sys
 import warnings
+from collections.abc import Callable
+from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, NoReturn
+from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 from typer.core import TyperGroup
@@ -26,11 +28,16 @@ from colonnade.version import VERSION
 READ_ONLY = ("check", "plan", "status", "trace", "logs", "dashboard", "releases")
 newer_documents: list[UserError] = []
 if TYPE_CHECKING:
-    from typer._click import Context, HelpFormatter
+    from typer._click import Command, Context, HelpFormatter
 
 
 class CommandList(TyperGroup):
     """Typer's own list has one heading, and cuts summaries at the end of the line."""
+
+    def __init__(self, **settings: Any) -> None:
+        super().__init__(**settings)
+        for command in self.commands.values():
+            _hide_python_types(command)
 
     def format_commands(self, ctx: Context, formatter: HelpFormatter) -> None:
         topics = {"Commands": self.commands} if ctx.parent else TOPICS
@@ -43,6 +50,20 @@ class CommandList(TyperGroup):
 
     def _summary(self, name: str) -> str:
         return re.split(r"(?<=\.)\s", self.commands[name].help or "", maxsplit=1)[0]
+
+
+def _hide_python_types(command: Command) -> None:
+    """Removes types such as `<list[str]>` from the help of a command. Choices stay."""
+    for parameter in command.params:
+        record = parameter.get_help_record
+        parameter.get_help_record = partial(_without_type, record)  # type: ignore[method-assign]
+
+
+def _without_type(record: Callable[[Context], tuple[str, str] | None], ctx: Context) -> tuple[str, str] | None:
+    if not (row := record(ctx)):
+        return None
+    name = re.sub(r"<(int|float)( range)?>", "N", row[0])
+    return re.sub(r" <[^|]*>", " VALUE" if name.startswith("-") else "", name), row[1]
 
 
 def warn_about_newer(error: UserError) -> None:

@@ -6,3 +6,8 @@ from __future__ import annotations
 def counted(number: int, noun: str) -> str:
     """Return `1 server` or `3 servers`."""
     return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
+def volume(size: int) -> str:
+    """Returns bytes as `31.0 kB` or `7.3 MB`."""
+    return f"{size / 1e6:,.1f} MB" if size >= 1e6 else f"{size / 1e3:.1f} kB"

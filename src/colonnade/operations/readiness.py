@@ -13,6 +13,7 @@ from colonnade.components.public_certificates.api import has_public
 from colonnade.design.single_points_of_failure import single_points_of_failure
 from colonnade.errors import UserError
 from colonnade.model.finding import merge_servers
+from colonnade.model.plurals import counted
 from colonnade.model.probe import ProbeFacts, Status
 from colonnade.model.readiness import Item
 from colonnade.model.site import Role, Site
@@ -63,7 +64,7 @@ async def _item(name: str, measurement: Awaitable[tuple[str, str]]) -> Item:
 def _applied(state: SiteState) -> Item:
     """The lines that follow from the spec hold only if the servers have it."""
     if changes := state.plan().changes:
-        return Item("spec", f"{len(changes)} changes are not applied", "colonnade apply")
+        return Item("spec", f"{counted(len(changes), 'change')} to apply", "colonnade apply")
     return Item("spec", "the servers are as the spec says")
 
 

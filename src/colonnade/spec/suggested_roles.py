@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import count
+from unicodedata import combining, normalize
 
 from colonnade.errors import UserError
 from colonnade.model.site import Role
@@ -57,7 +58,8 @@ def _named(listed: Iterable[ListedServer]) -> dict[str, ListedServer]:
     named: dict[str, ListedServer] = {}
     counters: dict[str, Iterator[int]] = {}
     for server in listed:
-        name = re.sub(r"[^a-z0-9]+", "-", server.name).strip("-")[:28].strip("-") or _word(server.group)
+        letters = "".join(char for char in normalize("NFKD", server.name) if not combining(char))
+        name = re.sub(r"[^a-z0-9]+", "-", letters).strip("-")[:28].strip("-") or _word(server.group)
         name = name if name[:1].isalpha() else f"server-{name}"[:28].strip("-")
         numbers = (f"{name}{number}" for number in counters.setdefault(name, count(1)))
         is_free = name not in TAKEN and name not in named and server.name

@@ -12,6 +12,7 @@ from rich.console import Console
 from rich.live import Live
 from rich.table import Table
 
+from colonnade.model.plurals import volume
 from colonnade.model.progress import TransferProgress
 
 # Seconds between two lines where they all stay.
@@ -65,8 +66,4 @@ def as_table(sent: dict[str, tuple[int, int]]) -> Table:
 
 
 def share(has: int, of: int) -> str:
-    return human(of) if has >= of else f"{human(has)} of {human(of)}"
-
-
-def human(size: int) -> str:
-    return f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.1f} kB"
+    return volume(of) if has >= of else f"{volume(has)} of {volume(of)}"

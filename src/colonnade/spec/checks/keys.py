@@ -99,7 +99,9 @@ def _meant(keys: Keys) -> Keys | None:
 def _unknown(keys: Keys) -> Problem:
     if new := new_name(keys):
         return Problem(keys, f"has a new name, {dotted(new)}, which is set too", f"remove {keys[-1]}", at_key=True)
-    if len(meant := _meant(keys) or keys) < len(keys):  # in TOML a key belongs to the [table] above it
+    if keys == ("accessories",):  # Kamal's word
+        hint = "PostgreSQL and Valkey are built in; run other services elsewhere, with their ports in [firewall] egress"
+    elif len(meant := _meant(keys) or keys) < len(keys):  # in TOML a key belongs to the [table] above it
         hint = f"move {keys[-1]} above the first [table]"
     else:
         hint = nearest(str(keys[-1]), known.children(meant[:-1]))
