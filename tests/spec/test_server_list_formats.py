@@ -171,3 +171,60 @@ ALIASES = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for 
 def test_what_cannot_be_read_is_refused(text: str, problem: str) -> None:
     with pytest.raises(UserError, match=problem):
         listed_servers(text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "[web]\n10.1.0.[5:9:2] ansible_user=debian",
+        "web:\n  hosts:\n    10.1.0.[5:9:2]:",
+        '{"web": {"hosts": ["10.1.0.[5:9:2]"]}}',
+    ],
+)
+def test_a_range_of_addresses(text):
+    listing = listed_servers(text)
+    assert [server.addresses for server in listing.servers] == [("10.1.0.5",), ("10.1.0.7",), ("10.1.0.9",)]
+    assert ({server.group for server in listing.servers}, listing.notes) == ({"web"}, ())
+
+
+def test_a_range_of_names_puts_its_hosts_into_a_group():
+    hosts = "n09 ansible_host=10.1.0.5\nn10 ansible_host=10.1.0.6\nn-a ansible_host=10.1.0.7\n"
+    listing = listed_servers(f"{hosts}[db]\nn[09:10]\n[web]\nn-[a:a]")
+    assert {server.name: server.group for server in listing.servers} == {"n09": "db", "n10": "db", "n-a": "web"}
+    assert listing.notes == ()
+
+
+@pytest.mark.parametrize("pattern", ["web[1:3].example.com", "10.1.0.[9:5]", "10.[0:255].[0:255].1"])
+def test_a_range_without_usable_addresses_is_named(pattern):
+    listing = listed_servers(f"[web]\n{pattern}")
+    assert not listing.servers
+    assert listing.notes[0].startswith("line 2: skipped")
+
+
+@pytest.mark.parametrize("port", ["22", "2222"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "[web]\nweb1:PORT ansible_host=10.1.0.5",
+        "[web]\nweb1 ansible_host=10.1.0.5 ansible_port=PORT",
+        "[web]\nweb1 ansible_host=10.1.0.5\n[all:vars]\nansible_ssh_port = PORT",
+        "web1 root@10.1.0.5:PORT",
+        "all:\n  hosts:\n    web1:PORT: {ansible_host: 10.1.0.5}",
+        "all:\n  hosts:\n    web1: {ansible_host: 10.1.0.5, ansible_port: PORT}",
+        "all:\n  vars: {ansible_port: PORT}\n  hosts:\n    web1: {ansible_host: 10.1.0.5}",
+    ],
+)
+def test_a_port_is_no_part_of_the_name_and_another_than_22_is_named(text, port):
+    text = text.replace("PORT", port)
+    assert servers(text) == {"web1": {"10.1.0.5"}}
+    assert ["SSH port 2222" in note for note in listed_servers(text).notes] == [True] * (port != "22")
+
+
+@pytest.mark.parametrize(
+    ("stated", "name"),
+    [("Zürich-1", "zurich-1"), ("Zu\u0308rich", "zurich"), ("Straße", "strasse"), ("Łódź", "lodz"), ("東京", "server")],
+)
+def test_an_accented_name_keeps_its_letters(stated, name):
+    suggestion = suggest(listed_servers(f"{stated} 10.1.0.5"))
+    assert f'{{ {name} = "10.1.0.5" }}' in suggestion.text
+    assert suggestion.notes[0].endswith(f"is called {name} in the spec")

@@ -28,6 +28,8 @@ ROLE_WORDS = {
 ROLES = {word: role for role, words in ROLE_WORDS.items() for word in words.split()}
 STAND_INS = {Role.LB: (Role.WEB, Role.APP), Role.WEB: (Role.LB, Role.APP), Role.APP: (Role.WEB, Role.LB)}
 """Whose servers have a role that no name says."""
+LETTERS = str.maketrans({"æ": "ae", "œ": "oe", "ø": "o", "ł": "l", "đ": "d", "ð": "d", "þ": "th", "\u0131": "i"})
+"""Latin letters that Unicode does not split into a letter and an accent."""
 DATABASES = 3
 FRONT = 6
 """Without the database servers: from as many on each has one role, two of them balance and two are web servers."""
@@ -50,7 +52,10 @@ def suggest(listing: Listing) -> Suggestion:
     roles, notes = _roles(named)
     all_private = all(any(map(is_private, server.addresses)) for server in named.values())
     values = {name: _value(server, all_private) for name, server in named.items()}
-    return Suggestion(_table(roles, values), (*listing.notes, *notes))
+    renamed = (
+        f"{server.name} is called {name} in the spec" for name, server in named.items() if not server.name.isascii()
+    )
+    return Suggestion(_table(roles, values), (*listing.notes, *renamed, *notes))
 
 
 def _named(listed: Iterable[ListedServer]) -> dict[str, ListedServer]:
@@ -58,13 +63,18 @@ def _named(listed: Iterable[ListedServer]) -> dict[str, ListedServer]:
     named: dict[str, ListedServer] = {}
     counters: dict[str, Iterator[int]] = {}
     for server in listed:
-        letters = "".join(char for char in normalize("NFKD", server.name) if not combining(char))
+        letters = _without_accents(server.name)
         name = re.sub(r"[^a-z0-9]+", "-", letters).strip("-")[:28].strip("-") or _word(server.group)
         name = name if name[:1].isalpha() else f"server-{name}"[:28].strip("-")
         numbers = (f"{name}{number}" for number in counters.setdefault(name, count(1)))
         is_free = name not in TAKEN and name not in named and server.name
         named[name if is_free else next(n for n in numbers if n not in named)] = server
     return named
+
+
+def _without_accents(name: str) -> str:
+    letters = normalize("NFKD", name.casefold().translate(LETTERS))
+    return "".join(letter for letter in letters if not combining(letter))
 
 
 def _word(group: str) -> str:

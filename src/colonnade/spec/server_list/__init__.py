@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import unicodedata
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -37,6 +38,8 @@ def read_server_list(source: Path) -> Listing:
 
 def listed_servers(text: str, where: str = STDIN) -> Listing:
     """Every server with an address, and a note for whatever else might have been one."""
+    # A Mac may store an accent as a character of its own, which would end a word.
+    text = unicodedata.normalize("NFC", text)
     return merge(_entries(PASTED.sub("", text).replace("\u00a0", " "), where))
 
 

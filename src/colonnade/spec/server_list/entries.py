@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from ipaddress import ip_address, ip_interface, ip_network
+from itertools import product
+from math import prod
 
 PRIVATE = [ip_network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")]
 NAME_KEYS = ("name", "hostname", "host name", "server name", "instance name", "vm name", "display name", "label")
@@ -18,6 +20,11 @@ FLOATING = re.compile(r"\b(floating|vips?|(virtual|reserved|failover) (ip|ips|ad
 DECORATED = re.compile(r"(?:[\w.-]+@)?(?:([\d.]+):\d+|\[(.*)\](?::\d+)?|(.*))", re.DOTALL)
 """With a user before it, or a port after it."""
 MISTYPED = re.compile(r"\d{1,4}(\.[\dOol]{1,4}){3,4}")
+RANGE = re.compile(r"\[(?:(\d{1,4}):(\d{1,4})|([a-z]):([a-z]))(?::([1-9]\d?))?\]")
+"""Of hosts in an Ansible inventory: `web[01:03]`, `db-[a:c]`, `10.0.0.[2:8:2]`."""
+MOST_HOSTS = 1000
+PORT_KEY = re.compile(r"ansible(_ssh)?_port")
+WITH_PORT = re.compile(r"((?:[\w.-]+@)?[\w.-]+|\[.*\]):(\d{1,5})")
 COMMENT = re.compile(r"(^|\s)#.*")
 WORDS = re.compile(r"[^\s,;|\u2502=\"'\u201c\u201d()\[\]{}\u200b\ufeff]+")
 
@@ -44,7 +51,8 @@ class Skipped:
         return f"{self.where}: skipped, as {self.reason}"
 
 
-Entry = Mention | Skipped
+Entry = Mention | Skipped | str
+"""A text is a note."""
 
 
 def spaced(key: str) -> str:
@@ -97,3 +105,32 @@ def _is_mistyped(word: str) -> bool:
     except ValueError:
         return bool(MISTYPED.fullmatch(word))
     return False
+
+
+def hosts_in(pattern: str) -> list[str]:
+    """Returns the hosts that an inventory's pattern stands for. Without a usable range, that is the pattern itself."""
+    ranges = [_range_values(match) for match in RANGE.finditer(pattern)]
+    if not 0 < prod(map(len, ranges)) <= MOST_HOSTS:
+        return [pattern]
+    template = RANGE.sub("{}", pattern.replace("{", "{{").replace("}", "}}"))
+    return [template.format(*values) for values in product(*ranges)]
+
+
+def _range_values(match: re.Match[str]) -> list[str]:
+    step = int(match[5] or 1)
+    if match[3]:
+        return [chr(code) for code in range(ord(match[3]), ord(match[4]) + 1, step)]
+    return [str(number).zfill(len(match[1])) for number in range(int(match[1]), int(match[2]) + 1, step)]
+
+
+def split_port(host: str) -> tuple[str, str]:
+    """Splits `web1:2222` into the host and the port. The port is empty if there is none."""
+    match = WITH_PORT.fullmatch(host)
+    return (match[1], match[2]) if match else (host, "")
+
+
+def port_notes(port: str) -> list[str]:
+    """Returns a note for another SSH port than 22, which is the only one that the site's firewall opens."""
+    if not port.isdecimal() or int(port) == 22:
+        return []
+    return [f"the list has the SSH port {port}, and the site uses only 22: add `Port 22` to /etc/ssh/sshd_config"]

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from colonnade.spec.server_list.entries import (
     COMMENT,
     NAME_KEYS,
+    PORT_KEY,
     WORDS,
     Entry,
     Mention,
@@ -15,9 +16,12 @@ from colonnade.spec.server_list.entries import (
     address_in,
     addresses_in,
     foreign,
+    hosts_in,
     is_foreign,
     mistyped,
+    port_notes,
     spaced,
+    split_port,
 )
 from colonnade.spec.server_list.tables import Header, header_in, in_row
 
@@ -41,6 +45,8 @@ def in_lines(text: str) -> Iterator[Entry]:
         is_row = header is not None and header.delimiter == ";"
         if not bare or (bare.startswith((";", "//")) and not is_row) or index == first:
             continue
+        for key, port in re.findall(r"(\w+)\s*=\s*[\"']?(\d+)", bare):
+            yield from port_notes(port) if PORT_KEY.fullmatch(key) else ()
         if section := SECTION.fullmatch(bare):
             group, kind = section[1] or section[3], section[2] or ""
         elif index < first:
@@ -52,7 +58,16 @@ def in_lines(text: str) -> Iterator[Entry]:
         elif header and (cells := header.cells(line)):
             yield from in_row(where, header, cells, _name(bare), group)
         else:
-            yield from in_line(where, bare, group)
+            yield from _in_hosts(where, bare, group)
+
+
+def _in_hosts(where: str, line: str, group: str) -> Iterator[Entry]:
+    """Reads a line whose first word may have a range and a port, as in an inventory."""
+    pattern, *rest = line.split(maxsplit=1)
+    for host in hosts_in(pattern):
+        host, port = split_port(host)
+        yield from port_notes(port)
+        yield from in_line(where, " ".join((host, *rest)), group)
 
 
 def _numbered(text: str) -> Iterator[tuple[str, str]]:
@@ -95,6 +110,7 @@ def in_line(where: str, line: str, group: str) -> Iterator[Entry]:
             continue
         if before == name or not is_foreign(before):
             own.append(address)
+            yield from port_notes(split_port(word)[1])
         else:
             yield from foreign(where, before, (address,))
     yield from mistyped(where, line)

@@ -27,7 +27,7 @@ class Listing:
 def merge(entries: Iterable[Entry]) -> Listing:
     notes, mentions = list[Skipped | str](), list[Mention]()
     for entry in entries:
-        if isinstance(entry, Skipped):
+        if isinstance(entry, Skipped | str):
             notes.append(entry)
         elif entry.addresses and FLOATING.search(spaced(entry.name)):
             notes += foreign(entry.where, entry.name, entry.addresses)

@@ -10,15 +10,19 @@ from typing import Any
 from colonnade.spec.server_list.entries import (
     FLOATING,
     NAME_KEYS,
+    PORT_KEY,
     WORDS,
     Entry,
     Mention,
     address_in,
     addresses_in,
     foreign,
+    hosts_in,
     is_foreign,
     mistyped,
+    port_notes,
     spaced,
+    split_port,
 )
 
 ADDRESS_WORDS = r"addr|address(es)?|ansible|external|hosts?|internal|ips?|ipv[46]|private|public|ssh|v[46]"
@@ -101,11 +105,12 @@ def _in_value(key: str, value: Any, place: Place, is_beside_members: bool) -> It
     below = place.below(key)
     if key in ("hosts", "hostvars") and isinstance(value, dict) and "value" not in value:
         for host, variables in value.items():
-            yield from _in_record(variables, replace(place, where=f"{below.where}.{host}"), host, is_host=True)
+            yield from _in_hosts(variables, replace(place, where=f"{below.where}.{host}"), host)
     elif key == "hosts" and isinstance(value, list) and all(isinstance(host, str) for host in value):
         for host in value:
-            yield from _in_record({}, below, host, is_host=True)
+            yield from _in_hosts({}, below, host)
     elif key == "vars" and isinstance(value, dict):
+        yield from _port_notes(value)
         for variable, setting in value.items():
             yield from foreign(f"{below.where}.{variable}", variable, _addresses(setting))
     elif is_beside_members or is_foreign(key):
@@ -114,6 +119,19 @@ def _in_value(key: str, value: Any, place: Place, is_beside_members: bool) -> It
         yield Mention(below.where, value if isinstance(value, str) else "", (address,), place.mention(()).group)
     else:
         yield from in_tree(value, below)
+
+
+def _in_hosts(variables: Any, place: Place, pattern: str) -> Iterator[Entry]:
+    """Reads the hosts of an inventory's pattern, which may have a range and a port."""
+    yield from _port_notes(variables)
+    for host, port in map(split_port, hosts_in(pattern)):
+        yield from port_notes(port)
+        yield from _in_record(variables, place, host, is_host=True)
+
+
+def _port_notes(variables: Any) -> Iterator[str]:
+    for key, value in variables.items() if isinstance(variables, dict) else ():
+        yield from port_notes(str(value)) if PORT_KEY.fullmatch(key) else ()
 
 
 def _in_record(node: Any, place: Place, name: str, is_host: bool) -> Iterator[Entry]:
