@@ -12,6 +12,7 @@ from colonnade.components.shared.programs import program
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.uploads.alerts import alerts
 from colonnade.components.uploads.api import FILES_HEALTH, UPLOADS_CONFIG, file_server_name, uploads_unit
+from colonnade.components.uploads.diagnostics import diagnostics
 from colonnade.components.uploads.file_server import METRICS_PORT, PORT, file_server
 from colonnade.components.uploads.mount import FORMAT, mount
 from colonnade.components.uploads.probes import probes
@@ -93,6 +94,7 @@ COMPONENT = Component(
     listen=listen,
     resources=resources,
     probes=probes,
+    diagnostics=diagnostics,
     alerts=alerts,
     faults=faults,
     journals=(restarts_journal("colonnade-uploads-*.service"),),
