@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -46,6 +47,20 @@ def test_every_package_that_needs_a_compiler_is_named_with_a_way_out(
         "x86_64\n"
         "  try: build a wheel of native==1 and tagged==1 on a Debian 13 machine and require the file: ./wheels/….whl"
     )
+
+
+@pytest.mark.parametrize(
+    ("pinned", "later", "is_advised"), [("1.4", "1.5", True), ("1.4", "2.0", False), ("0.9", "0.10", False)]
+)
+def test_a_version_with_a_wheel_is_advised_only_within_its_series(bundle, require, folder, pinned, later, is_advised):
+    source_package(folder / "index", "native", pinned, before=COMPILES)
+    with zipfile.ZipFile(folder / f"index/native-{later}-py3-none-any.whl", "w") as wheel:
+        wheel.writestr(f"native-{later}.dist-info/METADATA", f"Metadata-Version: 2.1\nName: native\nVersion: {later}\n")
+    require(f"native=={pinned}")
+    with pytest.raises(UserError) as caught:
+        bundle()
+    assert caught.value.hint.startswith(f"native=={later}," if is_advised else f"build a wheel of native=={pinned} ")
+    assert ("can break the app" in caught.value.hint) != is_advised
 
 
 def test_servers_that_the_site_has_itself_are_left_out(bundle: Build, require: Write, folder: Path) -> None:

@@ -184,11 +184,26 @@ class Resolver:
 
 
 def _ways_out(wheels: dict[str, str | None]) -> str:
-    later = [pin for pin in wheels.values() if pin]
-    others = [package for package, pin in wheels.items() if not pin]
-    upgrade = f"{_listed(later)}, which {'have wheels' if len(later) > 1 else 'has a wheel'}"
-    by_hand = f"build a wheel of {_listed(others)} on a Debian 13 machine and require the file: ./wheels/….whl"
-    return "; ".join([*([upgrade] if later else []), *([by_hand] if others else [])])
+    """Returns the hint for packages that need a compiler. `wheels` has the nearest later version with a wheel."""
+    later = {package: pin for package, pin in wheels.items() if pin}
+    safe = [pin for package, pin in later.items() if _series(pin) == _series(package)]
+    major = [pin for pin in later.values() if pin not in safe]
+    others = [package for package, pin in wheels.items() if pin not in safe]
+    hints = []
+    if safe:
+        hints.append(f"{_listed(safe)}, which {'have wheels' if len(safe) > 1 else 'has a wheel'}")
+    if others:
+        hints.append(f"build a wheel of {_listed(others)} on a Debian 13 machine and require the file: ./wheels/….whl")
+    if major:
+        hints.append("or run the app from a Dockerfile")
+        hints.append(f"wheels begin only with {_listed(major)}, and a new major version can break the app")
+    return "; ".join(hints)
+
+
+def _series(pin: str) -> str:
+    """Returns the part of a version within which releases are compatible: 1 of 1.4.54, and 0.9 of 0.9.2."""
+    match = re.search(r"==((?:0\.)?\d+)", pin)
+    return match[1] if match else ""
 
 
 def _listed(names: list[str]) -> str:
