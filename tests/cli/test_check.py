@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 from colonnade.cli.check import check
 from colonnade.errors import UserError
+from colonnade.operations.deploy.build.source_tree import read_source
 from tests.operations.deploy.source_packages import COMPILES, source_package
 
 SPEC = """name = "shop"
@@ -131,6 +133,22 @@ def test_files_that_would_stay_on_one_server_are_named(spec: Path, capsys: pytes
     spec.write_text(f'{SPEC}uploads = "photos"\n')
     check(spec)
     assert "to share them" not in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("rules", "named"),
+    [("", "search.db"), ("!search.db", "data/shop.db"), ("search.db", "data/shop.db"), ("!search.db\ndata/", None)],
+)
+def test_a_database_is_named_until_a_rule_decides_on_it(spec, capsys, rules, named):
+    (spec.parent / "shop/shop.py").write_text("app = None\n")
+    (spec.parent / "shop/data").mkdir()
+    for name in ("search.db", "data/shop.db"):
+        (spec.parent / "shop" / name).write_bytes(b"SQLite format 3\0")
+    (spec.parent / "shop/.colonnadeignore").write_text(rules)
+    check(spec)
+    advice = re.findall(r"(\S+) is not shipped. If the app only reads it, add !(\S+) ", capsys.readouterr().err)
+    assert advice == ([(named, named)] if named else [])
+    assert ("search.db" in [member.name for member in read_source(spec.parent / "shop").members]) == ("!" in rules)
 
 
 def test_a_database_in_the_folder_of_uploads_is_refused(spec: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -47,17 +47,10 @@ def test_nothing_that_is_declared_is_missing(tmp_path: Path, source: dict[str, s
     assert set(NAMES.split()) - {entry["name"] for entry in result.account} == set()
 
 
-def test_the_report_ends_with_the_questions_worst_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    init(write(tmp_path, DECLARED | {"Procfile": "fill: npm run db:reset\n"}))
-    lines = capsys.readouterr().err.partition("`-e lab`\n")[2].splitlines()[:-1]
-    risks = dict.fromkeys(line.partition(": ")[2].partition(")")[0] for line in lines)
-    assert list(risks) == ["data loss", "destructive", "failure", "review"]
-
-
 def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:
     text = initialised(tmp_path, DECLARED).text
     assert 'COLOUR = "red"  # from compose.yaml\n' in text
-    assert "limit = 3600 }  # from Procfile; see the open questions\n" in text
+    assert "limit = 3600 }  # from Procfile\n" in text
 
 
 @pytest.mark.parametrize("command", [check, apply, deploy])
@@ -65,7 +58,9 @@ def test_a_dangerous_question_is_refused_until_its_line_is_gone(tmp_path, monkey
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     result, path = initialised(tmp_path, SEED), tmp_path / "colonnade.toml"
     assert "processes" not in result.app
-    with pytest.raises(UserError, match=r"colonnade.toml:\d+:1: unanswered: process fill .* `npm run seed` may"):
+    with pytest.raises(
+        UserError, match=r"colonnade.toml:\d+:1: unanswered: data may be deleted by fill .*`npm run seed`"
+    ):
         command(path)
     path.write_text("\n".join(line for line in result.text.splitlines() if "UNANSWERED" not in line))
     refuse_unanswered(path)
@@ -88,7 +83,7 @@ def test_a_terminal_is_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, ye
 def test_no_does_not_settle_a_question_about_data(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     answer(monkeypatch, False)
     init(path := write(tmp_path, compose({"volumes": ["state:/data"]})))
-    with pytest.raises(UserError, match="volume /data"):
+    with pytest.raises(UserError, match="files in /data"):
         refuse_unanswered(path)
 
 
@@ -104,11 +99,15 @@ def test_no_does_not_settle_a_question_about_data(tmp_path: Path, monkeypatch: p
         ({"build": {"context": "nowhere", "target": "x"}}, "path"),
         ({"build": {"dockerfile": "Missing"}}, "Missing"),
         ({"build": {"args": {"a-b": "1"}}}, "ARG a-b"),
-        ({"ports": {"a": []}, "volumes": 5, "healthcheck": "x", "env_file": [[]], "depends_on": 1}, "{'a': []}"),
     ],
 )
 def test_a_value_that_no_spec_takes_is_a_question(tmp_path: Path, web: dict[str, object], name: str) -> None:
     assert name in initialised(tmp_path, compose(web)).risks
+
+
+def test_values_of_the_wrong_type_are_left_out(tmp_path: Path) -> None:
+    web = {"ports": {"a": []}, "volumes": 5, "healthcheck": "x", "env_file": [[]], "depends_on": 1}
+    assert initialised(tmp_path, compose(web)).state("{'a': []}") == "left out"
 
 
 def test_a_long_name_is_cut_without_a_hyphen_at_its_end(tmp_path: Path) -> None:

@@ -6,69 +6,20 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
+from tests.init.projects import NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 Files = dict[str, str]
-DELETES = f"{FLASK}@app.delete('/notes')\ndef clear(): ...\n"
-PRISMA = {"prisma/schema.prisma": "model A {}", "prisma/migrations/1/migration.sql": ""}
-STAGES = "FROM node AS build\nFROM node\nCOPY --from=build /out .\n"
-CELERY = {"app.py": FLASK, "tasks.py": "app = Celery(broker='a')"}
-ROUTE = "re_path('^static/(?P<path>.*)', serve)"
-HEALTH = {"app.py": f"{FLASK}@app.get('/healthz')\ndef health(): ..."}
-BRANCH = "\nif False:\n    pass\nelif DEBUG:\n    SIZE = 1"
 
 
 def image(lines: str) -> Files:
     return {"Dockerfile": f"{NODE['Dockerfile']}{lines}\n"}
 
 
-def rails(production: str) -> Files:
-    return NODE | {"Gemfile": "gem 'rails'", "config/environments/production.rb": production}
-
-
 CASES: list[tuple[str, str, Files, Files]] = [
     ("login", "exposure", NODE | {"README.md": "It has no authentication."}, NODE | {"README.md": "Authentication"}),
     ("login", "exposure", NODE | {"config/a.yml": "enable_auth: false"}, NODE | {"config/a.yml": "enable_auth: true"}),
-    ("login", "failure", {"app.py": DELETES}, {"app.py": f"{DELETES}import flask_login"}),
     ("ADMIN_PWD", "exposure", image("ENV ADMIN_PWD=admin"), image("ENV ADMIN_NAME=admin")),
-    ("ARG", "review", image("ARG VERSION\nRUN get https://a.test/$VERSION"), image("ARG VERSION\nLABEL v=$VERSION")),
-    ("command", "failure", compose({"command": "/shop"}), compose({"command": "/shop"}) | image("COPY a /shop")),
-    ("web", "failure", compose({"command": "sleep infinity"}), compose({"command": "node a.js"})),
-    ("migrate", "failure", PRISMA | {"Dockerfile": STAGES}, PRISMA | NODE),
-    (
-        "host",
-        "failure",
-        rails("default_url_options = {host: 'a.org'}"),
-        rails("default_url_options = {host: ENV['A']}"),
-    ),
-    ("storage s3", "failure", rails("active_storage.service = :s3"), rails("active_storage.service = :local")),
-    ("A_SALT", "failure", NODE | {"config/defaults.toml": 'salt = "${A_SALT}"'}, NODE | {"config/defaults.toml": ""}),
-    ("A_SALT", "failure", NODE | {"config/hosted.env": "A_SALT=a"}, NODE | {"scripts/a.js": "process.env.A_SALT"}),
-    ("USE_HTTPS_ENABLED", "failure", compose({"environment": ["USE_HTTPS_ENABLED=0"]}), NODE),
-    ("broker", "failure", CELERY | {"requirements.txt": "celery"}, CELERY | {"requirements.txt": "celery[redis]"}),
-    ("live updates", "failure", CELERY | {"requirements.txt": "websockets"}, CELERY | {"requirements.txt": "flask"}),
-    ("/healthz", "failure", HEALTH | {"health.py": "status = 503"}, HEALTH | {"health.py": "status = 200"}),
-    ("/check-db", "failure", image("HEALTHCHECK CMD get http://a/check-db"), NODE),
-    ("routes below /static/", "failure", django(urls=f"a = [{ROUTE}]"), django(urls=f"if DEBUG:\n    a += [{ROUTE}]")),
-    ("STATE_FILE", "failure", django("STATE_FILE = TOP / 'a'"), django("STATE_FILE = TOP / 'a'") | {"a": ""}),
-    (
-        "django-compressor",
-        "failure",
-        django("A = ['compressor']"),
-        django("A = ['compressor']\nCOMPRESS_OFFLINE = True"),
-    ),
-    (
-        "DEBUG",
-        "failure",
-        django(f"DEBUG = os.getenv('DEBUG') != 'NO'{BRANCH}"),
-        django(f"DEBUG = os.getenv('DEBUG') == '1'{BRANCH}"),
-    ),
-    (
-        "`warm up`",
-        "failure",
-        django() | {"Dockerfile": "FROM python\nCOPY go.sh /bin/wiki\nENTRYPOINT wiki", "go.sh": "warm up"},
-        django() | {"Dockerfile": "FROM python\nENTRYPOINT gunicorn", "go.sh": "warm up"},
-    ),
+    ("USE_HTTPS_ENABLED", "review", compose({"environment": ["USE_HTTPS_ENABLED=0"]}), NODE),
 ]
 
 

@@ -72,10 +72,8 @@ def test_a_compose_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> N
     assert app.secrets == ("STRIPE_KEY",)
     assert app.uploads
     assert app.uploads.path == "/app/photos"
-    printed = capsys.readouterr().err
-    assert "db (compose.yaml): replaced by the site's PostgreSQL" in printed
-    assert "proxy (compose.yaml): replaced by the site's load balancers" in printed
-    assert "search (compose.yaml): it runs elasticsearch:9" in printed
+    assert "the site lacks the service search (compose.yaml)" in capsys.readouterr().err
+    assert "proxy (compose.yaml): replaced by the site's load balancers" in (tmp_path / "colonnade.toml").read_text()
 
 
 def test_variables_of_an_env_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -86,7 +84,7 @@ def test_variables_of_an_env_file(tmp_path: Path, capsys: pytest.CaptureFixture[
     app = app_of(tmp_path)
     assert dict(app.env) == {"MAIL_FROM": "a b", "LEVEL": "debug", "COLOR": ""}
     assert app.secrets == ("API_TOKEN",)
-    assert "lost.env (compose.yaml): it is not here" in capsys.readouterr().err
+    assert "the variables in lost.env (compose.yaml) are not read" in capsys.readouterr().err
 
 
 def test_variables_have_the_values_that_compose_gives_them(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -103,7 +101,7 @@ def test_variables_have_the_values_that_compose_gives_them(tmp_path: Path, capsy
     assert (app.image.name, app.port) == ("ghcr.io/acme/shop:7", 8000)
     assert dict(app.env) == {"SITE": "https://shop.example.com/x", "MAIL": "", "COLOR": "", "QUIET": "true"}
     printed = capsys.readouterr().err
-    assert "each of MAIL, COLOR (compose.yaml): the project has no value for it" in printed
+    assert "the site has no value for MAIL, COLOR." in printed
 
 
 def test_a_database_is_never_the_app(tmp_path: Path) -> None:
@@ -131,8 +129,8 @@ def test_what_has_no_place_is_named(tmp_path: Path, capsys: pytest.CaptureFixtur
     app_of(tmp_path)
     printed = capsys.readouterr().err
     for key in ("privileged", "devices", "cap_add", "secrets"):
-        assert f"web.{key} (compose.yaml): it is not supported" in printed
-    assert "it runs mysql:8, and the site has PostgreSQL" in printed
+        assert f"web.{key} is not supported" in printed
+    assert "the site lacks the service db" in printed
 
 
 def test_a_python_app_needs_no_image(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

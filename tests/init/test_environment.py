@@ -69,10 +69,9 @@ def test_another_code_page_is_refused_in_a_value_only(tmp_path: Path) -> None:
     assert initialised(tmp_path, files).app["env"] == {"SIZE": "1"}
 
 
-def test_a_host_alone_is_not_enough(tmp_path: Path) -> None:
+def test_the_parts_beside_a_host_get_the_values_of_its_service(tmp_path: Path) -> None:
     result = initialised(tmp_path, compose({"environment": {"JOBS_HOST": "kv", "JOBS_PASSWORD": "x"}}, **SERVICES))
     assert result.app["env"]["JOBS_PASSWORD"] == "${VALKEY_PASSWORD}"
-    assert "also needs ${VALKEY_PORT} and ${VALKEY_USER}." in result.text
 
 
 def test_variables_of_another_database_do_not_get_postgresql(tmp_path: Path) -> None:
@@ -98,12 +97,12 @@ if os.getenv("USE_LDAP"):
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
     assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
     assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
-    assert result.risks == {"LINKS": "failure", "LDAP_PASSWORD": "review", "USE_LDAP": "review"}
+    assert result.risks == {}
 
 
 def test_two_files_that_disagree(tmp_path: Path) -> None:
     files = django() | compose({"environment": {"DJANGO_SETTINGS_MODULE": "wiki.live"}})
-    assert "DJANGO_SETTINGS_MODULE" in initialised(tmp_path, files).risks
+    assert any('gives env.DJANGO_SETTINGS_MODULE = "wiki.live"' in note for note in initialised(tmp_path, files).notes)
 
 
 def test_compose_takes_harmless_values_from_its_env_file(tmp_path: Path) -> None:
@@ -131,6 +130,7 @@ def test_a_file_of_variables_expands_no_secret() -> None:
     assert (values["URL"], values["LINK"], type(values["LINK"])) == ("//a/$x", "//${TOKEN}", Unresolved)
 
 
-def test_a_line_that_sets_no_variable_is_open(tmp_path: Path) -> None:
+def test_a_line_that_sets_no_variable_is_named(tmp_path: Path) -> None:
     result = initialised(tmp_path, compose({"env_file": "a.env"}) | {"a.env": 'A=1\n\nB="open\nC=3\n'})
-    assert (result.app["env"], result.risks) == ({"A": "1", "C": "3"}, {"in line 3": "failure"})
+    assert result.app["env"] == {"A": "1", "C": "3"}
+    assert any(note.startswith("a.env:3 is skipped") for note in result.notes)

@@ -1,4 +1,4 @@
-"""What a project states only in its start scripts, its guides or the code that sets it up."""
+"""What a project states in its start scripts, or in the code that sets it up."""
 
 from __future__ import annotations
 
@@ -14,7 +14,6 @@ SCRIPT = {"Dockerfile": "FROM a\nEXPOSE 80\nCMD ./start.sh"}
 COMMAND = {"shop/management/commands/tidy.py": "import os\nos.environ['CDN_TOKEN']"}
 SUPERVISED = "[program:beat]\ncommand=sh -c 'celery -A app beat -s {}'"
 PHOTOS = django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"shop/models.py": "photo = models.ImageField()"}
-LOG = "LOGGING = {{'handlers': {{'a': {{'class': 'logging.FileHandler', 'filename': {}}}}}}}"
 Files = dict[str, str]
 
 
@@ -24,10 +23,6 @@ def flask(source: str) -> Files:
 
 def with_variables(**variables: str) -> Files:
     return compose({"environment": variables})
-
-
-def mounting(line: str) -> Files:
-    return NODE | {"compose.yaml": f"services:\n  web:\n    build: .\n    volumes:\n      {line}\n"}
 
 
 @pytest.mark.parametrize(
@@ -41,97 +36,26 @@ def mounting(line: str) -> Files:
             PUBLISHED | {"Dockerfile": "FROM a\nCMD shop seed && shop"},
             PUBLISHED | {"Dockerfile": "FROM a\nCMD shop"},
         ),
-        ("`./start.sh`", "failure", RAILS | SCRIPT, RAILS | {"Dockerfile": "FROM a\nCMD bin/rails server"}),
         (
             "ENTRYPOINT",
             "failure",
             {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "worker: send"},
             {"Dockerfile": "FROM a\nENTRYPOINT tini --", "Procfile": "worker: send"},
         ),
-        (
-            "ENTRYPOINT",
-            "failure",
-            PUBLISHED | {"Procfile": "worker: send"},
-            {"compose.yaml": "services: {web: {image: shop, ports: [80]}, mail: {image: shop, command: send}}"},
-        ),
-        ("/models", "failure", mounting("# - ./models:/models"), mounting("# none")),
-        ("RETURN_HTTPS", "failure", with_variables(RETURN_HTTPS="false"), with_variables(RETURN_HTTPS="true")),
-        ("NO_HTTPS", "failure", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
+        ("RETURN_HTTPS", "review", with_variables(RETURN_HTTPS="false"), with_variables(RETURN_HTTPS="true")),
+        ("NO_HTTPS", "review", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
         ("RELAY", "review", with_variables(RELAY="a.myprovider.com"), with_variables(RELAY="a.post.test")),
-        ("for mail", "failure", with_variables(SMTP_HOST="a.test"), with_variables(SMTP_HOST="a.test", SMTP_PORT="25")),
-        ("CITY", "failure", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
-        ("package.json", "failure", flask("") | {"package.json": "{,}"}, flask("") | {"package.json": "{}"}),
+        ("CITY", "review", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
         ("TAGS", "failure", flask("os.getenv('TAGS').split()"), flask("os.getenv('TAGS', '').split()")),
         ("N", "failure", flask("int(os.getenv('N'))"), flask("os.getenv('N') and int(os.getenv('N'))")),
-        ("logs", "failure", flask("os.mkdir('logs')"), flask("os.mkdir('/tmp/logs')")),
-        ("db", "failure", django("(TOP / 'db').mkdir()"), django("MEDIA_ROOT = TOP / 'db/a'\nMEDIA_ROOT.mkdir()")),
-        ("a.log", "failure", django(LOG.format("TOP / 'a.log'")), django(LOG.format("'/tmp/a.log'"))),
-        (
-            "schedule file of beat",
-            "failure",
-            flask("") | {"supervisord.conf": SUPERVISED.format("db/beat")},
-            flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")},
-        ),
-        (
-            "build",
-            "failure",
-            flask("") | {"client/package.json": '{"scripts": {"build": "vite build"}}'},
-            flask("") | {"docs/package.json": '{"scripts": {"build": "vite build"}}'},
-        ),
-        ("ALLOWED_HOSTS", "failure", django("ALLOWED_HOSTS = ['.a.test']"), django("ALLOWED_HOSTS = ['.localhost']")),
-        (
-            "ALLOWED_HOSTS",
-            "failure",
-            django("ALLOWED_HOSTS = ['*']", "blog = request.subdomain"),
-            django("ALLOWED_HOSTS = ['*']"),
-        ),
-        (
-            "STATIC_ROOT",
-            "failure",
-            django("STATIC_ROOT = TOP / 'static'") | {"static/app.js": ""},
-            django("STATIC_ROOT = TOP / 'static'") | {"static/.gitkeep": ""},
-        ),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
-        (
-            "tidy",
-            "review",
-            django() | COMMAND,
-            django() | COMMAND | {"Procfile": "clock: python manage.py tidy"},
-        ),
-        ("JWT_SECRET", "failure", NODE | {"README.md": "Set JWT_SECRET."}, NODE | {"CHANGES.md": "Set JWT_SECRET."}),
         ("DB_TYPE", "data loss", flask("os.getenv('DB_TYPE')"), django("os.getenv('DB_TYPE')")),
-        (
-            "URL_SCHEME",
-            "failure",
-            NODE | {"README.md": "URL_SCHEME"},
-            with_variables(URL_SCHEME="https") | {"README.md": "URL_SCHEME"},
-        ),
-        (
-            "SENDER",
-            "failure",
-            NODE | {"config/runtime.exs": 'a = System.fetch_env!("SENDER")'},
-            NODE | {"config/runtime.exs": '# a = System.fetch_env!("SENDER")'},
-        ),
-        (
-            "SENDER",
-            "failure",
-            NODE | {"config/runtime.exs": 'System.get_env("SENDER") ||\n  raise "missing"'},
-            NODE | {"config/runtime.exs": 'System.get_env("SENDER") || "shop"'},
-        ),
-        (
-            "SENDER",
-            "failure",
-            NODE | {"config/application.rb": "ENV.fetch('SENDER')"},
-            NODE | {"config/application.rb": "ENV.fetch('SENDER') { 'shop' }"},
-        ),
         (
             "sqlite3",
             "data loss",
             NODE | {"config/database.yml": "adapter: <%= ENV.fetch('A', 'sqlite3') %>"},
             NODE | {"config/database.yml": "adapter: <%= ENV['A'] || 'postgresql' %>\ntest:\n  adapter: sqlite3"},
         ),
-        ("docker/shop.dockerfile", "review", NODE | {"docker/shop.dockerfile": ""}, NODE),
-        ("a/src/main/docker/Dockerfile.jvm", "review", NODE | {"a/src/main/docker/Dockerfile.jvm": ""}, NODE),
     ],
 )
 def test_it_is_asked_only_where_it_matters(
@@ -151,7 +75,6 @@ def test_django_without_a_stated_module_of_settings(tmp_path: Path) -> None:
 def test_what_only_a_command_reads_is_no_required_secret(tmp_path: Path) -> None:
     result = initialised(tmp_path, django() | COMMAND)
     assert "secrets" not in result.app
-    assert result.risks["CDN_TOKEN"] == "review"
 
 
 def test_a_second_database_never_gets_that_of_the_site(tmp_path: Path) -> None:

@@ -61,12 +61,6 @@ def test_a_proxy_from_the_apps_image_is_not_the_app(tmp_path: Path) -> None:
     assert (app["command"], "processes" in app) == ("puma", False)
 
 
-def test_an_image_of_another_name_may_not_be_the_app(tmp_path: Path) -> None:
-    files = {"compose.yaml": "services:\n  web:\n    image: acme/shop:1\n"}
-    assert "web" in initialised(tmp_path / "wiki", files).risks
-    assert "web" not in initialised(tmp_path / "shop", files).risks
-
-
 def test_the_dockerfile_in_the_root_counts_before_one_that_gets_the_source(tmp_path: Path) -> None:
     files = compose({"build": {"dockerfile": "infra/Dockerfile"}, "volumes": [".:/app"]}) | {"infra/Dockerfile": ""}
     assert initialised(tmp_path, files).app["dockerfile"] == "Dockerfile"
@@ -115,11 +109,6 @@ def test_a_demo_counts_after_the_app(tmp_path: Path) -> None:
 
 def test_a_health_check_without_a_scheme(tmp_path: Path) -> None:
     assert initialised(tmp_path, image("HEALTHCHECK CMD curl localhost:80/up")).app["health"] == "/up"
-
-
-def test_a_copied_path_may_have_a_variable(tmp_path: Path) -> None:
-    files = image('COPY config/"${MODE}".exs /app\nCOPY ["config/a.exs", "/app"]') | {"config/a.exs": ""}
-    assert initialised(tmp_path, files).risks == {}
 
 
 def test_djangos_worker_for_rq_needs_no_list_of_apps(tmp_path: Path) -> None:

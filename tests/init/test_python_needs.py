@@ -30,23 +30,6 @@ def test_uploads_are_public_only_if_the_project_leaves_them_to_a_web_server(
     assert "/media/" not in (tmp_path / "colonnade_settings.py").read_text()
 
 
-@pytest.mark.parametrize(
-    ("files", "name"),
-    [
-        (django(f"{MEDIA}THUMBS = MEDIA_ROOT / 'thumbs'"), "THUMBS"),
-        (django("from .secrets import KEY\ntry:\n from .mine import *\nexcept ImportError: pass"), "wiki/secrets.py"),
-        (django("STATICFILES_DIRS = [TOP / 'a', os.path.join(TOP.parent, 'b')]", folder="src/"), "STATICFILES_DIRS b"),
-        (django("CELERY_BROKER_URL = 'redis://localhost'"), "CELERY_BROKER_URL"),
-        (django() | {"pyproject.toml": "project.requires-python = '>=3.15'"}, "requires-python"),
-        (django() | {"pyproject.toml": "dependency-groups = {run = [], dev = []}"}, "[dependency-groups] run"),
-        (django() | {"wiki/migrations/a.py": "CreateExtension('citext'), 'create extension zombodb'"}, "zombodb"),
-        (django() | {"package.json": '{"scripts": {"build:css": "x"}}'}, "build:css"),
-    ],
-)
-def test_what_would_fail_on_the_site_is_asked(tmp_path: Path, files: dict[str, str], name: str) -> None:
-    assert initialised(tmp_path, files).risks == {name: "failure"}
-
-
 def test_steps_that_make_static_files(tmp_path: Path) -> None:
     files = django("COMPRESS_OFFLINE = True") | {"package.json": '{"scripts": {"build": "x"}}', "yarn.lock": ""}
     app = initialised(tmp_path, files).app
@@ -72,4 +55,9 @@ def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None
 
 def test_a_comment_creates_no_extension(tmp_path: Path) -> None:
     files = {"app.py": FLASK, "tasks.py": "# Create extension schema first\n"}
-    assert "schema" not in initialised(tmp_path, files).risks
+    assert "schema" not in str(initialised(tmp_path, files).notes)
+
+
+def test_an_extension_that_debian_lacks_is_named(tmp_path: Path) -> None:
+    result = initialised(tmp_path, django() | {"wiki/migrations/a.py": "run('create extension zombodb')"})
+    assert "Debian has no package of the extension zombodb (wiki/migrations/a.py)" in result.notes

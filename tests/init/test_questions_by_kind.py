@@ -9,9 +9,7 @@ import pytest
 from tests.init.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 RAILS = {"Gemfile": "gem 'rails'\n"}
-PRISMA = {"prisma/schema.prisma": "model A {}", "prisma/migrations/1/migration.sql": ""}
 ASSETS = {"volumes": ["kept:/app/static"]}
-PACKAGE = {"shop/__init__.py": "", "shop/core/log.py": ""}
 Files = dict[str, str]
 
 
@@ -25,26 +23,7 @@ def built_from(folder: str, manifest: str) -> Files:
 
 PAIRS: dict[str, tuple[str, Files, Files]] = {
     "FAKE_LOGIN": ("exposure", variable("FAKE_LOGIN", "1"), variable("FAKE_LOGIN", "0")),
-    "env.ROOT_URL": ("review", variable("ROOT_URL", "https://old.shop.io"), variable("ROOT_URL", "auto")),
     "/app/static": ("data loss", compose(ASSETS), compose(ASSETS, front={"image": "nginx", **ASSETS})),
-    "for mail": ("failure", NODE | {".env.example": "SMTP_HOST="}, NODE | {".env.example": "EMAIL_ADDRESS="}),
-    "OKAPI_COOKIE_KEY": (
-        "failure",
-        NODE | {"internal/config/config.go": 'os.Getenv("OKAPI_COOKIE_KEY")'},
-        NODE | {"internal/config/config_test.go": 'os.Getenv("OKAPI_COOKIE_KEY")'},
-    ),
-    "ARG": ("review", {"Dockerfile": "FROM a\nARG MODE"}, {"Dockerfile": "ARG A=1\nFROM a\nARG A\nARG TARGETARCH"}),
-    "COPY": ("failure", built_from("box", "composer.json"), built_from("box", "box/composer.json")),
-    "`./start.sh`": (
-        "failure",
-        RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh"},
-        RAILS | {"Dockerfile": "FROM a\nENTRYPOINT ./start.sh\nCMD bin/rails server", "start.sh": "exec $@"},
-    ),
-    "ffmpeg": (
-        "failure",
-        django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc ffmpeg"},
-        django() | {"Dockerfile": "FROM python\nRUN apt-get install -y gcc libpq-dev\nRUN pip install ffmpeg"},
-    ),
     "entrypoint": (
         "destructive",
         compose({"entrypoint": "go.sh", "command": "serve"}) | {"docker/go.sh": "rails db:seed"},
@@ -55,36 +34,12 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
         {"Dockerfile": "FROM a\nCMD /opt/bin/serve", "rel/overlays/bin/serve": "#!/bin/sh\n./migrate"},
         {"Dockerfile": "FROM a\nCMD /opt/bin/serve", "serve": "a program that can migrate"},
     ),
-    "health page": ("failure", django(urls="path('setup/', setup)"), django(urls="path('admin/', admin.site.urls)")),
     "/code": (
         "data loss",
         compose({"build": "box", "volumes": ["./notes:/code"]}),
         compose({"build": "box", "volumes": ["./box:/code"]}),
     ),
-    "imports": (
-        "failure",
-        PACKAGE | {"shop/app.py": f"import core.log\n{FLASK}"},
-        PACKAGE | {"shop/app.py": f"import shop.core.log\n{FLASK}"},
-    ),
-    "broker of Celery": (
-        "failure",
-        {"app.py": f"{FLASK}c.conf.update(A)", "tasks.py": "c = Celery()"},
-        {"app.py": FLASK, "tasks.py": "c = Celery()\nc.conf.update(A)"},
-    ),
-    "SIGN_KEY": ("failure", variable("SIGN_KEY", ""), variable("SIGN_KEY", "x")),
-    "EMAIL_HOST": ("failure", django("EMAIL_HOST = '<your host>'"), django("EMAIL_HOST = 'smtp.shop.io'")),
-    "URL_HOST": ("failure", NODE | {"README.md": "URL_HOST"}, variable("URL_HOST", "a") | {"README.md": "URL_HOST"}),
-    "ADMIN_PORT": ("failure", NODE | {"config.js": "env.ADMIN_PORT"}, NODE | {"config.js": "// env.ADMIN_PORT"}),
-    "/backups": (
-        "failure",
-        NODE | {"README.md": "docker run -v ./kept:/backups shop"},
-        NODE | {"README.md": "docker run -v ./kept:/var/lib/postgresql/backups postgres"},
-    ),
-    "`python manage.py createcachetable`": (
-        "failure",
-        django() | {"Dockerfile": "FROM python\nCMD ./go.sh", "go.sh": "python manage.py createcachetable"},
-        django() | {"Dockerfile": "FROM python\nCMD ./go.sh", "go.sh": "python manage.py migrate"},
-    ),
+    "SIGN_KEY": ("review", variable("SIGN_KEY", ""), variable("SIGN_KEY", "x")),
 }
 
 
@@ -148,17 +103,6 @@ def test_an_example_of_a_compose_file_is_read(tmp_path: Path) -> None:
     assert initialised(tmp_path, NODE | {"compose.yml.example": text}).app["uploads"] == {"path": "/uploads"}
 
 
-def test_a_guide_has_the_whole_name_of_a_variable(tmp_path: Path) -> None:
-    files = {"README.md": "SHOP_SIGNING_KEY", "config.go": '`env:"SIGNING_KEY"`\n// OLD_SALT'}
-    assert list(initialised(tmp_path, NODE | files).risks) == ["SHOP_SIGNING_KEY"]
-
-
 def test_a_factory_with_parameters_counts_where_the_project_calls_it(tmp_path: Path) -> None:
     source = "def create(env):\n    app = Flask('shop')\n    return app\nsite = create(os.environ)"
     assert initialised(tmp_path, {"main.py": source}).app["wsgi"] == "main:site"
-
-
-@pytest.mark.parametrize(("folder", "is_asked"), [("frontend/app", True), ("node_modules/a", False)])
-def test_a_front_end_two_folders_deep(tmp_path: Path, folder: str, is_asked: bool) -> None:
-    files = {"app.py": FLASK, f"{folder}/package.json": '{"scripts": {"build": "vite build"}}'}
-    assert ("build" in initialised(tmp_path, files).risks) == is_asked

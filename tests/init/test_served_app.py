@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import FLASK, NODE, compose, django, initialised
+from tests.init.projects import FLASK, NODE, compose, initialised
 
 CORE = {"shop/__init__.py": "", "shop/core.py": FLASK}
 
@@ -38,42 +38,9 @@ def test_an_app_that_imports_its_routes_is_served_itself(tmp_path: Path) -> None
     assert initialised(tmp_path, files).app["wsgi"] == "shop:app"
 
 
-@pytest.mark.parametrize(
-    ("settings", "is_asked"),
-    [
-        ("MAIN_HOST = 'wiki.org'\nALLOWED_HOSTS = ['.wiki.org']", True),
-        ("MAIN_HOST = 'wiki.org:8000'\nALLOWED_HOSTS = ['wiki.org']", True),
-        ("MAIN_HOST = 'https://www.wiki.org/'\nALLOWED_HOSTS = ['wiki.org']", True),
-        ("MAIN_HOST = 'wiki.org'\nALLOWED_HOSTS = ['*']", True),
-        ("MAIN_HOST = os.environ['DOMAIN']\nALLOWED_HOSTS = ['wiki.org', '*', '']", False),
-    ],
-)
-def test_a_setting_with_the_former_domain_is_asked(tmp_path: Path, settings: str, is_asked: bool) -> None:
-    assert ("MAIN_HOST" in initialised(tmp_path, django(settings)).risks) == is_asked
-
-
-@pytest.mark.parametrize(
-    ("debug", "is_asked"),
-    [
-        ("True", True),
-        ("True if os.environ.get('LIVE') is None else False", True),
-        ("not os.environ.get('LIVE')", True),
-        ("os.environ.get('DEBUG') == '1'", False),
-        ("False", False),
-    ],
-)
-def test_settings_that_branch_while_debug_is_on_are_asked(tmp_path: Path, debug: str, is_asked: bool) -> None:
-    settings = f"DEBUG = {debug}\nif not DEBUG:\n    SESSION_COOKIE_SECURE = True"
-    assert ("DEBUG" in initialised(tmp_path, django(settings)).risks) == is_asked
-
-
 @pytest.mark.parametrize("name", ["COOKIE_SECURE", "SECURE_COOKIES", "SESSION_COOKIE_SECURE"])
 def test_cookies_for_plain_http_are_asked(tmp_path: Path, name: str) -> None:
-    assert initialised(tmp_path, compose({"environment": {name: "False"}})).risks[name] == "failure"
-
-
-def test_a_key_with_a_public_default_is_no_matter_for_review(tmp_path: Path) -> None:
-    assert initialised(tmp_path, NODE | {"README.md": "COOKIE_HASHKEY"}).risks["COOKIE_HASHKEY"] == "failure"
+    assert initialised(tmp_path, compose({"environment": {name: "False"}})).risks[name] == "review"
 
 
 def test_rails_serves_its_assets(tmp_path: Path) -> None:

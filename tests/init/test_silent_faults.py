@@ -11,28 +11,16 @@ from tests.init.projects import FLASK, NODE, compose, django, initialised
 RAILS = NODE | {"Gemfile": "gem 'rails'\n"}
 DOCUMENTS = "from django.contrib.auth.decorators import login_required\nfile = models.FileField()\n"
 QUESTIONS = {
-    "connection": ("failure", NODE | {"go.mod": "require github.com/jackc/pgx/v5"}),
     "migrations": ("failure", NODE | {"Cargo.toml": 'sqlx = { features = ["postgres"] }'}),
-    "of the app": ("review", {"Dockerfile": "FROM debian\nCMD serve"}),
     "migration of CMD": ("failure", {"Dockerfile": "FROM node\nCMD npm run migrate && npm start"}),
     "migration of ENTRYPOINT": ("failure", {"Dockerfile": "FROM a\nENTRYPOINT /go.sh", "bin/go.sh": "a migrate\n$@"}),
     "migration of web": ("failure", compose({"command": "sh -c 'a --upgrade && a'"})),
     "ENTRYPOINT": ("failure", {"Dockerfile": 'FROM a\nENTRYPOINT ["/serve"]', "Procfile": "worker: send"}),
-    "FROM php:8-fpm": ("failure", {"Dockerfile": "FROM php:8-fpm"}),
     "DB_TYPE": ("data loss", {"Dockerfile": "FROM a\nENV A=1 \\\n DB_TYPE=sqlite3"}),
     "sqlite3": ("data loss", RAILS | {"config/database.yml.sample": "production:\n  adapter: sqlite3"}),
-    "SESSION_DRIVER": (
-        "failure",
-        NODE | {"composer.json": "laravel/framework", "config/session.php": "env('SESSION_DRIVER', 'file')"},
-    ),
-    "NO_SSL": ("failure", compose({"environment": {"NO_SSL": "True"}})),
+    "NO_SSL": ("review", compose({"environment": {"NO_SSL": "True"}})),
     "SENDER": ("review", compose({"environment": {"SENDER": "a@example.com"}})),
     "/app/.env": ("failure", compose({"volumes": ["./.env:/app/.env"]})),
-    "jobs": ("review", compose(queue={"build": ".", "command": "sidekiq"}) | {"Procfile": "jobs: bin/sidekiq -v"}),
-    "DYNO": ("failure", {"app.py": f"{FLASK}live = 'DYNO' in os.environ"}),
-    "configuration file": ("failure", {"app.py": f"{FLASK}app.config.from_pyfile('a.cfg')"}),
-    "MAP": ("review", {"app.py": f"{FLASK}os.getenv('MAP', '/etc/world.mmdb')"}),
-    "dependencies": ("failure", {"app.py": FLASK, "package.json": '{"dependencies": {"htmx": "2"}}'}),
     "sqlite:///a.db": (
         "data loss",
         compose({"environment": {"DB_URL": "postgres://db/a"}}) | {"app.py": f"{FLASK}URL = 'sqlite:///a.db'"},
@@ -52,9 +40,7 @@ def test_an_example_gives_only_values_of_the_site(tmp_path: Path, name: str) -> 
     text = "DB_URL=postgres://localhost/a\nAPP_URL=http://localhost\nLEVEL=debug\nJWT_SECRET=x\nSMTP_PORT=25\nA_KEY=\n"
     result = initialised(tmp_path, NODE | {name: text})
     assert result.app["env"] == {"DB_URL": "${DATABASE_URL}", "APP_URL": "https://${DOMAIN}"}
-    assert result.risks == dict.fromkeys(("JWT_SECRET", "A_KEY", "SMTP_PORT", "for mail", "migrations"), "failure") | {
-        "LEVEL": "review"
-    }
+    assert result.risks == {"JWT_SECRET": "review"}
     assert "firewall" not in result.spec
 
 

@@ -63,7 +63,7 @@ def test_the_health_page_is_one_that_exists(project: Project) -> None:
 def test_no_health_page_is_said_with_what_it_costs(project: Project) -> None:
     app = project(app="from flask import Flask\napp = Flask(__name__)\n@app.route('/')\ndef home(): ...\n")
     assert "health" not in app.keys
-    assert app.remarks[0].startswith("no health page: / is asked instead. If it uses the database,")
+    assert app.remarks[0].startswith("no health page: / is asked instead, and must answer 200 without the database")
 
 
 @pytest.mark.parametrize(
@@ -108,7 +108,7 @@ app = Flask(__name__)
     assert app.env == {"POSTGRES_HOST": "${DATABASE_HOST}", "DB_USER": "${DATABASE_USER}", "REGION": ""}
     assert app.secrets == ["STRIPE_KEY"]
     asked = [entry.name for entry in app.account.questions]
-    assert asked == ["REGION", "connection to POSTGRES_HOST", "LOG_LEVEL", "CONFIG_FILE"]
+    assert asked == ["REGION"]
 
 
 @pytest.mark.parametrize(

@@ -21,12 +21,12 @@ from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.model.readiness import Item
 from colonnade.operations.deploy.build.check import check as check_app
+from colonnade.operations.deploy.build.local_databases import local_database_note
 from colonnade.operations.deploy.build.uv import UnreachableError
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates
-from colonnade.spec.sqlite_files import local_database_note
 
 ConnectOption = Annotated[bool, typer.Option("--connect", help="also check whether the servers are ready, over SSH")]
 LiveOption = Annotated[bool, typer.Option("--live", help="also check whether the running site is ready for visitors")]
@@ -96,5 +96,5 @@ def _report_files(app: App) -> None:
         log(f'warning: {app.name}: files in {folder} stay on one server; to share them: uploads = "{folder}"')
     if app.uploads and (url := sqlite_url_in_uploads(app.path, app.uploads.path)):
         log(f"warning: {app.name}: {url} loses changes, since all app servers write to this file: use DATABASE_URL")
-    if note := local_database_note(app.path):
+    if not app.image and (note := local_database_note(app.path)):
         log(f"note: {app.name}: {note}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
 
@@ -10,17 +11,18 @@ import typer
 
 from colonnade.cli.common.options import OutputOption
 from colonnade.cli.common.session import log, print_json
-from colonnade.cli.output.init import as_document, assumed_lines, left_out_lines, question_lines
+from colonnade.cli.output.init import as_document, report
 from colonnade.errors import UserError
+from colonnade.init.account import MOST_QUESTIONS, printable
 from colonnade.init.deployment_files import deployment_files
 from colonnade.init.found_app import FoundApp
 from colonnade.init.recognise import recognise
 from colonnade.init.spec_text import spec_text
 from colonnade.init.valid_keys import drop_invalid
+from colonnade.operations.deploy.build.local_databases import local_database_note
 from colonnade.operations.deploy.build.requirements import has_requirements
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
-from colonnade.spec.sqlite_files import local_database_note
 from colonnade.spec.suggested_roles import suggest
 from colonnade.spec.template import with_servers, without_vip
 
@@ -48,8 +50,9 @@ def init(
     output: OutputOption = "text",
 ) -> None:
     """Create a colonnade.toml for the app in its folder. Reads the app's source and runs none of it."""
-    table, is_one = _server_table(servers) if servers else ("", False)
+    table, server_notes, is_one = _server_table(servers) if servers else ("", (), False)
     if table and path.exists():
+        _log_notes(server_notes)
         log(f"{path} already exists and is not overwritten: put this in place of its [servers]")
         if output == "json":
             print_json({"version": 1, "servers": table})
@@ -60,43 +63,62 @@ def init(
     app = recognise(folder) if folder.is_dir() and not path.exists() else None
     if app:
         drop_invalid(app, folder)
+        app.account.limit_questions()
         if output == "text" and sys.stdin.isatty() and sys.stderr.isatty():
             _ask_dangerous(app)
             drop_invalid(app, folder)
-    text = spec_text(starter(), folder.name, app) if app else starter()
+    notes = _notes(path.parent, app) if app else [_no_app(folder)]
+    text = spec_text(starter(), folder.name, app, (*server_notes, *notes)) if app else starter()
     text = with_servers(text, table) if table else text
     _write(path, without_vip(text) if is_one else text)
-    notes = _notes(path.parent, app) if app else [_no_app(folder)]
-    if app:
-        _report(path.parent, app, notes)
-    else:
-        log(notes[0])
     missing = "`domain`" if is_one else "`vip`" if table else "your servers"
-    log(f"wrote {path}: fill in {missing}, or try it with `-e lab`")
-    for line in question_lines(app) if app else ():
-        log(line)
+    written = f"wrote {path}: fill in {missing} before you go live"
+    if app:
+        head = (_found(app), *_write_files(path.parent, app), written)
+        log("\n".join(report(head, (*server_notes, *notes), app, path)))
+    else:
+        _log_notes(server_notes)
+        log(f"{notes[0]}\n{written}")
     if output == "json":
         print_json(as_document(path, app, notes))
+
+
+def _log_notes(notes: tuple[str, ...]) -> None:
+    for note in notes:
+        log(f"note: {note}")
+
+
+def _ask_dangerous(app: FoundApp) -> None:
+    """Asks for yes or no. Dangerous entries after the fifth stay open, and block the spec."""
+    for entry in [entry for entry in app.account.questions if entry.is_dangerous][:MOST_QUESTIONS]:
+        question = str(entry).rpartition("? ")[0]
+        entry.answer(typer.confirm(f"{question}?", default=False, err=True))
+
+
+def _server_table(source: Path) -> tuple[str, tuple[str, ...], bool]:
+    """Returns `[servers]` for what the file lists, what was guessed, and whether that is one server."""
+    listing = read_server_list(source)
+    suggestion = suggest(listing)
+    return suggestion.text, suggestion.notes, len(listing.servers) == 1
+
+
+def _found(app: FoundApp) -> str:
+    keys = app.keys | app.image
+    entry = next(keys[key] for key in ("wsgi", "asgi", "dockerfile", "image", "command") if key in keys)
+    return f"found {app.framework}: {entry}{'' if app.path == '.' else f' in {app.path}'}"
+
+
+def _write_files(folder: Path, app: FoundApp) -> Iterator[str]:
+    """Writes the files that the app needs and lacks, and yields a line for each."""
+    for name, text in app.files.items():
+        if not (folder / name).exists():
+            _write(folder / name, text)
+            yield f"wrote {folder / name}: the app needs it on the site"
 
 
 def _no_app(folder: Path) -> str:
     files = ", ".join(map(str, deployment_files(folder)))
     return NO_APP.format(folder=folder) + (f"\n  these files were not read: {files}" if files else "")
-
-
-def _ask_dangerous(app: FoundApp) -> None:
-    for entry in app.account.questions:
-        if entry.is_dangerous:
-            entry.answer(typer.confirm(str(entry), default=False, err=True))
-
-
-def _server_table(source: Path) -> tuple[str, bool]:
-    """`[servers]` for what the file lists, and whether that is one server. Reports what was guessed."""
-    listing = read_server_list(source)
-    suggestion = suggest(listing)
-    for note in suggestion.notes:
-        log(f"note: {note}")
-    return suggestion.text, len(listing.servers) == 1
 
 
 def _write(path: Path, text: str) -> None:
@@ -109,23 +131,10 @@ def _write(path: Path, text: str) -> None:
         raise UserError(str(path), f"cannot be written: {error.strerror}", "name a file in a folder of yours") from None
 
 
-def _report(folder: Path, app: FoundApp, notes: list[str]) -> None:
-    """What was found, what else was written, and what was left out."""
-    keys = app.keys | app.image
-    entry = next(keys[key] for key in ("wsgi", "asgi", "dockerfile", "image", "command") if key in keys)
-    log(f"found {app.framework}: {entry}{'' if app.path == '.' else f' in {app.path}'}")
-    for name, text in app.files.items():
-        if not (folder / name).exists():
-            _write(folder / name, text)
-            log(f"wrote {folder / name}: the app needs it on the site")
-    for line in (*left_out_lines(app), *(f"note: {note}" for note in notes), *assumed_lines(app)):
-        log(line)
-
-
 def _notes(folder: Path, app: FoundApp) -> list[str]:
     notes = []
     if not app.image and not has_requirements(folder / app.path):
         notes.append("there are no requirements: write the app's packages to requirements.txt")
-    if note := local_database_note(folder / app.path):
+    if not app.image and (note := local_database_note(folder / app.path)):
         notes.append(note)
-    return [*notes, *app.remarks]
+    return list(dict.fromkeys(map(printable, (*notes, *app.remarks))))

@@ -4,55 +4,44 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import IntEnum
+from itertools import accumulate
 from typing import Literal
+
+from colonnade.init.questions import Question, Risk
 
 Kind = Literal[
     "file", "service", "process", "variable", "volume", "port", "build step", "database", "extension", "setting"
 ]
 State = Literal["used", "left out", "open"]
-UNREAD = "init does not read it. Does the app need it?"
-
-
-class Risk(IntEnum):
-    """What a wrong answer costs, the worst first."""
-
-    DATA_LOSS = 1
-    DESTRUCTIVE = 2
-    EXPOSURE = 3
-    FAILURE = 4
-    REVIEW = 5
-
-    @property
-    def label(self) -> str:
-        return self.name.lower().replace("_", " ")
+MOST_QUESTIONS = 5
+LONGEST_NAMES = 60
+"""Characters of the names in a question that several entries share."""
 
 
 @dataclass(slots=True)
 class Entry:
-    """It is open until a rule decides on it, so nothing is dropped by omission."""
+    """One thing that a project declares."""
 
     kind: Kind
     name: str
     source: str
     """The file that declares it."""
-    state: State = "open"
-    detail: str = UNREAD
+    state: State = "left out"
+    detail: str = "init does not read it"
     """By state: the key, the reason or the question."""
-    risk: Risk = Risk.REVIEW
+    question: Question | None = None
     on_yes: Callable[[], object] | None = None
     """Changes the spec and decides on the entry. Without it, yes accepts that the entry is left out."""
-    command: str = ""
-    """Of a process."""
 
     def use(self, key: str) -> None:
-        self.state, self.detail = "used", key
+        self.state, self.detail, self.question = "used", key, None
 
     def leave_out(self, reason: str) -> None:
-        self.state, self.detail = "left out", reason
+        self.state, self.detail, self.question = "left out", reason, None
 
-    def ask(self, question: str, risk: Risk = Risk.REVIEW, on_yes: Callable[[], object] | None = None) -> None:
-        self.state, self.detail, self.risk, self.on_yes = "open", question, risk, on_yes
+    def ask(self, question: Question, on_yes: Callable[[], object] | None = None) -> None:
+        self.state, self.question, self.on_yes = "open", question, on_yes
+        self.detail = f"{question.text.replace('{name}', f'{self.name}{self.origin}', 1)}: {question.line}"
 
     def answer(self, yes: bool) -> None:
         """Record the operator's answer.
@@ -65,6 +54,10 @@ class Entry:
             self.leave_out("you chose so")
 
     @property
+    def risk(self) -> Risk:
+        return self.question.risk if self.question else Risk.REVIEW
+
+    @property
     def is_dangerous(self) -> bool:
         return self.state == "open" and self.risk < Risk.FAILURE
 
@@ -74,8 +67,7 @@ class Entry:
         return "" if self.name == self.source or f"{self.source}:" in self.name else f" ({self.source})"
 
     def __str__(self) -> str:
-        subject = f"{self.kind} {self.name}{self.origin}" if self.origin else self.name
-        return " ".join(f"{subject}: {self.detail}".split())
+        return printable(self.detail if self.question else f"{self.kind} {self.name}{self.origin}: {self.detail}")
 
 
 @dataclass(slots=True)
@@ -87,7 +79,7 @@ class Account:
         return self.entries[-1]
 
     def declare_keys(self, keys: Iterable[str], source: str, reasons: Mapping[str, str], prefix: str = "") -> None:
-        """Declare the keys of a file that no rule has read. Keys without a reason to leave them out stay open."""
+        """Declares the keys of a file that no rule has read, with the reason where `reasons` has one."""
         for key in keys:
             entry = self.declare("setting", f"{prefix}{key}", source)
             if key in reasons:
@@ -111,20 +103,28 @@ class Account:
 
     @property
     def grouped_questions(self) -> list[list[Entry]]:
-        """Group the entries that have the same question. Each dangerous entry needs its own answer."""
+        """Returns the open entries, grouped by their question."""
         groups = dict[object, list[Entry]]()
         for entry in self.questions:
-            groups.setdefault(id(entry) if entry.is_dangerous else (entry.risk, entry.detail), []).append(entry)
+            groups.setdefault(entry.question and entry.question.text, []).append(entry)
         return list(groups.values())
 
+    def limit_questions(self) -> None:
+        """Leaves out the entries after the fifth question. A dangerous entry stays open, and blocks the spec."""
+        for entry in (entry for group in self.grouped_questions[MOST_QUESTIONS:] for entry in group):
+            if not entry.is_dangerous:
+                entry.state = "left out"
 
-def question_text(group: Sequence[Entry], most: int | None = None) -> str:
-    """Return a group's question, with the names of the first `most` entries, or of all."""
-    if len(group) == 1:
-        return str(group[0])
-    by_source = dict[str, dict[str, None]]()
-    for entry in group[:most]:
-        by_source.setdefault(entry.origin, {})[entry.name] = None
-    names = ", ".join(f"{', '.join(names)}{source}" for source, names in by_source.items())
-    more = f" and {len(group) - most} more in the spec" if most and group[most:] else ""
-    return " ".join(f"each of {names}{more}: {group[0].detail}".split())
+
+def names_of(entries: Sequence[Entry]) -> str:
+    """Returns the first names, and the number of the others. One entry has its source too."""
+    names = list(dict.fromkeys(entry.name for entry in entries))
+    if len(names) == 1:
+        return f"{names[0]}{entries[0].origin}"
+    count = max(1, sum(length <= LONGEST_NAMES for length in accumulate(len(name) + 2 for name in names)))
+    return ", ".join(names[:count]) + (f" and {len(names) - count} more" if names[count:] else "")
+
+
+def printable(text: str) -> str:
+    """Returns the text on one line, without the control characters that a project's files may have."""
+    return "".join(character if character.isprintable() else " " for character in text)

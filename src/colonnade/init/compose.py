@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.compose_file import ComposeFile, Service
 from colonnade.init.dockerfile import add_health_check, add_ports, read_stages
 from colonnade.init.documents import as_command, as_table, as_text, read_text
@@ -15,7 +15,7 @@ from colonnade.init.environment import NOT_SET, add_variables
 from colonnade.init.example_variables import has_example
 from colonnade.init.found_app import FoundApp
 from colonnade.init.interpolation import Unresolved, assignments, malformed_lines
-from colonnade.init.processes import DEVELOPMENT, SERVER, add_process, add_web_command
+from colonnade.init.processes import DEVELOPMENT, SERVER, add_process, add_web_command, process_key
 from colonnade.init.services import add_service, role_of
 from colonnade.init.site_values import by_name, by_url
 from colonnade.init.variables import Variable, is_secret
@@ -53,12 +53,9 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
         entry = app.account.declare("service", web, source)
         app.put(entry, "image", as_text(service["image"]))
         if isinstance(service["image"], Unresolved):
-            entry.ask("compose takes a part of the image's name from your shell. What is it? Set image", Risk.FAILURE)
+            entry.ask(questions.IMAGE_NAME)
         elif (root / "Dockerfile").is_file():
-            question = 'its image does not have your changes. Should dockerfile = "Dockerfile" replace image?'
-            entry.ask(question, Risk.FAILURE)
-        elif re.sub(r"[\W_]", "", root.name.lower()) not in re.sub(r"[\W_]", "", str(app.image["image"]).lower()):
-            entry.ask("the name of its image is not the project's. Is it the app? If not, change image")
+            entry.ask(questions.OTHER_IMAGE)
         return app
     build = service["build"]
     app.path = build["context"]
@@ -73,7 +70,7 @@ def recognise(root: Path, compose: ComposeFile, source: str) -> FoundApp | None:
     for name, value in as_table(build.get("args")).items():
         entry = app.account.declare("build step", f"ARG {name}", source)
         if isinstance(value, Unresolved) or (value and is_secret(name, value)):
-            entry.ask("the Dockerfile's default counts. Does it need a value in build_args or build_secrets?")
+            entry.leave_out("it is secret or has no value, so the Dockerfile's default counts")
         else:
             app.put(entry, f"build_args.{name}", value)
     others = (key for key in build if key not in ("context", "dockerfile", "target", "args"))
@@ -86,8 +83,7 @@ def _add_target(app: FoundApp, root: Path, target: str, source: str) -> None:
     stages = read_stages(read_text(root / app.path / str(app.image["dockerfile"])))
     production = next((name for name in stages if re.fullmatch(r"prod(uction)?|release|runtime", name)), None)
     if production and DEVELOPMENT_STAGE.fullmatch(target):
-        app.image["target"] = production
-        entry.ask(f"it is for development, so the spec has the stage {production}. Is that the right one?")
+        app.put(entry, "target", production)
     else:
         app.put(entry, "target", target)
 
@@ -131,8 +127,7 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
     for path in compose.files:
         app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
     if compose.refusal:
-        question = f"compose refuses it, so init read it by itself: {compose.refusal}. Is the file right?"
-        app.account.declare("setting", "format", source).ask(question)
+        app.remarks.append(f"compose refuses {source}, so init read it by itself: {compose.refusal}")
     app.account.declare_keys(compose.other_keys, source, NO_EFFECT)
     web = _web_service(services, None if app.image else app.path)
     own = [name for name in services if web and (name == web or _has_image_of(services[name], services[web]))]
@@ -141,8 +136,7 @@ def read_services(app: FoundApp, root: Path, compose: ComposeFile, source: str) 
         build = services[name].get("build")
         image = f'an image built from "{build["context"]}"' if build else as_text(services[name].get("image"))
         for mount in (mount for mount in _mounts(services[name]) if ":/docker-entrypoint-initdb.d" in mount):
-            question = "it sets up the project's database, and not the site's. Does the app need it? Then use db import"
-            app.account.declare("build step", mount.partition(":")[0], source).ask(question, Risk.FAILURE)
+            app.remarks.append(f"{mount.partition(':')[0]} does not set up the site's database; db import can")
         add_service(app, name, "nginx" if _is_proxy(services[name]) else image or "no image", source)
     if web is None:
         return
@@ -174,8 +168,7 @@ def _add_web(app: FoundApp, root: Path, name: str, service: Service, source: str
     is_for_development = DEVELOPMENT.search(command) or any(map(is_source, _mounts(service)))
     if is_for_development:
         parts = "image and values" if app.image else "values"
-        question = f"it mounts or watches the source, so it is for development. Are its {parts} right for production?"
-        app.account.declare("setting", name, source).ask(question, Risk.FAILURE)
+        app.remarks.append(f"{name} in {source} is for development: check its {parts}")
     if is_for_development and not app.image:
         # Only its values are for development. One of them shows that a variable takes a whole URL.
         urls = (variable for variable in variables if by_url(variable.value or ""))
@@ -194,7 +187,7 @@ def _add_worker(
         entry = app.account.declare("process", name, source)
         entry.leave_out("compose starts it only on request: it has profiles")
         if "profiles" in web:
-            entry.ask("it has profiles, as the app has. Does it run all the time? Add it to processes", Risk.FAILURE)
+            entry.ask(questions.not_started(process_key(app, name, ""), as_command(service.get("command"))))
         return
     entrypoint = as_command(service.get("entrypoint"))
     own_entrypoint = "" if entrypoint == app.image.get("entrypoint") else entrypoint
@@ -203,27 +196,20 @@ def _add_worker(
     if add_process(app, name, command, source, "once" if runs_once else "always").state == "left out":
         return
     if service.get("ports"):
-        question = (
-            "it has a port, and processes get no requests. Does it serve visitors? Then give it a table in [apps]"
-        )
-        app.account.declare("port", f"of {name}", source).ask(question, Risk.FAILURE)
-    if own_entrypoint and app.image and app.image.get("entrypoint") != "":
-        question = 'its command starts through the entry point of the app. Is that right? If not, set entrypoint = ""'
-        app.account.declare("setting", f"{name}.entrypoint", source).ask(question)
+        app.remarks.append(f"{name} has a port, and processes get no requests: to serve visitors, make it an app")
     for variable, value in service.get("environment", {}).items():
         if web.get("environment", {}).get(variable) != value:
-            question = f"only {name} has this value, and all processes share env. Can it go there, or in the command?"
-            app.account.declare("variable", variable, source).ask(question, Risk.FAILURE)
+            app.account.declare("variable", variable, source).ask(
+                questions.copied(variable) if variable in app.env else questions.no_value(variable)
+            )
     add_volumes(app, (mount for mount in _mounts(service) if mount not in _mounts(web)), source)
     own_keys = [key for key in service if service[key] != web.get(key) and (key == "env_file" or key not in READ)]
     _add_other_keys(app, name, own_keys, source)
 
 
 def _add_other_keys(app: FoundApp, name: str, keys: list[str], source: str) -> None:
-    for key in (key for key in keys if key in NO_PLACE):
-        question = f"it is not supported: {NO_PLACE[key]}. Does the app work without it?"
-        app.account.declare("setting", f"{name}.{key}", source).ask(question, Risk.FAILURE)
-    app.account.declare_keys((key for key in keys if key not in NO_PLACE), source, NO_EFFECT, f"{name}.")
+    app.remarks += [f"{name}.{key} is not supported: {NO_PLACE[key]}" for key in keys if key in NO_PLACE]
+    app.account.declare_keys(keys, source, NO_EFFECT | NO_PLACE, f"{name}.")
 
 
 def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list[Variable]:
@@ -234,13 +220,12 @@ def _variables(app: FoundApp, root: Path, service: Service, source: str) -> list
         if (root / file).is_file():
             entry.use("apps.web")
         elif has_example(root, file):
-            entry.leave_out("it is not here; each variable of its example that the spec lacks is a question")
+            entry.leave_out("it is not here, and its example is read")
         else:
-            entry.ask("it is not here. Which variables does it have? Add them to env and secrets", Risk.FAILURE)
+            entry.ask(questions.FILE_OF_VARIABLES)
         text = read_text(root / file)
         for number in malformed_lines(text):
-            question = "expected NAME=value, with closed quotes. Which variable does it set?"
-            app.account.declare("variable", f"in line {number}", file).ask(question, Risk.FAILURE)
+            app.remarks.append(f"{file}:{number} is skipped: expected NAME=value, with closed quotes")
         values = assignments(text)
         variables |= {name: Variable(name, file, value) for name, value in values.items()}
     variables |= {name: Variable(name, source, value) for name, value in service.get("environment", {}).items()}

@@ -1,4 +1,4 @@
-"""Files that describe a deployment. Each is read, or listed as open."""
+"""Files that describe a deployment. Each is read, or listed as left out."""
 
 from __future__ import annotations
 
@@ -9,8 +9,7 @@ from itertools import islice
 from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
-from colonnade.init import platforms, process_lists
-from colonnade.init.account import Risk
+from colonnade.init import platforms, process_lists, questions
 from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
 from colonnade.init.sources import MOST_FOLDERS, SKIPPED
@@ -37,6 +36,8 @@ OTHERS = re.compile(
 FOR_DEVELOPERS = re.compile(
     r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e|cypress|playwright|conftest|gitpod)([./_-]|$)"
 )
+WITH_COMMANDS = re.compile(r"cron|\.(service|timer)$|schedule\.rb|ecosystem\.|(heroku|render)\.ya?ml")
+"""Files that may declare a worker or a schedule. Running the app does not show what never starts."""
 DEEPEST = 3
 
 
@@ -64,7 +65,7 @@ def read_files(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> Non
             try:
                 read(app, root, source)
             except UserError as error:
-                entry.ask(f"{error.problem}. Which commands, variables and volumes does it have?", Risk.FAILURE)
+                entry.ask(questions.unreadable(error.problem))
             else:
                 entry.use("apps.web")
 
@@ -75,9 +76,5 @@ def list_unread(app: FoundApp, files: Sequence[PurePosixPath]) -> None:
         entry = app.account.declare("file", source, source)
         if FOR_DEVELOPERS.search(source):
             entry.leave_out("its name says that it is for development")
-        elif re.search(COMPOSE, source) or (not app.image and re.search(r"(?i)(docker|container)file", source)):
-            entry.leave_out(
-                "the spec is not made from it; its commands, variables and mounts are compared with the spec"
-            )
-        else:
-            entry.ask("the spec has nothing from it. Does it have commands, variables or volumes that are needed?")
+        elif WITH_COMMANDS.search(source):
+            entry.ask(questions.UNREAD_COMMANDS)

@@ -7,11 +7,8 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePosixPath
 
-from colonnade.init import health
-from colonnade.init.account import Risk
-from colonnade.init.django_databases import review_databases
-from colonnade.init.django_files import Settings, add_media, ask_about_subdomains, review_settings
-from colonnade.init.django_paths import review_static_files, review_written_paths
+from colonnade.init import health, questions
+from colonnade.init.django_files import Settings, add_media, review_settings
 from colonnade.init.django_settings import DATABASE, site_settings
 from colonnade.init.found_app import FoundApp
 from colonnade.init.services import add_extension
@@ -24,7 +21,7 @@ from colonnade.init.settings_modules import (
     settings_module,
     source_folder,
 )
-from colonnade.init.sources import Module, argument, name_of, named_from, text_of, texts_in
+from colonnade.init.sources import DEVELOPERS, Module, argument, name_of, named_from, text_of, texts_in
 from colonnade.init.workers import installed_apps
 from colonnade.operations.deploy.build.app_servers import SITE_SETTINGS
 
@@ -59,25 +56,17 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     app.put(web, kind, f"{entry.name}:application")
     chain = settings_chain(folder, settings)
     own = Settings(root, chain)
-    if not stated or not own.values.keys() & OF_EVERY_PROJECT:
-        doubt = (
-            "no file sets it" if not stated else "init did not find its settings" if chain else "its file is missing"
-        )
-        question = f"{doubt}, and {SITE_SETTINGS} imports {settings}. Are those the settings for production?"
-        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
+    is_for_developers = any(module.path.stem in DEVELOPERS for module in chain)
+    if not stated or not own.values.keys() & OF_EVERY_PROJECT or is_for_developers:
+        app.account.declare("setting", SETTINGS, web.source).ask(questions.settings(settings))
     code = ast.unparse(entry.tree)
     if re.search(rf"(?m)^os\.environ\['{SETTINGS}'\] =", code):
-        question = f"it overwrites the variable, so workers ignore {SITE_SETTINGS}. Can it use os.environ.setdefault?"
-        app.account.declare("setting", SETTINGS, web.source).ask(question, Risk.FAILURE)
+        app.account.declare("setting", SETTINGS, web.source).ask(questions.SETTINGS_IGNORED)
     if re.search(r"(?m)^from configurations\b", code):
-        question = f"its class overwrites what {SITE_SETTINGS} sets, also SECRET_KEY. Can those move into a subclass?"
-        app.account.declare("setting", "django-configurations", web.source).ask(question, Risk.EXPOSURE)
+        app.account.declare("setting", "django-configurations", web.source).ask(questions.SETTINGS_CLASS)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
-    review_databases(app, own, project_modules)
-    review_static_files(app, own, project_modules)
-    review_written_paths(app, own)
-    ask_about_subdomains(app, own, project_modules)
+
     pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
     return app
@@ -140,12 +129,6 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
         app.keys["collect"] += f" && {manage} compress --force"
         app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
-    elif "compressor" in texts and own.default("COMPRESS_ENABLED") != "False":
-        question = (
-            "it writes to the static folder for each page, and that is read-only. "
-            "Can colonnade_settings.py set COMPRESS_OFFLINE, with `compress` in collect?"
-        )
-        app.account.declare("setting", "django-compressor", settings).ask(question, Risk.FAILURE)
 
 
 def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:

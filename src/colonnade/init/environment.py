@@ -7,8 +7,8 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, SET
-from colonnade.init import shared_questions
-from colonnade.init.account import Entry, Risk
+from colonnade.init import questions
+from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
 from colonnade.init.interpolation import Unresolved
 from colonnade.init.site_values import (
@@ -25,7 +25,7 @@ from colonnade.init.site_values import (
 )
 from colonnade.init.variables import Variable, is_secret
 from colonnade.init.volumes import ask_about_sqlite
-from colonnade.spec.user_text import CURLY_QUOTES, lookalike
+from colonnade.spec.user_text import CURLY_QUOTES
 
 SITE_SERVICES = {"postgres": "DATABASE", "cache": "VALKEY"}
 EXTERNAL = "external"
@@ -49,7 +49,7 @@ UNGUARDED = re.compile(
 NAMES_ADMIN = re.compile(r"(ADMIN(S|_USER\w*|_EMAILS?|_NAMES?)|SUPERUSER\w*)$")
 PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
 NOT_SET = "the spec does not set it"
-"""Until all files are read. What no other file sets by then is asked."""
+
 MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
 
@@ -71,8 +71,7 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
         elif app.env.get(variable.name):
             _keep_value(app, entry, variable)
         elif variable.name in doubtful and not variable.required:
-            question = "it may name a second database, so it is not set. Does the app need it? Which database is it?"
-            entry.ask(question, Risk.FAILURE)
+            entry.leave_out("it may name a second database")
         else:
             _decide(app, entry, variable, prefixes, connections)
         secrets.update(app.secrets[-1:])
@@ -85,8 +84,7 @@ def _without_file(app: FoundApp, variable: Variable) -> Variable:
     if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
         return variable
     name = variable.name.removesuffix("_FILE")
-    question = "secrets are variables on the site, so the spec has the name without _FILE. Does the app read that?"
-    app.account.declare("variable", variable.name, variable.source).ask(question, Risk.FAILURE)
+    app.remarks.append(f"secrets are variables on the site, so the spec has {name} instead of {variable.name}")
     return Variable(name, variable.source, is_confidential=True)
 
 
@@ -136,15 +134,13 @@ def _decide(
     site_value = by_url(value) or _connection_part(role, part, value)
     if role == EXTERNAL:
         _copy(app, entry, variable)
-        if part in ("HOST", "") and variable.required:
-            question = "it names a service outside of the site. Is its port in [firewall] egress?"
-            app.account.declare("port", f"of {name}", variable.source).ask(question, Risk.FAILURE)
+
     elif SECOND_DATABASE.match(name.upper()):
         _ask_about_second(app, entry, variable)
     elif DEBUG.fullmatch(name) and not variable.required and value not in OFF:
         entry.leave_out("it is off by default")
     elif site_value is None and variable.required and _is_left_out(app, variable, role, prefixes):
-        _leave_open(app, entry, variable, "it belongs to a service that the site does not have. What is its value?")
+        _leave_open(app, entry, variable)
     elif site_value := site_value or by_name(name, variable.value, prefixes):
         _use_site_value(app, entry, variable, site_value)
     else:
@@ -157,7 +153,7 @@ def _ask_about_second(app: FoundApp, entry: Entry, variable: Variable) -> None:
     With the site's values, tests or an import would write to the production database.
     """
     if variable.required:
-        _leave_open(app, entry, variable, "it names another database than the app's own. What is its value?")
+        _leave_open(app, entry, variable)
     else:
         entry.leave_out("it names another database than the app's own")
 
@@ -170,40 +166,38 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     elif variable.switch == name:
         entry.leave_out(NOT_SET)
     elif variable.switch and variable.required:
-        entry.ask(f"it is read only if {variable.switch} is on. If you turn that on, add it to env or secrets")
+        entry.leave_out(f"it is read only if {variable.switch} is on")
     elif not variable.required and not (variable.is_example and value == app.uploads):
-        _keep_default(entry, variable)
+        entry.leave_out(NOT_SET)
     elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
         app.env.pop(name, None)
         app.secrets.append(name)
         entry.use("secrets")
     elif variable.value is None or isinstance(value, Unresolved):
-        _leave_open(app, entry, variable, "the project has no value for it. What is its value?")
+        _leave_open(app, entry, variable)
     elif re.search(r"^sqlite|\.(sqlite3?|db)$", value):
         ask_about_sqlite(entry)
     elif LOCAL.search(value):
-        _leave_open(app, entry, variable, "the project's value names localhost. What is its value on the site?")
+        _leave_open(app, entry, variable)
     elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value.lower() in ("development", "dev", "local", "test"):
-        entry.ask(f'"{value}" is left out. Does the app need another value, such as "production"?', Risk.FAILURE)
+        entry.ask(questions.no_value(name, "production"))
     elif UNGUARDED.fullmatch(f"{name}={value}"):
-        question = f'"{value}" may let everybody in, so it is left out. Should the site have it?'
-        entry.ask(question, Risk.EXPOSURE, lambda: app.put(entry, f"env.{name}", value))
+        entry.ask(questions.unguarded(name, value), lambda: app.put(entry, f"env.{name}", value))
     else:
         app.env[name] = value.replace("${", "$${")
-        app.copied.add(name)
+
         entry.use(f"env.{name}")
-        if WITHOUT_TLS.fullmatch(f"{name}={value}"):
-            entry.ask(
-                f'"{value}" is in env, and the site has only HTTPS, behind a proxy. Should it change?', Risk.FAILURE
-            )
-        elif character := next(filter(None, map(lookalike, PASTED.findall(value))), None):
-            entry.ask(f"its value in env has {character[0]}. Is that meant? If not, {character[1]}", Risk.FAILURE)
-        elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value and not value.lower().startswith("prod"):
-            entry.ask(f'"{value}" is in env. Is that the value for production?', Risk.FAILURE)
-        elif value and NAMES_ADMIN.search(name):
-            entry.ask("its value is copied, and may make somebody the admin. Is that you?", Risk.FAILURE)
-        elif PLACEHOLDER.search(value):
-            entry.ask(shared_questions.COPIED)
+        if _is_doubtful(name, value):
+            entry.ask(questions.copied(name))
+
+
+def _is_doubtful(name: str, value: str) -> bool:
+    """Returns whether a copied value is an empty secret, an example, or for another environment than production."""
+    if not value:
+        return is_secret(name, value)
+    is_other_environment = re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and not value.lower().startswith("prod")
+    is_example = PASTED.search(value) or PLACEHOLDER.search(value) or NAMES_ADMIN.search(name)
+    return bool(is_other_environment or is_example or WITHOUT_TLS.fullmatch(f"{name}={value}"))
 
 
 def _connection_part(role: str | None, part: str, value: str) -> str | None:
@@ -229,42 +223,16 @@ def _use_site_value(app: FoundApp, entry: Entry, variable: Variable, site_value:
     if site_value == f"${{{variable.name}}}" and variable.name in SET:
         entry.leave_out("the site sets it")
     elif isinstance(site_value, Unresolved):
-        _leave_open(app, entry, variable, "the project has no value for it. What is its value?")
+        _leave_open(app, entry, variable)
     else:
         app.env[variable.name] = f'["{site_value}"]' if variable.is_json else site_value
         entry.use(f"env.{variable.name}")
 
 
-def _keep_default(entry: Entry, variable: Variable) -> None:
-    if variable.is_example:
-        entry.leave_out(NOT_SET)
-    elif re.fullmatch(r"/(etc|opt|srv|var|data)/.+", variable.value or ""):
-        entry.ask(f"its default is {variable.value}, which the servers do not have. Does the app need it?")
-    elif LOCAL.search(variable.value or ""):
-        entry.ask("its default names localhost. What is its value on the site? Add it to env", Risk.FAILURE)
-    else:
-        entry.leave_out(NOT_SET)
-
-
-def _leave_open(app: FoundApp, entry: Entry, variable: Variable, question: str) -> None:
+def _leave_open(app: FoundApp, entry: Entry, variable: Variable) -> None:
     """Ask for a variable's value. An empty value in the spec shows where the answer goes."""
     if is_secret(variable.name, variable.value) and variable.name not in SET:
-        entry.ask(f"{question} Add it to secrets", Risk.FAILURE)
+        entry.ask(questions.no_secret(variable.name, app.secrets))
     else:
         app.env[variable.name] = ""
-        entry.ask(f"{question} It is empty in env", Risk.FAILURE)
-
-
-def ask_for_missing_parts(app: FoundApp) -> None:
-    """Ask how the app gets the rest of a connection whose host it has.
-
-    A host alone reaches neither service: their ports are not the usual ones, and Valkey has no default user.
-    """
-    values, names = " ".join(app.env.values()), {entry.name for entry in app.account.entries}
-    for service, parts in (("DATABASE", ("PORT",)), ("VALKEY", ("PORT", "USER", "PASSWORD"))):
-        keys = (f"env.{name}" for name, value in app.env.items() if f"${{{service}_HOST}}" in value)
-        host = next((entry for key in keys for entry in app.account.used_for(key)), None)
-        missing = [f"${{{service}_{part}}}" for part in parts if f"${{{service}_{part}}}" not in values]
-        if host and missing and not (service == "VALKEY" and "REDIS_URL" in names):
-            question = f"the app also needs {' and '.join(missing)}. Which variables does it read them from?"
-            app.account.declare("setting", f"connection to {host.name}", host.source).ask(question, Risk.FAILURE)
+        entry.ask(questions.no_value(variable.name))

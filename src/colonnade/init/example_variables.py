@@ -33,4 +33,4 @@ def read_examples(app: FoundApp, root: Path, texts: Collection[str] = ()) -> Non
         values = {name: value for name, value in assignments(read_text(path)).items() if name not in known}
         values = {name: value for name, value in values.items() if app.image or name in texts}
         add_variables(app, root, [Variable(n, path.name, value, False, is_example=True) for n, value in values.items()])
-        entry.leave_out("its values are examples; each variable that the spec lacks is a question")
+        entry.leave_out("its values are examples")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 
 from colonnade.components.shared.postgres.extensions import extensions
-from colonnade.init.account import Risk
 from colonnade.init.found_app import FoundApp
 from colonnade.init.project_texts import ProjectTexts
 from colonnade.init.services import add_extension
@@ -27,14 +26,13 @@ def add_expected_extensions(app: FoundApp, texts: ProjectTexts) -> None:
     created = _sources(CREATED, own)
     declared = {entry.name for entry in app.account.entries if entry.kind == "extension"}
     needed = _sources(COLUMN, texts.schema) | _sources(CREATED, setup) | created
-    for name, source in (_sources(CREATED, texts.guides) | needed).items():
+    for name, source in (_sources(CREATED, texts.instructions) | needed).items():
         if name in declared:
             continue
         if name in needed or name not in extensions() or extensions()[name].needs_no_key:
             add_extension(app, name, source, is_created=name in created)
         else:
-            question = "only a guide names it. Does the app need it? Then add it to database.extensions"
-            app.account.declare("extension", name, source).ask(question, Risk.FAILURE)
+            app.account.declare("extension", name, source).leave_out("only a guide names it")
 
 
 def _sources(pattern: re.Pattern[str], texts: dict[str, str]) -> dict[str, str]:

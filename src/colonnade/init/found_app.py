@@ -39,12 +39,11 @@ class FoundApp:
     cache: dict[str, bool] = field(default_factory=dict)
     egress: list[str] = field(default_factory=list)
     """Of `[firewall]`."""
+    checked_ports: list[tuple[int, str]] = field(default_factory=list)
+    """The ports that health checks request, each with its file."""
     hosts: dict[str, str] = field(default_factory=dict)
     """The project's services: the role of each, by its host name."""
-    conventions: set[str] = field(default_factory=set)
-    """Keys whose command is the framework's usual one."""
-    copied: set[str] = field(default_factory=set)
-    """Variables that have the project's own value."""
+
     account: Account = field(default_factory=Account)
     remarks: list[str] = field(default_factory=list)
     """Advice that belongs to no entry of the account."""
@@ -66,9 +65,10 @@ class FoundApp:
         return (self.image if key in IMAGE_KEYS else self.keys), key
 
     def put(self, entry: Entry, key: str, value: str | int | list[str]) -> None:
-        """Set a key, unless it has a value already. An entry that contradicts that value is open."""
+        """Set a key, unless it has a value already. An entry that contradicts that value gets a remark."""
         table, name = self.table_of(key)
         if table.setdefault(name, value) == value:
             entry.use(key)
         else:
-            entry.ask(f'it gives {key} = "{value}", and the spec has "{table[name]}". Which is right?')
+            entry.leave_out(f'it gives {key} = "{value}", and the spec has "{table[name]}"')
+            self.remarks.append(f'{entry.source} gives {key} = "{value}", and the spec has "{table[name]}"')

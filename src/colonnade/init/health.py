@@ -6,7 +6,6 @@ import ast
 import re
 from collections.abc import Iterable, Iterator
 
-from colonnade.init.account import Risk
 from colonnade.init.found_app import FoundApp
 from colonnade.init.mounts import Mounts
 from colonnade.init.sources import Module, argument, assigned_values, name_of, text_of
@@ -19,11 +18,7 @@ METHODS = ("get", "route", "api_route")
 ADDING = ("Route", "add_url_rule", "add_route", "add_get")
 GUARD = re.compile(r"require[sd]")
 """Of a decorator that asks for a login."""
-GUESS = "health page"
-NO_PAGE = (
-    "no health page: {page} is asked instead. If it uses the database, all workers count as unhealthy during a "
-    "failover. Add a page that answers 200 by itself, and name it in health"
-)
+NO_PAGE = "no health page: {page} is asked instead, and must answer 200 without the database"
 
 
 def routes(modules: tuple[Module, ...]) -> Iterator[str]:
@@ -67,7 +62,6 @@ def forget_fallback(app: FoundApp) -> None:
         app.remarks.remove(remarks[0])
         app.keys.pop("health", None)
         app.keys.pop("warm", None)
-        app.account.entries[:] = (entry for entry in app.account.entries if entry.name != GUESS)
 
 
 def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, login: str | None = None) -> None:
@@ -82,7 +76,5 @@ def choose(app: FoundApp, pages: Iterable[str], fallback: str | None = None, log
         return
     if page != "/":
         app.keys |= {"health": page, "warm": page}
-    if page not in ("/", login, fallback):
-        question = f"{page} is a guess, and the site is down while it fails. Does it always answer, without a login?"
-        app.account.declare("setting", GUESS, "the source").ask(question, Risk.FAILURE)
+
     app.remarks.append(NO_PAGE.format(page=page))

@@ -5,13 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.dockerfile import add_health_check, add_ports
 from colonnade.init.documents import as_command, as_list, as_table, as_text, read_document
 from colonnade.init.environment import add_variables
 from colonnade.init.found_app import FoundApp
 from colonnade.init.interpolation import Unresolved
 from colonnade.init.processes import MIGRATION, add_process, add_web_command
+from colonnade.init.questions import Risk
 from colonnade.init.services import add_service
 from colonnade.init.variables import Variable
 from colonnade.init.volumes import add_volumes
@@ -71,8 +72,7 @@ def read_fly(app: FoundApp, root: Path, source: str) -> None:
     add_volumes(app, (as_text(as_table(mount).get("destination")) for mount in mounts), source)
     add_variables(app, root, _variables(document.pop("env", None), source))
     app.account.declare_keys(document, source, NO_EFFECT)
-    question = "Fly keeps them outside of the project. Which does `fly secrets list` show? Add them to secrets"
-    app.account.declare("setting", "secrets", source).ask(question)
+    app.remarks.append("Fly keeps secrets outside of the project: add those of `fly secrets list` to secrets")
 
 
 def read_kamal(app: FoundApp, root: Path, source: str) -> None:
@@ -119,7 +119,7 @@ def _add_build(app: FoundApp, build: dict[str, Any], source: str, prefix: str) -
     for variable in _variables(build.pop("args", None) if app.image else None, source):
         entry = app.account.declare("build step", f"ARG {variable.name}", source)
         if isinstance(variable.value, Unresolved):
-            entry.ask("its value is computed. What is it? Add it to build_args", Risk.FAILURE)
+            entry.ask(questions.invalid(f"build_args.{variable.name}", "its value is computed", Risk.FAILURE))
         else:
             app.put(entry, f"build_args.{variable.name}", variable.value or "")
     app.account.declare_keys(build, source, {"arch": NO_EFFECT["arch"]}, prefix)

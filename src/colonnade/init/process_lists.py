@@ -8,14 +8,14 @@ from contextlib import suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.dockerfile import default_command
 from colonnade.init.documents import as_command, as_table, read_document, read_text
 from colonnade.init.found_app import FoundApp
-from colonnade.init.processes import WEB_SERVER, add_process, add_web_command
+from colonnade.init.processes import WEB_SERVER, add_process, add_web_command, process_key
 
-UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon2?|exec-.*|hook-.*|env|static-map")
-"""Options that do more than serve the app."""
+UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon2?")
+"""Options that start a worker or a schedule."""
 ENDLESS = re.compile(
     r"(?i)work|queue|job|consum|listen|daemon|celery|dramatiq|huey|qcluster|sidekiq|horizon|process_tasks|\barq\b"
 )
@@ -29,8 +29,7 @@ def read_procfile(app: FoundApp, root: Path, source: str) -> None:
             is_endless = name in formation or ENDLESS.search(f"{name} {command}")
             add_process(app, name, as_command(command), source, "always" if is_endless else "unknown")
         elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
-            question = f"the image starts `{default}`. Should it start `{command}`? Then set command"
-            app.account.declare("process", name, source).ask(question)
+            app.account.declare("process", name, source).leave_out(f"the image starts `{default}` instead")
         else:
             add_web_command(app, name, as_command(command), source)
 
@@ -47,14 +46,14 @@ def read_uwsgi(app: FoundApp, root: Path, source: str) -> None:
     is_conditional = False
     for option, value in re.findall(r"(?m)^[ \t]*([\w-]+)[ \t]*=[ \t]*(.*)$", read_text(root / source)):
         is_conditional = option != "endif" and (is_conditional or option.startswith("if-"))
-        if option == "attach-daemon" and not is_conditional and not re.search(r"[%$@]\(", value):
-            names = re.findall(r"(?<= )[a-z]\w*(?= |$)", value)
-            add_process(app, names[0] if names else "daemon", as_command(value), source)
+        names = re.findall(r"(?<= )[a-z]\w*(?= |$)", value)
+        name = names[0] if names else "daemon"
+        is_command = option == "attach-daemon" and not re.search(r"[%$@]\(", value)
+        if is_command and not is_conditional:
+            add_process(app, name, as_command(value), source)
         elif UWSGI_WORK.fullmatch(option):
-            # The value of env can be a secret.
-            name = f"{option} {value.partition('=')[0] if option == 'env' else value}"
-            question = "uWSGI does not run on the site. Does the app need this in env, processes, jobs or migrate?"
-            app.account.declare("setting", name, source).ask(question, Risk.FAILURE)
+            question = questions.not_started(process_key(app, name, option), value if is_command else "")
+            app.account.declare("process", name if "daemon" in option else option, source).ask(question)
 
 
 def read_supervisord(app: FoundApp, root: Path, source: str) -> None:
@@ -69,8 +68,11 @@ def read_supervisord(app: FoundApp, root: Path, source: str) -> None:
         name, program = section.removeprefix("program:"), parser[section]
         command = as_command(program.get("command"))
         if app.image or "%(" in command:
-            question = f"supervisord runs `{command}`. Does it run in the app's image, or does it belong in processes?"
-            app.account.declare("process", name, source).ask(question, Risk.FAILURE)
+            entry = app.account.declare("process", name, source)
+            if WEB_SERVER.search(command):
+                entry.leave_out("it serves HTTP")
+            else:
+                entry.ask(questions.not_started(process_key(app, name, command), "" if "%(" in command else command))
             continue
         runs_once = "false" in (program.get("autostart"), program.get("autorestart"))
         add_process(app, name, command, source, "once" if runs_once else "always")

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 from typing import Literal
 
-from colonnade.init.account import Entry, Risk
+from colonnade.init import questions
+from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
 
 DESTRUCTIVE = re.compile(
@@ -38,61 +38,66 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs 
         # Commands start in the app's folder, and those of a Procfile in the project's.
         folder = rf"(?:\./)?{re.escape(app.path)}"
         command = re.sub(rf"^cd {folder}/? *(&&|;) *|(?<![^ ]){folder}/(?=\w)", "", command)
-    entry.command = command
-    # Names of queues and the like say nothing about the command.
-    words = re.sub(r"(?:-Q|-q|--queues?|--schedule)[ =]\S+", "", f"{name} {command}").lower()
-    if name == "release" or MIGRATION.search(words):
-        key = "migrate"
-    else:
-        short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", name.lower())) or "process"
-        # Long names often differ only at their end.
-        short = f"{short[:10]}_{short[-10:]}" if short[21:] and short[:21] in app.processes else short[:21]
-        is_scheduler = SCHEDULER.search(re.sub(r" --\S+", "", words))
-        key = f"{'jobs' if is_scheduler else 'processes'}.{short}"
+
+    words, key = _words(name, command), process_key(app, name, command)
 
     def use() -> None:
         _put(app, entry, key, command)
 
     if not command:
-        entry.ask("it has no command of its own. What does it run? Add that to processes", Risk.FAILURE)
+        entry.ask(questions.not_started(key, ""))
     elif not app.image and WEB_SERVER.search(command):
         entry.leave_out("it serves HTTP, which the site's workers and web servers do")
     elif INTERACTIVE.search(command) or TESTS.search(name.lower()) or DEVELOPMENT.search(command):
         entry.leave_out(f"`{command}` is for development")
     elif key == "migrate" and (SERVER.search(command) or WORKER.search(command)):
-        entry.ask(f"`{command}` migrates, and then keeps running. Which part belongs in migrate?", Risk.FAILURE)
+        entry.ask(questions.not_started(key, ""))
     elif runs == "once" and key != "migrate":
         entry.leave_out(f"it runs once. If the site needs it: colonnade exec -- {command}")
     elif not app.image and IMAGE_PATH.search(command):
-        entry.ask(f"`{command}` names a path outside of the app's folder. What is {key} without it?", Risk.FAILURE)
+        entry.ask(questions.not_started(key, ""))
     elif DESTRUCTIVE.search(words) or TESTS.search(words) or (key != "migrate" and ONE_OFF.search(words)):
-        _ask_destructive(entry, key, command, use)
+        entry.ask(questions.destructive_command(key, command), use)
     elif runs == "unknown" and key.startswith("processes."):
-        entry.ask(f"`{command}` may be run only by hand. Does it run all the time? Add it to processes", Risk.FAILURE)
+        entry.ask(questions.not_started(key, command))
     else:
         use()
-    if entry.state == "used" and re.search(r"celery .*beat.* (-s|--schedule)[ =](?!/tmp/)", command) and not app.image:
-        question = "beat writes it, and the app's folder is read-only. Can the command name /tmp/celerybeat?"
-        app.account.declare("setting", f"schedule file of {name}", source).ask(question, Risk.FAILURE)
+
     if entry.state == "used" and re.search(r"celery .* (-B|--beat)\b", command):
-        question = "each app server would run the schedule. Can -B go, with beat as a job?"
-        app.account.declare("process", f"beat of {name}", source).ask(question, Risk.FAILURE)
+        app.remarks.append(f"with -B in {key}, each app server runs the schedule: make beat a job instead")
     return entry
+
+
+def _words(name: str, command: str) -> str:
+    """Returns a process's name and command without the names of queues, which say nothing about the command."""
+    return re.sub(r"(?:-Q|-q|--queues?|--schedule)[ =]\S+", "", f"{name} {command}").lower()
+
+
+def process_key(app: FoundApp, name: str, command: str) -> str:
+    """Returns the key that runs a process: `migrate`, `processes.NAME` or `jobs.NAME`."""
+    words = _words(name, command)
+    if name == "release" or MIGRATION.search(words):
+        return "migrate"
+    short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", name.lower())) or "process"
+    # Long names often differ only at their end.
+    short = f"{short[:10]}_{short[-10:]}" if short[21:] and short[:21] in app.processes else short[:21]
+    is_scheduler = SCHEDULER.search(re.sub(r" --\S+", "", words))
+    return f"{'jobs' if is_scheduler else 'processes'}.{short}"
 
 
 def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None:
     entry = app.account.declare("process", name, source)
-    entry.command = command
+
     if not app.image and not command:
         entry.use("apps.web")
     elif not app.image:
         entry.use(next(key for key in ("wsgi", "asgi", "command") if key in app.keys))
         if re.search(r"&&|;|\.sh\b", command):
-            entry.ask(f"the site starts the app itself, and not with `{command}`. Does the app need its other steps?")
+            app.remarks.append(f"the site starts the app without the other steps of {name} in {source}")
     elif DESTRUCTIVE.search(command.lower()):
-        _ask_destructive(entry, "command", command, lambda: app.put(entry, "command", command))
+        entry.ask(questions.destructive_command("command", command), lambda: app.put(entry, "command", command))
     elif DEVELOPMENT.search(command) or INTERACTIVE.search(command):
-        entry.ask(f"`{command}` is for development, so the image's CMD runs. Is that the server?", Risk.FAILURE)
+        entry.leave_out(f"`{command}` is for development, so the image's CMD runs")
     else:
         app.put(entry, "command", command)
         ask_about_migration(app, name, command, source)
@@ -101,13 +106,7 @@ def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None
 def ask_about_migration(app: FoundApp, name: str, script: str, source: str) -> None:
     """Ask about a migration in `script`, which starts the web server."""
     if MIGRATION.search(script) or re.search(r" --(install|upgrade)\b.*&&", script):
-        question = "each worker would migrate when it starts. Can that step move to migrate?"
-        app.account.declare("build step", f"migration of {name}", source).ask(question, Risk.FAILURE)
-
-
-def _ask_destructive(entry: Entry, key: str, command: str, use: Callable[[], None]) -> None:
-    when = "at each deploy" if key == "migrate" else "again and again"
-    entry.ask(f"`{command}` may change or delete data. Run it in production {when}, as {key}?", Risk.DESTRUCTIVE, use)
+        app.account.declare("build step", f"migration of {name}", source).ask(questions.MIGRATES_AT_START)
 
 
 def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
@@ -125,7 +124,7 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
                 if not sources:
                     del table[name]
                 elif entry.source not in sources:
-                    entry.ask(f"{kind}.{name} looks like the same worker. Should `{command}` replace it, or run too?")
+                    entry.leave_out(f"{kind}.{name} looks like the same worker as `{command}`")
                     return
     if key == "migrate" and not app.account.used_for(key) and MIGRATION.search(command):
         app.keys.pop(key, None)

@@ -8,45 +8,32 @@ from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
-from colonnade.init import compose, django, dockerfile, health, web_app
-from colonnade.init.access import ask_about_login
-from colonnade.init.account import Kind, Risk
-from colonnade.init.assumptions import ask_about_guides
+from colonnade.init import compose, django, dockerfile, health, questions, web_app
+from colonnade.init.account import Kind
 from colonnade.init.compose_file import read_compose
-from colonnade.init.databases import ask_about_database
+from colonnade.init.databases import add_database
 from colonnade.init.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.init.documents import read_text
-from colonnade.init.environment import add_variables, ask_for_missing_parts
+from colonnade.init.environment import add_variables
 from colonnade.init.example_variables import read_examples
 from colonnade.init.expected_extensions import add_expected_extensions
+from colonnade.init.exposure import ask_about_exposure
 from colonnade.init.found_app import FoundApp
-from colonnade.init.image_contents import ask_about_contents
 from colonnade.init.manifests import read_manifests
-from colonnade.init.named_folders import ask_about_folders
-from colonnade.init.named_ports import ask_about_ports
-from colonnade.init.named_steps import ask_about_steps
-from colonnade.init.named_variables import ask_about_variables
-from colonnade.init.own_values import ask_about_own_values
-from colonnade.init.project_texts import DOCKERFILE, read_project
+from colonnade.init.project_texts import read_project
 from colonnade.init.python_needs import (
     add_needs,
-    add_outside_settings,
     add_sqlite,
     ask_about_migrations,
-    ask_about_unparsed,
-    ask_about_writes,
+    note_unparsed,
 )
-from colonnade.init.queues import ask_about_broker
 from colonnade.init.services import add_queue
-from colonnade.init.settings_files import ask_about_settings_files
-from colonnade.init.several_workers import ask_about_state
 from colonnade.init.site_values import database_url
 from colonnade.init.sources import DEVELOPERS, named_from, read_modules
 from colonnade.init.spec_text import app_table
 from colonnade.init.stacks import add_conventions
-from colonnade.init.start_scripts import start_script
 from colonnade.init.variables import dialects, variables
-from colonnade.init.workers import add_workers, ask_about_commands
+from colonnade.init.workers import add_workers
 from colonnade.spec import user_text
 
 PLATFORMS = (PurePosixPath("fly.toml"), PurePosixPath("config/deploy.yml"))
@@ -62,41 +49,15 @@ def recognise(root: Path) -> FoundApp | None:
         app = _image_app(root, files)
     if app:
         add_queue(app, root)
-        ask_for_missing_parts(app)
-        _ask_about_rest(app, root, files)
+        list_unread(app, files)
+        texts = read_project(root, list(map(str, files)))
+        add_database(app, texts, read_manifests(app, root))
+        add_expected_extensions(app, texts)
+        ask_about_exposure(app, texts)
         _refuse_garbled(app, root)
         if app.secrets:
-            app.remarks.append(f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
+            app.remarks.insert(0, f"secrets that only you have: colonnade secrets set {app.secrets[0]}")
     return app
-
-
-def _ask_about_rest(app: FoundApp, root: Path, files: Sequence[PurePosixPath]) -> None:
-    """Ask about what the project names beyond the finished spec, and about what the spec has without evidence."""
-    texts = read_project(root, list(map(str, files)))
-    for entry in (entry for entry in app.account.used_for("apps.web") if re.search(COMPOSE, entry.source)):
-        # Its services are accounted for. Its comments suggest more.
-        comments = re.findall(r"(?m)^[ \t]*#.*", texts.deployment.get(entry.source, ""))
-        texts.deployment[entry.source] = "\n".join(comments)
-    for source in (source for source in texts.deployment if DOCKERFILE.search(source) and not app.image):
-        # The site starts the app without the image's script, which may set variables.
-        script = start_script(root, source, texts.deployment[source])
-        texts.deployment[source] += "".join(f"\n{line}" for line in re.findall(r"\bexport \w+=", script))
-    list_unread(app, files)
-    manifests = read_manifests(app, root)
-    ask_about_database(app, texts, manifests)
-    add_expected_extensions(app, texts)
-    ask_about_broker(app, texts, manifests)
-    ask_about_state(app, root, texts, manifests)
-    ask_about_login(app, texts)
-    ask_about_own_values(app, root, texts)
-    if "dockerfile" in app.image:
-        ask_about_contents(app, root)
-    ask_about_settings_files(app, texts)
-    ask_about_variables(app, texts)
-    ask_about_ports(app, texts, manifests)
-    ask_about_folders(app, texts)
-    ask_about_steps(app, texts, manifests)
-    ask_about_guides(app, root, texts)
 
 
 def _refuse_garbled(app: FoundApp, root: Path) -> None:
@@ -148,30 +109,25 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
         try:
             compose.read_services(app, root, read_compose(root, root / name), name)
         except UserError as error:
-            question = f"{error.problem}. Which commands, variables and volumes does it have?"
-            app.account.declare("file", name, name).ask(question, Risk.FAILURE)
+            app.account.declare("file", name, name).ask(questions.unreadable(error.problem))
     add_variables(app, root, app_variables)
     read_examples(app, root, {text for module in modules for text in module.texts})
     add_needs(app, root)
-    add_outside_settings(app, root, modules)
-    ask_about_writes(app, root, modules)
-    ask_about_commands(app, modules)
+
     ask_about_migrations(app, root)
-    ask_about_unparsed(app, root, parsed)
+    note_unparsed(app, root, parsed)
     # A variable of compose may be for the image's entry point, which does not run.
     read = [f"{variable.name} {app.env.get(variable.name)}" for variable in app_variables]
     if app.framework != "Django" and not re.search(r"\$\{DATABASE_|'DATABASE_URL ", str(read)):
         add_sqlite(app, root, modules)
     _declare_suggested(app)
-    images = (file for file in files if file.name in dockerfile.NAMES and not FOR_DEVELOPERS.search(str(file)))
-    of_python = (file for file in images if re.search(r"(?i)\b(python|pip|uv)", read_text(root / file)))
-    if image := min(of_python, key=lambda file: str(file.parent) != app.path, default=None):
-        dockerfile.ask_about_unused_start(app, root, str(image))
+
     if file := next((name for name in dockerfile.NAMES if (root / app.path / name).is_file()), None):
         kind = next(kind for kind in ("asgi", "wsgi", "command") if kind in app.keys)
         source = str(PurePosixPath(app.path, file))
         reason = f'to run the app in its image, write dockerfile = "{file}" instead of {kind}'
         app.account.declare("file", source, source).leave_out(reason)
+        app.remarks.append(reason)
     return app
 
 
@@ -207,8 +163,7 @@ def _image_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
     elif (root / "Dockerfile").is_file():
         # The published image is most likely built from it.
         dockerfile.review_start(app, root, "Dockerfile")
-    else:
-        dockerfile.ask_about_unseen_start(app, name or "")
+    dockerfile.add_checked_port(app)
     if "health" not in app.keys:
         health.choose(app, (), "/")
     return app

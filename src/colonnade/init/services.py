@@ -6,7 +6,7 @@ import re
 from pathlib import Path, PurePosixPath
 
 from colonnade.components.shared.postgres.extensions import OTHER_NAMES, STATISTICS, extensions
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
 
@@ -29,7 +29,6 @@ QUEUE_WORKER = re.compile(
     r"\b(celery|rq|rqworker|(run)?dramatiq|(run_)?huey(_consumer)?|qcluster|arq|sidekiq|resque|horizon|queue:work)\b"
 )
 QUEUE_PACKAGE = re.compile(r'"(bull|bullmq|bee-queue)"\s*:')
-ELSEWHERE = "run it elsewhere, name its address in env, and open its port in [firewall] egress"
 
 
 def role_of(image: str) -> str | None:
@@ -45,13 +44,8 @@ def add_service(app: FoundApp, name: str, image: str, source: str) -> None:
         entry.leave_out(f"replaced by {REPLACED[role]}")
     elif role == "tool":
         entry.leave_out(f"{image} is a tool beside the app")
-    elif role == "database":
-        entry.ask(f"it runs {image}, and the site has PostgreSQL. Can the data move there? If not, {ELSEWHERE}")
-    elif role == "store":
-        entry.ask(f"it runs {image}, which the site does not have. Does the app need it? Then {ELSEWHERE}")
     else:
-        entry.ask(f"it runs {image}. Is it needed? An app of yours gets its own table in [apps]. Otherwise {ELSEWHERE}")
-    entry.risk = Risk.FAILURE
+        entry.ask(questions.SERVICE)
     if extension := re.search("postgis|timescale|pgvector", image):
         add_extension(app, extension[0], source)
 
@@ -61,7 +55,8 @@ def add_extension(app: FoundApp, name: str, source: str, is_created: bool = True
     name = OTHER_NAMES.get(name, name)
     entry = app.account.declare("extension", name, source)
     if name not in extensions():
-        entry.ask("Debian has no package of it for this PostgreSQL. Can the app run without it?", Risk.FAILURE)
+        entry.leave_out("Debian has no package of it for this PostgreSQL")
+        app.remarks.append(f"Debian has no package of the extension {name} ({source})")
     elif is_created and extensions()[name].needs_no_key:
         entry.leave_out("PostgreSQL trusts it, so the app's migration can create it")
     elif name == STATISTICS:
@@ -70,8 +65,7 @@ def add_extension(app: FoundApp, name: str, source: str, is_created: bool = True
         app.database["extensions"] = sorted({*app.database.get("extensions", ()), name})
         entry.use("database.extensions")
     if name == "timescaledb":
-        question = "Debian's build lacks compression, jobs and continuous aggregates. Does the app work without them?"
-        app.account.declare("extension", "edition of timescaledb", source).ask(question, Risk.FAILURE)
+        app.remarks.append("Debian's timescaledb lacks compression, jobs and continuous aggregates")
 
 
 def add_session_feature(app: FoundApp, name: str, source: str) -> None:

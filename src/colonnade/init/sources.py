@@ -61,18 +61,6 @@ class Module:
         return False
 
     @property
-    def imported_neighbour(self) -> str | None:
-        """Return a module of its package that it imports as if Python ran in that package's folder."""
-        plain = (alias.name for node in self.tree.body if isinstance(node, ast.Import) for alias in node.names)
-        named = (node.module or "" for node in self.tree.body if isinstance(node, ast.ImportFrom) and not node.level)
-        for name in (*plain, *named):
-            # With the whole name, a folder called redis is no match for `from redis.asyncio import …`.
-            path = name.replace(".", "/")
-            if "." in name and (self.path.parent / f"{path}.py").is_file() and not self._is_beside(name.split(".")[0]):
-                return name
-        return None
-
-    @property
     def configures_alembic(self) -> bool:
         """Return whether this is Alembic's env.py, which runs migrations and may make the application for that."""
         imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")

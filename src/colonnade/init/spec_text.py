@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from colonnade.init.account import question_text
-from colonnade.init.assumptions import assumed
+from colonnade.init.account import printable
 from colonnade.init.found_app import FoundApp
+from colonnade.init.questions import FIRST_USER
 from colonnade.spec.checks.unanswered import MARK
 from colonnade.spec.template import with_servers
 
@@ -36,7 +36,11 @@ DEFAULTS = {
 """Comments of keys that no file of the project states."""
 
 
-def spec_text(starter: str, folder: str, app: FoundApp) -> str:
+LISTED = ("service", "process", "volume")
+"""A project has few entries of these kinds, so the spec lists those that are left out."""
+
+
+def spec_text(starter: str, folder: str, app: FoundApp, notes: Sequence[str]) -> str:
     """Return the text of the spec. The site is named after `folder`, which is the project's."""
     head, _, rest = starter.partition(f"{TABLE}\n")
     name = re.sub(r"[^a-z0-9]+", "-", folder.lower()).strip("-") or "shop"
@@ -44,7 +48,7 @@ def spec_text(starter: str, folder: str, app: FoundApp) -> str:
     head = head.replace('name = "shop" ', f'name = "{name}" ').replace('"shop.example.com" ', f'"{name}.example.com" ')
     head = with_servers(head, SERVERS)
     _, _, after = rest.partition("\n# [balance]")
-    return "\n".join((f"{head}{TABLE}", *_lines(app), *_questions(app), *_assumptions(app), "", f"# [balance]{after}"))
+    return "\n".join((f"{head}{TABLE}", *_lines(app), *_closing_comments(app, notes), "", f"# [balance]{after}"))
 
 
 def app_table(app: FoundApp) -> dict[str, Any]:
@@ -94,11 +98,10 @@ def _lines(app: FoundApp) -> Iterator[str]:
 
 
 def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set[str], key: str) -> str:
-    if key in app.conventions:
-        return "# the framework's usual command; no file states it"
+
     if key in sources:
         doubt = "; see the open questions" if key in open_names else ""
-        return _comment(f"from {', '.join(dict.fromkeys(sources[key]))}{doubt}")
+        return printable(f"# from {', '.join(dict.fromkeys(sources[key]))}{doubt}")
     if key in DEFAULTS:
         return DEFAULTS[key]
     return (
@@ -106,22 +109,21 @@ def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set
     )
 
 
-def _questions(app: FoundApp) -> Iterator[str]:
+def _closing_comments(app: FoundApp, notes: Sequence[str]) -> Iterator[str]:
+    """Yields the questions, what is left out, and the notes. Each dangerous entry has its own line."""
     if groups := app.account.grouped_questions:
         yield from ("", "# Open questions, the worst first. Change the spec as each needs, then delete its line.")
-        yield from (
-            _comment(f"{MARK if group[0].is_dangerous else 'open:'} {question_text(group)}") for group in groups
-        )
-
-
-def _assumptions(app: FoundApp) -> Iterator[str]:
-    if assumptions := assumed(app):
-        yield from ("", "# What init cannot know from reading.")
-        yield from (f"# assumed: {assumption.claim}. Otherwise {assumption.otherwise}" for assumption in assumptions)
-
-
-def _comment(text: str) -> str:
-    return f"# {''.join(character if character.isprintable() else '?' for character in text)}"
+    for first, *others in groups:
+        if first.is_dangerous:
+            yield from (f"# {MARK} {entry}" for entry in (first, *others))
+        else:
+            also = f"  # also for {', '.join(entry.name for entry in others)}" if others else ""
+            yield printable(f"# open: {first}{also}")
+    yield ""
+    left_out = (entry for entry in app.account.entries if entry.state == "left out")
+    yield from (f"# left out: {entry}" for entry in left_out if entry.question or entry.kind in LISTED)
+    yield from (printable(f"# note: {note}") for note in notes)
+    yield f"# assumed: {FIRST_USER}. Otherwise close the site with [access]"
 
 
 def _toml(value: Any) -> str:

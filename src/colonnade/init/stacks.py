@@ -5,12 +5,11 @@ from __future__ import annotations
 import re
 from pathlib import Path, PurePosixPath
 
-from colonnade.init.account import Entry, Kind, Risk
+from colonnade.init import questions
+from colonnade.init.account import Entry, Kind
 from colonnade.init.dockerfile import (
-    ask_about_unused_start,
     image_values,
     manifest_folder,
-    starts_elsewhere,
     working_folder,
 )
 from colonnade.init.documents import read_text
@@ -25,7 +24,6 @@ RAILS_WORKERS = {
     "good_job": "bundle exec good_job start",
     "delayed_job_active_record": "./bin/rails jobs:work",
 }
-OWN_HOST = re.compile(r"""(?:default_url_options|asset_host|config\.hosts)(?!.*ENV).*["'/][\w.-]+\.[a-z]{2,}["']""")
 LARAVEL_FOLDERS = ("bootstrap/cache", "storage/framework", "storage/logs")
 
 
@@ -72,7 +70,7 @@ class _Project:
         elif "sqlite" in adapters[-1]:
             ask_about_sqlite(entry)
         else:
-            entry.ask("the site has PostgreSQL. Can the app use it, or does this database run elsewhere?", Risk.FAILURE)
+            entry.ask(questions.SERVICE)
 
 
 def add_conventions(app: FoundApp, root: Path) -> None:
@@ -90,9 +88,6 @@ def add_conventions(app: FoundApp, root: Path) -> None:
         _add_prisma(project, schema)
     if re.search(r'"next"\s*:', project.text("package.json")):
         add_writable(app, project.declare("volume", "cache of Next.js", "package.json"), [".next/cache"])
-    if app.commands and (project.path != manifest_folder(app, root) or starts_elsewhere(app, root)):
-        question = "commands and folders count from the image's last WORKDIR. Is the app there?"
-        project.declare("setting", "WORKDIR", ".").ask(question, Risk.FAILURE)
 
 
 def _add_rails(project: _Project, gems: list[str]) -> None:
@@ -101,25 +96,17 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         # The entry point of `rails new` migrates at each start.
         project.suggest("setting", "entrypoint", "", file)
         project.suggest("process", "command", "./bin/rails server --binding 0.0.0.0", file)
-        if "dockerfile" in app.image:
-            ask_about_unused_start(app, project.root, str(PurePosixPath(app.path, str(app.image["dockerfile"]))))
-        elif (project.root / "Dockerfile").is_file():
-            ask_about_unused_start(app, project.root, "Dockerfile")
+
     if "dockerfile" in app.image and image_values(app, project.root).get("RAILS_ENV") != "production":
         project.suggest("variable", "env.RAILS_ENV", "production", file)
     if "RAILS_SERVE_STATIC_FILES" in project.text(production := "config/environments/production.rb"):
         project.suggest("variable", "env.RAILS_SERVE_STATIC_FILES", "true", production)
-    if OWN_HOST.search(project.text(production)):
-        question = "it is fixed, and may be the authors' own. Is it the site's domain? If not, links lead elsewhere"
-        project.declare("setting", "host", production).ask(question, Risk.FAILURE)
-    if service := re.search(r"active_storage\.service = :(?!local\b)(\w+)", project.text(production)):
-        question = "files go there, and not to uploads. Does the site have its keys? If not, choose a service Disk"
-        project.declare("setting", f"storage {service[1]}", production).ask(question, Risk.FAILURE)
+
     project.suggest("build step", "migrate", "./bin/rails db:migrate", file)
     has_credentials = any(project.text(f"config/credentials{name}.yml.enc") for name in ("", "/production"))
     if has_credentials and "SECRET_KEY_BASE" in app.env and "RAILS_MASTER_KEY" not in app.secrets:
-        question = "the project deploys without it. Does the app read its credentials? Then add it to secrets"
-        project.declare("variable", "RAILS_MASTER_KEY", "config/credentials.yml.enc").ask(question)
+        entry = project.declare("variable", "RAILS_MASTER_KEY", "config/credentials.yml.enc")
+        entry.leave_out("the project deploys without it")
     elif has_credentials:
         project.require_secret("RAILS_MASTER_KEY", "config/credentials.yml.enc")
     project.suggest("variable", "env.SECRET_KEY_BASE", "${SECRET_KEY}", file)
@@ -153,9 +140,7 @@ def _add_laravel(project: _Project) -> None:
     project.require_secret("APP_KEY", file)
     for name, value in (("DB_CONNECTION", "pgsql"), ("DB_URL", "${DATABASE_URL}"), ("APP_URL", "https://${DOMAIN}")):
         project.suggest("variable", f"env.{name}", value, file)
-    if re.search(r"SESSION_DRIVER', *'file'", project.text("config/session.php")) and "SESSION_DRIVER" not in app.env:
-        question = "sessions in files are lost from one worker to the next. Can env set it to redis or database?"
-        project.declare("variable", "SESSION_DRIVER", "config/session.php").ask(question, Risk.FAILURE)
+
     add_writable(app, project.declare("volume", "caches and logs", file), LARAVEL_FOLDERS)
     keep_folder(app, project.declare("volume", "storage/app", file))
     if (project.folder / "app/Jobs").is_dir() and not re.search("queue:|horizon", " ".join(app.processes.values())):

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from glob import escape
-from itertools import takewhile
 from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
@@ -14,12 +13,6 @@ from colonnade.init.documents import as_table, as_text, read_document, read_text
 
 MOST_SCRIPTS = 20
 PACKAGE_SCRIPT = re.compile(r"\b(?:npm|pnpm|yarn|bun)(?: run)? ([\w:-]+)")
-START = re.compile(r"(?m)^(?:CMD|ENTRYPOINT|web:) (.*)")
-SHELL = re.compile(
-    r"(echo|printf|set|unset|export|local|cd|exit|return|sleep|shift|trap|test|true|false|wait|read|break|continue"
-    r"|eval|head|fi|done|esac|case|for|function|source|cat|grep|pg_isready|nc|EOF|\w+\(\))(\s|$)|[^a-z./]|\w+\+?=|\S+\)|\S*$(?<!\w)"
-)
-"""Lines that change nothing."""
 
 
 def script_of(command: str, folders: Sequence[Path]) -> str:
@@ -31,28 +24,6 @@ def script_of(command: str, folders: Sequence[Path]) -> str:
                 texts.append(re.sub(r"(?m)^[ \t]*(#.*|echo [^&|;>\n]*$)", "", script))
             seen.add(name)
     return "\n".join(texts[1:])
-
-
-def start_script(root: Path, source: str, text: str) -> str:
-    """Return what the Dockerfile or Procfile with this text runs to start the app."""
-    return script_of(" ".join(START.findall(text)), [(root / source).parent, root])
-
-
-def steps_in(script: str) -> list[str]:
-    """Return the first words of each command."""
-    functions = set(re.findall(r"(?m)^[ \t]*(?:function )?([\w-]+) *\(\)", script))
-    parts = re.split(r"&&|\|\||[;\n]", re.sub(r"\\\n", " ", script))
-    commands = (
-        re.sub(r"""^((if|elif|then|else|do|until|while|exec|!|\w+=[^\s"'(]*)(\s+|$))+""", "", p.strip()) for p in parts
-    )
-    return list(
-        dict.fromkeys(first_words(c) for c in commands if c and not SHELL.match(c) and c.split()[0] not in functions)
-    )
-
-
-def first_words(command: str) -> str:
-    """Return enough words to find the command again, and none that may hold a password."""
-    return " ".join(takewhile(lambda word: not re.search(r"=|://|^-p.|^--pass|^[|&>]", word), command.split()[:5]))
 
 
 def _scripts(text: str, folders: Sequence[Path], seen: set[str]) -> Iterator[tuple[str, str]]:

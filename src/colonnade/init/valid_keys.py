@@ -8,8 +8,9 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.found_app import FoundApp
+from colonnade.init.questions import Risk
 from colonnade.init.spec_text import app_table
 from colonnade.spec import apps
 from colonnade.spec.tables.apps import AppTable
@@ -63,4 +64,4 @@ def _drop(app: FoundApp, keys: Keys, text: str) -> None:
         app.keys[key] = f"{PLACEHOLDER}:app"
     entries = [entry for entry in app.account.used_for(key) if key not in ("secrets", "writable") or entry.name == name]
     for entry in entries or [app.account.declare("setting", name, app.framework)]:
-        entry.ask(f"it does not fit {key}: {text}. What can the spec have instead?", risk)
+        entry.ask(questions.invalid(key, text, risk))

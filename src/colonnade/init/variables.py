@@ -14,7 +14,6 @@ READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "env.get")
 HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))?$|_env\.get$")
 """The project's own, such as `get_from_env`."""
 SECRET = re.compile(r"PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|KEY|DSN|CREDENTIAL|(?:^|_)(?:PASS|PWD|SALT)$")
-OF_PLATFORM = re.compile(r"DYNO|WEBSITE_(HOSTNAME|SITE_NAME)|RENDER|FLY_APP_NAME|RAILWAY_ENVIRONMENT|K_SERVICE|GAE_\w+")
 WITH_PASSWORD = re.compile(r"(?i)://[^/\s]*:[^/\s]*@|[; ](password|pwd)=")
 LIST = re.compile(r"(?i)(typing\.)?(list|set|tuple)\b")
 
@@ -61,12 +60,6 @@ def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
 
 def _need(variable: Variable) -> tuple[bool, bool]:
     return variable.required and not variable.switch, variable.required
-
-
-def platform_switches(module: Module) -> list[str]:
-    """Return the variables by which a module finds out whether it runs at a provider."""
-    names = (*_looked_for(module), *(variable.name for _, variable in _of_module(module)))
-    return [name for name in dict.fromkeys(names) if name and OF_PLATFORM.fullmatch(name)]
 
 
 def dialects(module: Module) -> Iterator[str]:

@@ -6,7 +6,8 @@ import re
 from collections.abc import Collection, Iterable
 from pathlib import PurePosixPath
 
-from colonnade.init.account import Entry, Risk
+from colonnade.init import questions
+from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
 
 OF_RELEASE = re.compile(r"node_modules|vendor|gems|\.?bundle|\.?venv|site-packages|_?build|deps|dist|\.next|packs")
@@ -15,7 +16,6 @@ ASSETS = re.compile(r"static(files)?|assets")
 SCRATCH = re.compile(r"\.?cache|tmp|temp|logs?|run|pids")
 UPLOADS = re.compile(r"upload|media|storage|attachment|photo|picture|image|document|files")
 DATABASE = re.compile(r"sqlite|\.db$|(^|/)(db|database)$")
-IN_FILE = "a database in a file loses changes on several servers. Does the app use DATABASE_URL instead"
 
 
 def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Collection[str] = ()) -> None:
@@ -37,11 +37,11 @@ def add_volumes(app: FoundApp, mounts: Iterable[str], source: str, served: Colle
         elif SCRATCH.fullmatch(name):
             _add_scratch(app, entry)
         elif name == ".env":
-            entry.ask("the site has no such file. Are its variables in env and secrets?", Risk.FAILURE)
+            entry.ask(questions.FILE_OF_VARIABLES)
         elif DATABASE.search(folder):
             ask_about_sqlite(entry)
         elif "ro" in options or (is_of_host and PurePosixPath(folder).suffix):
-            entry.ask(f"the servers do not have {origin}. Does the app need it? Then put it into the release")
+            entry.leave_out(f"the servers do not have {origin}; if the app needs it, put it into the release")
         elif is_source(mount):
             entry.leave_out("it mounts the source, which the release has")
         else:
@@ -64,12 +64,11 @@ def keep_folder(app: FoundApp, entry: Entry, is_confirmed: bool = False) -> None
         app.uploads = folder
         entry.use("uploads")
     elif app.image and not app.uploads:
-        question = f'uploads = "{folder}" keeps its files, but corrupts a database such as SQLite. Keep it as uploads?'
-        entry.ask(question, Risk.DATA_LOSS, lambda: keep_folder(app, entry, is_confirmed=True))
+        entry.ask(questions.folder_as_uploads(folder), lambda: keep_folder(app, entry, is_confirmed=True))
+    elif app.uploads:
+        entry.ask(questions.files_beside_uploads(f"{app.uploads}/{PurePosixPath(folder).name}"))
     else:
-        kept = f"only {app.uploads} is kept" if app.uploads else "the spec has no uploads"
-        question = f"{kept}, so files here are lost. Can the app do without them? If not, keep them in uploads"
-        entry.ask(question, Risk.DATA_LOSS)
+        entry.ask(questions.lost_files(PurePosixPath(folder).name))
 
 
 def add_writable(app: FoundApp, entry: Entry, folders: Iterable[str]) -> None:
@@ -86,4 +85,4 @@ def _add_scratch(app: FoundApp, entry: Entry) -> None:
 
 
 def ask_about_sqlite(entry: Entry) -> None:
-    entry.ask(IN_FILE + (", and keep no other files there?" if entry.kind == "volume" else "?"), Risk.DATA_LOSS)
+    entry.ask(questions.database_in_file(entry.kind == "volume"))

@@ -10,8 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 from posixpath import normpath
 
-from colonnade.init import health
-from colonnade.init.account import Risk
+from colonnade.init import health, questions
 from colonnade.init.deployment_files import FOR_DEVELOPERS, deployment_files
 from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
@@ -73,17 +72,13 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     web = app.account.declare("process", "web", entry.module.path.relative_to(root).as_posix())
     app.put(web, kind, entry_point(kind, *_importable(app, root, entry, web.source)))
     if call := _destroys(entry.module):
-        question = (
-            f"each worker calls {call}() when it starts, which may delete data. Is that safe? If not, change {kind}"
+        app.account.declare("process", kind, web.source).ask(
+            questions.destructive_start(f"{call}()", kind, "module:app")
         )
-        app.account.declare("process", kind, web.source).ask(question, Risk.DESTRUCTIVE)
     _static(app, root, entry, modules)
     _migrate(app, root, entry, modules)
     _uploads(app, modules)
-    if neighbour := entry.module.imported_neighbour:
-        folder = entry.module.path.parent.relative_to(root).as_posix()
-        question = f"Python finds {neighbour} only from {folder}. Can that be path, with the requirements in it?"
-        app.account.declare("setting", "imports", web.source).ask(question, Risk.FAILURE)
+
     is_moved = "docs_url" in ast.unparse(entry.home.tree)
     health.choose(app, health.routes(modules), None if is_moved else API_PAGES.get(entry.kind))
     if entry.kind == "aiohttp" and runs_when_imported(entry.home):
@@ -132,8 +127,7 @@ def _importable(app: FoundApp, root: Path, entry: Entry, source: str) -> tuple[s
     text = f"from {entry.module.name} import {function}\n\napp = {function}({arguments})\n"
     app.files[PurePosixPath(app.path, f"{CALLER}.py")] = text
     if not call:
-        question = f"it needs {', '.join(entry.parameters)}. Which values are for production? Write them in {CALLER}.py"
-        app.account.declare("setting", entry.name, source).ask(question, Risk.FAILURE)
+        app.account.declare("setting", entry.name, source).ask(questions.factory(f"{function}({arguments})"))
     return CALLER, "app"
 
 

@@ -5,8 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterable
 
-from colonnade.init import shared_questions
-from colonnade.init.account import Risk
+from colonnade.init import questions
 from colonnade.init.found_app import FoundApp
 from colonnade.init.sources import Module, name_of, text_of, texts_in
 
@@ -42,16 +41,6 @@ def _queues(modules: Iterable[Module]) -> str:
     return " ".join(dict.fromkeys(filter(None, names))) or "default"
 
 
-def ask_about_commands(app: FoundApp, modules: Iterable[Module]) -> None:
-    """Ask about the project's commands of manage.py.
-
-    A provider's scheduler or a crontab runs them, and neither is among the project's files.
-    """
-    words = " ".join(app.commands.values()).split()
-    for name in sorted({module.path.stem for module in modules if module.is_command} - set(words)):
-        app.account.declare("process", name, "commands of manage.py").ask(shared_questions.TASK)
-
-
 def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None:
     apps = [
         (module, name)
@@ -61,17 +50,15 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
     ]
     if not apps:
         if any("celery" in imported for imported in _imports(modules)):
-            question = "its application was not found. What starts its worker? Add that to processes"
-            app.account.declare("process", "Celery", app.framework).ask(question, Risk.FAILURE)
+            question = questions.not_started("processes.queue", "celery -A MODULE worker")
+            app.account.declare("process", "Celery", app.framework).ask(question)
             app.cache["queue"] = True
             app.account.declare("setting", "queue of Celery", "the source").use("cache.queue")
         return
     module, name = apps[0]
     place = module.name if name in ("app", "celery") else f"{module.name}:{name}"
     app.processes["queue"] = f"celery -A {place} worker --loglevel info"
-    if not _configures_celery(module) and (other := next(filter(_configures_celery, modules), None)):
-        question = f"{other.name} sets Celery up, and the worker loads {module.name}. Which module belongs after -A?"
-        app.account.declare("setting", "broker of Celery", app.framework).ask(question, Risk.FAILURE)
+
     if scheduled or any(_has_schedule(module) for module in modules):
         # It exits cleanly each hour, and the next minute starts it with the release that is live by then.
         app.jobs["beat"] = (
@@ -83,12 +70,6 @@ def _is_celery(function: ast.expr) -> bool:
     """Return whether the call is `Celery(…)`, also with a type: `Celery[Task](…)`."""
     named = function.value if isinstance(function, ast.Subscript) else function
     return name_of(named).rpartition(".")[2] == "Celery"
-
-
-def _configures_celery(module: Module) -> bool:
-    names = (name_of(call.func) for call in module.calls)
-    has_broker = any(keyword.arg == "broker" for call in module.calls for keyword in call.keywords)
-    return has_broker or any(name.endswith((".config_from_object", ".conf.update")) for name in names)
 
 
 def _has_schedule(module: Module) -> bool:

@@ -19,17 +19,14 @@ MOST = 20_000
 """Names that are looked at, which takes 0.03 s. Uploads can be millions of files."""
 
 
-def sqlite_file(folder: Path) -> Path | None:
-    """The first one, in the folder itself before those below."""
+def sqlite_files(folder: Path) -> Iterator[Path]:
+    """Yields the SQLite databases, those in the folder itself before those below."""
     names = (entry for entry in islice(_entries(folder), MOST) if entry.name.lower().endswith(SUFFIXES))
-    return next((path for entry in names if is_sqlite(path := Path(entry.path))), None)
+    return (path for entry in names if is_sqlite(path := Path(entry.path)))
 
 
-def local_database_note(folder: Path) -> str | None:
-    """What becomes of a database that an app has on this computer."""
-    if file := sqlite_file(folder):
-        return f"{file.relative_to(folder)} is not shipped; the site's database is PostgreSQL, see DATABASE_URL"
-    return None
+def sqlite_file(folder: Path) -> Path | None:
+    return next(sqlite_files(folder), None)
 
 
 def is_sqlite(path: Path) -> bool:

@@ -1,46 +1,57 @@
-"""What `init` reports of a project: as lines, and as JSON."""
+"""What `init` reports of a project: as lines that fit a screen, and as JSON."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from colonnade.init.account import Entry, question_text
-from colonnade.init.assumptions import assumed
+from colonnade.init.account import MOST_QUESTIONS, Entry, names_of, printable
 from colonnade.init.found_app import FoundApp
+from colonnade.init.questions import FIRST_USER
 
-QUIET = ("variable", "setting", "port", "build step", "extension")
-"""A project has many of these. Those that are left out are in the JSON alone."""
-MOST_NAMES = 8
-
-
-def left_out_lines(app: FoundApp) -> Iterator[str]:
-    entries = (entry for entry in app.account.entries if entry.state == "left out" and entry.kind not in QUIET)
-    yield from (f"left out: {entry}" for entry in entries)
+ROWS, COLUMNS = 24, 100
+NEXT = "next: colonnade try"
 
 
-def assumed_lines(app: FoundApp) -> Iterator[str]:
-    if assumptions := assumed(app):
-        yield f"note: the spec lists {len(assumptions)} assumptions that only you can check"
+def report(head: Sequence[str], notes: Sequence[str], app: FoundApp, spec: Path) -> list[str]:
+    """Returns the whole output. Notes get the rows that the questions leave; the spec has all notes."""
+    tail = [*_question_lines(app, spec), NEXT if spec == Path("colonnade.toml") else f"{NEXT} -f {spec}"]
+    lines = [f"note: {note}" for note in notes]
+    for count in reversed(range(len(notes))):
+        if _rows((*head, *lines, *tail)) <= ROWS:
+            break
+        lines[count:] = [f"note: {len(notes) - count} more at the end of [apps.web] in {spec.name}"]
+    return [*head, *lines, *tail]
 
 
-def question_lines(app: FoundApp) -> Iterator[str]:
+def _rows(lines: Iterable[str]) -> int:
+    return sum((len(line) - 1) // COLUMNS + 1 for line in lines)
+
+
+def _question_lines(app: FoundApp, spec: Path) -> Iterator[str]:
     groups = app.account.grouped_questions
-    yield from (f"question (risk: {group[0].risk.label}): {question_text(group, MOST_NAMES)}" for group in groups)
-    if any(group[0].is_dangerous for group in groups):
-        yield "check, apply and deploy refuse the spec until you have answered its UNANSWERED lines and deleted them"
+    for number, group in enumerate(groups[:MOST_QUESTIONS], 1):
+        if question := group[0].question:
+            yield printable(f"{number}. {question.text.replace('{name}', names_of(group), 1)}:")
+            yield f"     {printable(question.line)}"
+    if unasked := [entry for entry in app.account.entries if entry.question and entry.state == "left out"]:
+        yield printable(f"left out: {names_of(unasked)}; see {spec.name}")
+    if blocking := sum(entry.is_dangerous for entry in app.account.entries):
+        hidden = sum(map(len, groups[MOST_QUESTIONS:]))
+        lines = f"{blocking} UNANSWERED line{'s' if blocking > 1 else ''}{f' ({hidden} not shown)' if hidden else ''}"
+        yield f"check, apply and deploy refuse the spec until you answer and delete its {lines}"
 
 
 def as_document(path: Path, app: FoundApp | None, notes: Sequence[str]) -> dict[str, Any]:
-    """Open entries come first, the worst first."""
+    """Returns the JSON. Open entries come first, the worst first."""
     entries = [*app.account.questions, *(e for e in app.account.entries if e.state != "open")] if app else []
     return {
         "version": 1,
         "spec": str(path),
         "found": app.framework if app else None,
         "notes": list(notes),
-        "assumed": [assumption.claim for assumption in assumed(app)] if app else [],
+        "assumed": [FIRST_USER] if app else [],
         "account": [_entry(entry) for entry in entries],
     }
 

@@ -1,4 +1,4 @@
-"""What works in one process on one disk, and fails on a site."""
+"""Data that an app keeps on one disk."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import FLASK, NODE, assert_only_faulty_is_asked, compose, django, initialised
+from tests.init.projects import NODE, assert_only_faulty_is_asked, compose, django, initialised
 
 Files = dict[str, str]
 FIELD = {"wiki/models.py": "scan = models.FileField(upload_to='scans/%Y')"}
@@ -18,19 +18,6 @@ def go(*modules: str) -> Files:
 
 BOTH_DRIVERS = go("a/go-sqlite3 v1", "github.com/lib/pq v1")
 READS_URL = {"main.go": 'os.Getenv("DATABASE_URL")'}
-HUB = {"hub.go": "var lock sync.Mutex"}
-
-
-def with_packages(requirements: str) -> Files:
-    return {"app.py": f"{FLASK}os.environ['DATABASE_URL']", "requirements.txt": requirements}
-
-
-def symfony(handler: str) -> Files:
-    return NODE | {"config/packages/framework.yaml": f"framework:\n  session:\n    handler_id: {handler}\n"}
-
-
-def cache(backend: str) -> Files:
-    return django(f"CACHES = {{'default': {{'BACKEND': 'django.core.cache.backends.{backend}'}}}}")
 
 
 @pytest.mark.parametrize(
@@ -40,29 +27,15 @@ def cache(backend: str) -> Files:
         ("in a file", "data loss", go("github.com/mattn/go-sqlite3 v1"), BOTH_DRIVERS | READS_URL),
         ("in a file", "data loss", BOTH_DRIVERS, BOTH_DRIVERS | READS_URL),
         ("in a file", "data loss", go("go.etcd.io/bbolt v1"), go()),
-        ("driver", "failure", go("a/mysql v1"), go("a/mysql v1", "github.com/lib/pq v1")),
-        ("driver", "failure", with_packages("flask"), with_packages("flask\npsycopg")),
-        ("app.py", "failure", {"app.py": f"{FLASK}rooms = {{}}"}, {"app.py": f"{FLASK}SIZES = {{}}"}),
-        ("hub.go", "failure", go() | HUB, go() | HUB | {"README.md": "replicas: 3"}),
         (
             "in a file",
             "data loss",
             NODE | {"package.json": '{"dependencies": {"better-sqlite3": "1"}}'},
             NODE | {"package.json": '{"devDependencies": {"better-sqlite3": "1"}, "dependencies": {}}'},
         ),
-        ("live updates", "failure", go("github.com/gorilla/websocket v1"), go("github.com/gorilla/mux v1")),
-        ("live updates", "failure", NODE | {"mix.exs": '{:phoenix_live_view, "1"}'}, NODE | {"mix.exs": "{:plug}"}),
-        (
-            "scheduler",
-            "failure",
-            {"app.py": FLASK, "requirements.txt": "APScheduler==3"},
-            {"app.py": FLASK, "requirements.txt": "# APScheduler==3"},
-        ),
-        ("sessions", "failure", symfony("null"), symfony("'%env(REDIS_URL)%'")),
-        ("CACHES", "failure", cache("filebased.FileBasedCache"), cache("db.DatabaseCache")),
     ],
 )
-def test_state_of_one_process_is_asked(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
+def test_a_database_in_a_file_is_asked(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
     assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
 
 

@@ -1,0 +1,207 @@
+"""Every question of `init`: the point, a question for yes or no, and a line to paste.
+
+`{name}` stands for the entries that have the question. CONTRIBUTING.md says when a question may be added.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+from enum import IntEnum
+
+LONGEST_COMMAND = 50
+"""Characters of a command in a question's text. The line to paste has the whole command."""
+FIRST_USER = "it has a login, and no stranger can become its first user or admin"
+"""What every spec assumes. Neither reading nor running the app shows it."""
+
+
+class Risk(IntEnum):
+    """What a wrong answer costs, the worst first."""
+
+    DATA_LOSS = 1
+    DESTRUCTIVE = 2
+    EXPOSURE = 3
+    FAILURE = 4
+    REVIEW = 5
+
+    @property
+    def label(self) -> str:
+        return self.name.lower().replace("_", " ")
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    risk: Risk
+    text: str
+    """It ends with the table or the file that takes the line."""
+    line: str
+
+
+def _for_key(risk: Risk, text: str, key: str, value: object) -> Question:
+    """Returns a question whose line sets a key of the app, such as `port` or `env.DEBUG`."""
+    table, _, name = key.partition(".") if "." in key else ("", "", key)
+    name = name if re.fullmatch(r"[\w-]+", name, re.ASCII) else json.dumps(name)
+    if table == "jobs":
+        line = f'{name} = {{ command = {json.dumps(value)}, at = "minutely", limit = 3600 }}'
+    else:
+        line = f"{name} = {json.dumps(value)}"
+    return Question(risk, f"{text} in [{f'apps.web.{table}'.rstrip('.')}]", line)
+
+
+def _short(command: str) -> str:
+    return f"`{command[:LONGEST_COMMAND]}{'…' if command[LONGEST_COMMAND:] else ''}`"
+
+
+def lost_files(folder: str) -> Question:
+    text = "files in {name} are lost. Can the app do without them? If not, and none is SQLite, set"
+    return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
+
+
+def files_beside_uploads(folder: str) -> Question:
+    text = "files in {name} are lost. Can the app do without them? If not, move them below uploads, as"
+    return _for_key(Risk.DATA_LOSS, text, "env.DATA_DIR", folder)
+
+
+def folder_as_uploads(folder: str) -> Question:
+    text = "files in {name} are lost. Keep them as uploads, which must hold no SQLite? Then set"
+    return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
+
+
+def database_in_file(is_folder: bool) -> Question:
+    others = ", and no other files kept there" if is_folder else ""
+    text = f"the database {{name}} loses changes on several servers. Is PostgreSQL used{others}? If not, set"
+    return _for_key(Risk.DATA_LOSS, text, "env.DB_URL", "${DATABASE_URL}")
+
+
+def engine(variable: str) -> Question:
+    text = "data may go to a file without {name}. Does the app use PostgreSQL anyway? If not, set"
+    return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", "postgres")
+
+
+SETTING_WITH_SQLITE = Question(
+    Risk.DATA_LOSS,
+    "SQLite loses changes: {name}. Is it unused on the site? If not, use Valkey, as in colonnade_settings.py",
+    'HUEY = {"huey_class": "huey.RedisHuey", "url": os.environ["REDIS_URL"]}',
+)
+NO_MEDIA_ROOT = Question(
+    Risk.DATA_LOSS,
+    'files of models are lost without {name}. Are they kept elsewhere? If not, set uploads = "media", '
+    "and in colonnade_settings.py",
+    'MEDIA_ROOT = Path(__file__).parent / "media"',
+)
+
+
+def destructive_command(key: str, command: str) -> Question:
+    when = "at each deploy" if key == "migrate" else "again and again"
+    text = f"data may be deleted by {{name}}: {_short(command)}. Run it in production {when}? Then set"
+    return _for_key(Risk.DESTRUCTIVE, text, key, command)
+
+
+def destructive_start(step: str, key: str, value: str) -> Question:
+    text = f"data may be deleted by {{name}}: each worker runs {_short(step)}. Is that safe? If not, set"
+    return _for_key(Risk.DESTRUCTIVE, text, key, value)
+
+
+def public_uploads(folder: str, url: str) -> Question:
+    text = "uploads may be private, so {name} is not served. May everybody read them? Then set in [apps.web]"
+    return Question(Risk.EXPOSURE, text, f"uploads = {{ path = {json.dumps(folder)}, url = {json.dumps(url)} }}")
+
+
+def unguarded(variable: str, value: str) -> Question:
+    text = "everybody may get in with {name}, so it is left out. Should the site have it? Then set"
+    return _for_key(Risk.EXPOSURE, text, f"env.{variable}", value)
+
+
+def public_password(variable: str, secrets: list[str]) -> Question:
+    text = "the image publishes the value of {name}. Is that harmless? If not, set"
+    return _for_key(Risk.EXPOSURE, text, "secrets", [*secrets, variable])
+
+
+NO_LOGIN = Question(
+    Risk.EXPOSURE,
+    "the app may have no {name}. Should it be open to everybody? If not, name your address in [access]",
+    'closed = { path = "/", allow = ["198.51.100.7"] }',
+)
+SETTINGS_CLASS = Question(
+    Risk.EXPOSURE,
+    "{name} overwrites the site's SECRET_KEY and DEBUG. Does your class read them from variables? If not, add to it",
+    'SECRET_KEY, DEBUG = os.environ["SECRET_KEY"], False',
+)
+
+
+def unreadable(problem: str) -> Question:
+    text = f"{{name}} {problem}. Does it start a worker? Then set"
+    return _for_key(Risk.FAILURE, text, "processes.worker", "COMMAND")
+
+
+def invalid(key: str, rule: str, risk: Risk) -> Question:
+    examples = {"port": 8000, "secrets": ["NAME"], "writable": ["FOLDER"], "uploads": "FOLDER"}
+    text = f"the spec cannot take {{name}}: {rule}. Can the app do without it? If not, correct it"
+    return _for_key(risk, text, key, examples.get(key, "VALUE"))
+
+
+def no_value(variable: str, value: str = "VALUE") -> Question:
+    text = "the site has no value for {name}. Does the app need one? Then set"
+    return _for_key(Risk.FAILURE, text, f"env.{variable}", value)
+
+
+def no_secret(variable: str, secrets: list[str], risk: Risk = Risk.FAILURE) -> Question:
+    text = "the site has no secret {name}. Does the app need it? Then set"
+    return _for_key(risk, text, "secrets", [*secrets, variable])
+
+
+def not_started(key: str, command: str) -> Question:
+    text = "the site does not start {name}. Does the app need it? Then set"
+    return _for_key(Risk.FAILURE, text, key, command or "COMMAND")
+
+
+def settings(module: str) -> Question:
+    text = f"{{name}} may not be for production. Is {module} right? If not, change the import in colonnade_settings.py"
+    return Question(Risk.FAILURE, text, f"from {module.rpartition('.')[0] or 'settings'}.production import *")
+
+
+def factory(call: str) -> Question:
+    text = "{name} needs arguments. Which values are for production? Fill them in, in colonnade_app.py"
+    return Question(Risk.FAILURE, text, f"app = {call}")
+
+
+def copied(variable: str) -> Question:
+    text = "the value of {name} may not suit production. Is it right? If not, set"
+    return _for_key(Risk.REVIEW, text, f"env.{variable}", "VALUE")
+
+
+SERVICE = Question(
+    Risk.FAILURE,
+    "the site lacks the service {name}. Does the app need it? Then run it elsewhere, and open its port in [firewall]",
+    'egress = ["9200/tcp"]',
+)
+SETTINGS_IGNORED = Question(
+    Risk.FAILURE,
+    "workers ignore colonnade_settings.py, because {name} is overwritten. Can you replace that line? Then write there",
+    'os.environ.setdefault("DJANGO_SETTINGS_MODULE", "colonnade_settings")',
+)
+MIGRATIONS = _for_key(
+    Risk.FAILURE, "no command runs the {name}. Does the app create its tables itself? If not, set", "migrate", "COMMAND"
+)
+MIGRATES_AT_START = _for_key(
+    Risk.FAILURE, "each worker runs the {name}. Can that step run once instead? Then move it", "migrate", "COMMAND"
+)
+FILE_OF_VARIABLES = _for_key(
+    Risk.FAILURE, "the variables in {name} are not read. Does the app need them? Then set each", "env.NAME", "VALUE"
+)
+ENTRY_POINT = _for_key(
+    Risk.FAILURE, "{name} may ignore the spec's commands. Does it run its arguments? If not, set", "entrypoint", ""
+)
+OTHER_IMAGE = _for_key(
+    Risk.FAILURE,
+    "the image of {name} lacks your changes. Should your Dockerfile be built? Then replace image",
+    "dockerfile",
+    "Dockerfile",
+)
+IMAGE_NAME = _for_key(
+    Risk.FAILURE, "the image of {name} has a variable in its name. What is the name? Set it", "image", "IMAGE:TAG"
+)
+UNREAD_COMMANDS = _for_key(
+    Risk.REVIEW, "commands in {name} are not read. Does the site need one? Then set", "processes.worker", "COMMAND"
+)
