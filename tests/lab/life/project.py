@@ -8,7 +8,10 @@ from shlex import quote
 from tests.lab.life.model import IMAGE, App, Site
 
 DOMAIN = "example.com"
-JOB_SECONDS = 15
+# Each run starts a unit for each app on each server, which takes seconds of processor time in all.
+JOB_SECONDS = 20
+# Four times the default. Three machines share two cores, and a probe that is merely slow must not count as a fault.
+SSH_TIMEOUT = 240
 # Longer than the longest BOOT_SECONDS.
 START = 150
 COMMON_KEYS = {
@@ -77,7 +80,7 @@ def app_keys(site: Site, app: App) -> dict[str, str]:
 def write_site(site: Site) -> str:
     servers = ", ".join(f'{name} = "10.0.0.{11 + index}"' for index, name in enumerate(site.servers))
     lines = ['name = "life-${COLONNADE_TEST_SUFFIX:-test}"', f'domain = "{host("web")}"', 'vip = "10.0.0.100"']
-    lines += [f"{key} = {value}" for key, value in site.settings.items()]
+    lines += [f"{key} = {value}" for key, value in {"ssh.timeout": SSH_TIMEOUT, **site.settings}.items()]
     return _append([*lines, "", "[servers]", f"all = {{ {servers} }}"])
 
 
