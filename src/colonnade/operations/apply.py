@@ -193,4 +193,4 @@ async def execute(session: Session, state: SiteState, plan: Plan) -> None:
         else:
             failures = await Execution(state.design, plan, state.fleet, progress).run()
     _raise_first(session, failures.values())
-    await record_apply(state.fleet, state.design.servers, state.spec, history)
+    await record_apply(state.fleet, state.design.servers.keys() - state.failures.keys(), state.spec, history)

@@ -13,6 +13,7 @@ from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.plan import Change, LastApply, Plan
 from colonnade.operations import apply as operation
+from colonnade.operations.opening import last_apply as recording
 from colonnade.operations.opening.last_apply import last_apply
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState
@@ -102,3 +103,26 @@ def test_only_a_whole_apply_is_recorded(fails: bool, monkeypatch: pytest.MonkeyP
     except UserError as error:
         assert (fails, error.where) == (True, "b")
     assert recorded == ([] if fails else [(["a", "b", "c"], "s1")])
+
+
+@pytest.mark.parametrize(
+    ("failure", "problem"),
+    [("answer", "was not stored: an earlier apply is still running here"), ("connection", "connection was lost")],
+)
+def test_an_apply_fails_without_its_record(failure, problem, monkeypatch):
+    async def follow(remote, on_answer, *_, steps):
+        if remote.server.name != "b":
+            return on_answer({"step": 0, "ok": True, "seconds": 0})
+        if failure == "connection":
+            raise ConnectionResetError
+        on_answer({"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""})
+
+    monkeypatch.setattr(recording, "follow", follow)
+    fleet = fleet_of(designed("trio"))
+    asyncio.run(recording.record_apply(fleet, ["a", "c", "not reached"], "s1", ()))
+    for writing in (
+        recording.record_apply(fleet, "abc", "s1", ()),
+        recording.record_beginning(fleet, "abc", servers(), ()),
+    ):
+        with pytest.raises(UserError, match=f"^b: .*{problem}"):
+            asyncio.run(writing)

@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import asdict
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 
+from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.document_versions import from_fields
 from colonnade.model.plan import LastApply
@@ -17,7 +19,7 @@ from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import AppliedSpec, History, all_finished
 from colonnade.onhost.apply import carry_out
 from colonnade.onhost.content import read_last_apply
-from colonnade.onhost.plan_steps import RecordApply
+from colonnade.onhost.plan_steps import Answer, RecordApply
 from colonnade.remote.agent import ask, follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -78,12 +80,21 @@ async def record_apply(fleet: Fleet, servers: Collection[str], spec: str, histor
 
 
 async def _record(fleet: Fleet, records: Mapping[str, Mapping[str, Any]], history: History) -> None:
-    """Write each server's record with the history. A server that cannot be reached keeps its older record."""
+    """Write each server's record with the history. Raises UserError unless each connected server has stored it.
+
+    A server that was not reached keeps its older record.
+    """
     # The time tells two applies of the same spec apart.
     common = {"history": [asdict(applied) for applied in history], "at": datetime.now(UTC).isoformat()}
 
     async def record(remote: Remote) -> None:
         step: RecordApply = {"op": "record-apply", "last_apply": {**records[remote.server.name], **common}}
-        await follow(remote, lambda answer: None, carry_out, steps=[step])
+        await follow(remote, partial(_require_stored, remote.server.name), carry_out, steps=[step])
 
-    await fleet.run_on(record, [name for name in records if name in fleet.remotes])
+    await fleet.run_or_raise(record, [name for name in records if name in fleet.remotes])
+
+
+def _require_stored(server: str, answer: Answer) -> None:
+    if "activity" not in answer and not answer["ok"]:
+        problem = f"the record of this apply was not stored: {answer['problem']}"
+        raise UserError(server, problem, "fix the cause and apply again", detail=answer["detail"])
