@@ -259,6 +259,12 @@ AREAS = {
         "components/uploads onhost/uploads operations/uploads apply/send_program cli/uploads onhost/install_program "
         "operations/deploy/fetch_programs",
     ),
+    "week": Area(
+        _in("lab", "week"),
+        "*/events.py */operators.py */operator_access operations/remove_operator remote/command_event onhost/logins "
+        "onhost/ssh_keys cli/common/recorded_commands spec/secrets/departures spec/secrets/merge",
+        minutes=6,
+    ),
 }
 
 

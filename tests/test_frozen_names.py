@@ -17,7 +17,7 @@ from colonnade.model import drain, postgres, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
-from colonnade.onhost import lock, manifest, release_state
+from colonnade.onhost import events, lock, manifest, release_state, ssh_keys
 from colonnade.onhost.document_versions import MIGRATIONS
 from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
@@ -115,6 +115,8 @@ STATE = (
         "Patroni never starts again after an interrupted recovery.",
     ),
     (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
+    (events.FOLDER, "/var/lib/colonnade-events", "`events` lists no earlier command."),
+    (ssh_keys.OPERATOR_KEYS, "/etc/colonnade/operators", "The apply locks out the operators who have only this key."),
     (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
     (textfile.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),
     (discover()["haproxy"].state_files[0], "/var/lib/colonnade-drained/edge", "Drained web servers get traffic."),

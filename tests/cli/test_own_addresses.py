@@ -33,7 +33,8 @@ CONNECTING = """check --connect, check --live, plan, apply -y, scale web.workers
     rollback, releases, exec -- ls, run-once tidy, maintenance on, status, top, doctor, alerts test, logs, trace /,
     dashboard, backup list, backup now, backup verify, backup sheet --kept, restore --undo, recover, psql,
     deploy, db export dump, db make-room,
-    uploads export files, delete-data old, drill run all, secrets rotate all, secrets accept-older"""
+    uploads export files, delete-data old, drill run all, secrets rotate all, secrets accept-older,
+    events, operators remove anna"""
 KEY = asyncssh.generate_private_key("ssh-ed25519")
 
 

@@ -24,6 +24,7 @@ JSON_SOURCES = {
     "doctor": ["cli/output/doctor.py", "cli/output/findings.py"],
     "alerts test": ["cli/alerts.py"],
     "logs": ["cli/output/logs.py", "cli/logs_of_request.py"],
+    "events": ["cli/events.py"],
     "trace": ["cli/trace.py"],
     "backup list": ["cli/backup.py"],
     "lab ps": ["cli/lab.py"],

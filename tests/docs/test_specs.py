@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from colonnade.errors import UserError
 from colonnade.spec import load
 from tests.docs.pages import BLOCK, PAGES, name
+from tests.generated.values import SECRETS_KEY
 from tests.sites import VAULT
 
 SITE = """
@@ -25,7 +26,9 @@ servers.lb.lb2 = { address = "10.0.0.12", public = "203.0.113.3" }
 APP = 'apps.web = { path = ".", asgi = "shop.main:app" }\n'
 KEY = Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()
 SPECS = [
-    pytest.param(textwrap.dedent(block).replace("ssh-ed25519 AAAAC3Nza…", KEY), id=name(page))
+    pytest.param(
+        textwrap.dedent(block).replace("ssh-ed25519 AAAAC3Nza…", KEY).replace("age1…", SECRETS_KEY), id=name(page)
+    )
     for page in PAGES
     for language, block in BLOCK.findall(page.read_text())
     if language == "toml"

@@ -12,6 +12,7 @@ NAME = "*"
 """Stands in a key's path for a name that the user chooses, as in `apps.*.health`."""
 
 DEPLOY_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
+SECRETS_KEY = "age1rqwg3yz5tpe3pgurywtrg9f7n8kz8h7j667dg8v2m34crzg2zyzqvw5ae9"
 NETWORKS = ["198.51.100.0/24", "2001:db8:1::/48"]
 SAMPLES = {
     "access.*.host": ["shop.example.com"],
@@ -35,6 +36,8 @@ SAMPLES = {
     "balance.trusted": NETWORKS,
     "base.ntp": ["time.example.com"],
     "mover.api": ["https://api.example.com"],
+    "operators.*.secrets_key": [SECRETS_KEY],
+    "operators.*.ssh_key": [DEPLOY_KEY],
     "postgres.settings.*": ["64MB"],
     "redirects.*": ["/new"],
     "ssh.allow": NETWORKS,
@@ -53,6 +56,7 @@ NAMES = {
     "apps.*.jobs": WORDS,
     "apps.*.processes": WORDS,
     "certificates.files": ["shop.example.com"],
+    "operators": ["anna"],
     "postgres.settings": ["work_mem", "maintenance_work_mem"],
     "rate_limits": ["login", "search"],
     "redirects": ["/old", "old.example.com"],

@@ -26,14 +26,14 @@ from tests.promises.surface import commands
 READING = (
     *("check", "check --connect", "plan", "status", "doctor", "trace", "logs", "releases", "explain", "schema"),
     *("backup list", "backup sheet", "drill list", "secrets list", "secrets operators", "secrets key"),
-    "secrets get TOKEN",
+    *("secrets get TOKEN", "events", "operators line anna"),
     *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live", "top"),
 )
 CHANGING = """
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab delete-data
     backup:now backup:verify db:import db:follow db:copy db:start-jobs db:make-room uploads:import drill:run
     secrets:set secrets:pull secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older
-    secrets:merge secrets:import"""
+    secrets:merge secrets:import operators:remove"""
 
 
 @pytest.fixture

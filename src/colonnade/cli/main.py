@@ -10,6 +10,7 @@ import re
 import sys
 import warnings
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -20,12 +21,13 @@ from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.habits import counterpart_error, follow_as_option, help_as_option
+from colonnade.cli.common.recorded_commands import client_name, event_text
 from colonnade.cli.common.verbs import TOPICS, VERBS, connects
 from colonnade.errors import Exit, UserError
 from colonnade.version import VERSION
 
 # They change nothing, and show what they understand of documents that a newer colonnade wrote.
-READ_ONLY = ("check", "plan", "status", "trace", "logs", "dashboard", "releases")
+READ_ONLY = ("check", "plan", "status", "trace", "logs", "dashboard", "releases", "events")
 newer_documents: list[UserError] = []
 if TYPE_CHECKING:
     from typer._click import Command, Context, HelpFormatter
@@ -133,7 +135,27 @@ def main() -> None:
     _connect_warnings(name)
     if connects(sys.argv[1:]):
         _guard_addresses()
-    _exit(run({name: VERBS[name]}))
+    _exit(_run_with_event(name))
+
+
+def _run_with_event(verb: str) -> int:
+    """Runs the verb. If it is one for `colonnade events`, the servers that it reaches record it."""
+    # Here, not above: as in _connect_warnings.
+    from colonnade.remote import command_event
+
+    if (text := event_text(sys.argv[1:])) is None:
+        return run({verb: VERBS[verb]})
+    event = command_event.current = command_event.CommandEvent(text, client_name())
+    code: int = Exit.FAILED
+    try:
+        code = run({verb: VERBS[verb]})
+    finally:
+        command_event.current = None
+        with suppress(KeyboardInterrupt):
+            # A command that has failed has said why.
+            if (problem := event.end(int(code))) and not code:
+                print(f"warning: the servers have not recorded this command: {problem}", file=sys.stderr)
+    return code
 
 
 def _connect_warnings(verb: str) -> None:

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from colonnade.model.app import App
 from colonnade.model.edge import Edge
+from colonnade.model.operator_keys import OperatorKeys
 
 Options = TypeVar("Options")
 
@@ -113,6 +114,8 @@ class Site:
     options: tuple[Any, ...] = field(default=(), repr=False)
     """One options object for each component that has any."""
     edge: Edge = field(default_factory=Edge)
+    operator_keys: tuple[OperatorKeys, ...] = ()
+    """Those of `[operators]`."""
 
     @cached_property
     def by_name(self) -> dict[str, Server]:

@@ -43,7 +43,7 @@ def run_call(verb: str, app: str, call: Callable[[], Any]) -> int:
         return int(call())
     if verb == "hello":
         reply(call())
-    elif verb == "lock":
+    elif verb in ("lock", "event"):
         answer(call)
     else:
         # One at a time: what a request has checked in a release, no other may replace before it is used.

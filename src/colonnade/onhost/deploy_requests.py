@@ -15,7 +15,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost import collect, lock, migrate, release, release_state, workers
+from colonnade.onhost import collect, events, lock, migrate, release, release_state, workers
 from colonnade.onhost.layers import FOLDER, KEY, Entry
 from colonnade.onhost.shared import Document, Failed
 
@@ -23,6 +23,7 @@ from colonnade.onhost.shared import Document, Failed
 # never change. The names of the step's parameters are part of that protocol too.
 NAMES: dict[Callable[..., object], tuple[str, str]] = {
     lock.hold_lock: ("lock", ""),
+    events.write_event: ("event", ""),
     release_state.survey: ("release", "survey"),
     release.find_unknown_groups: ("release", "unknown"),
     release.find_missing_files: ("release", "lacking"),
@@ -248,6 +249,14 @@ def script_call(app: str, granted: Document, request: Document) -> partial[Any]:
     return partial(run_script, script.replace(ARGUMENT, shlex.quote(argument)))
 
 
+def event_call(app: str, granted: bool, request: Document) -> partial[Any]:
+    run = matching("[0-9a-f]{16}", request["run"], "a run")
+    command = matching("(deploy|rollback)( .*)?", printable(request["command"]), "a deploy or a rollback")
+    status = None if request["status"] is None else int(number(request["status"], 255))
+    client, detail = printable(request["client"]), printable(request["detail"])
+    return partial(events.write_event, run, command, client, status, detail, app)
+
+
 def run_script(script: str) -> int:
     """Runs a granted script with the rest of standard input, of which a part may be in Python's buffer."""
     process = subprocess.Popen(["/bin/sh", "-c", script], stdin=subprocess.PIPE)
@@ -265,6 +274,7 @@ def say_hello(app: str, granted: Document) -> Document:
 VERBS: dict[str, Callable[[str, Any, Document], partial[Any]]] = {
     "hello": lambda app, granted, request: partial(say_hello, app, granted),
     "lock": lambda app, granted, request: partial(lock.hold_lock, f"a deploy key: {printable(request['holder'])}", 0),
+    "event": event_call,
     "release": release_call,
     "migrate": migrate_call,
     "collect": collect_call,

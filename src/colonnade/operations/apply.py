@@ -20,6 +20,7 @@ from colonnade.apply.stored_data.refusals import Intent
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
+from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to, only_finished
 from colonnade.operations.backup.bucket import bucket_error
@@ -32,6 +33,7 @@ from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
 from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.operations.operator import Preview
+from colonnade.operations.operator_access import admit_operators, require_safe_access
 from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import (
@@ -80,6 +82,7 @@ async def apply(
         plan = state.plan()
         if plan.changes:
             _require_current(session, state, overwrite)
+            await require_safe_access(session, state)
             if keep_data:
                 plan, refusals = await review_data(session, state, plan, intent)
                 _raise_first(session, refusals)
@@ -89,7 +92,8 @@ async def apply(
             await require_same_passphrase(state.design, state.fleet, plan)
             untried = await require_bucket(state.design.layout, state.fleet, state.actual, plan) if try_bucket else None
             await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
-            async with lock_site(session, state.fleet, "apply", record="apply", subject=_changed_keys(session, state)):
+            subject = _changed_keys(session, state, plan)
+            async with lock_site(session, state.fleet, "apply", record="apply", subject=subject):
                 await _require_no_other_apply(session, state)
                 if not yes:
                     await _require_same(session, plan)
@@ -99,6 +103,7 @@ async def apply(
                 session.log(f"warning: the site makes no backups: {error}")
         elif not state.failures:
             await _close_unfinished(session, state)
+        await admit_operators(session, state)
     return Applied(site, plan, perf_counter() - started, len(state.actual))
 
 
@@ -115,11 +120,12 @@ def _raise_first(session: Session, errors: Iterable[UserError]) -> None:
         raise errors[0]
 
 
-def _changed_keys(session: Session, state: SiteState) -> str:
+def _changed_keys(session: Session, state: SiteState, plan: Plan) -> str:
     """For the timeline. Without their values."""
     if not (history := only_finished(state.history)):
         return "the whole spec"
-    return ", ".join(changes_to(history, session.loaded.values)) or "no change of the spec"
+    secrets = ["the secrets file"] if any(REVISION in change.target.split() for change in plan.changes) else []
+    return ", ".join([*changes_to(history, session.loaded.values), *secrets]) or "no change of the spec"
 
 
 def _require_current(session: Session, state: SiteState, overwrite: bool) -> None:
@@ -150,6 +156,7 @@ async def apply_under_lock(session: Session) -> None:
             session.operator.show_summary(plan)
         if plan.changes:
             _require_current(session, state, overwrite=False)
+            await require_safe_access(session, state)
             await require_same_passphrase(state.design, state.fleet, plan)
             await execute(session, state, plan)
 

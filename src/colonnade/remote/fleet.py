@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
+from colonnade.remote import command_event
 from colonnade.remote.connection import AGAIN, Remote, connect
 
 Answer = TypeVar("Answer")
@@ -68,7 +69,7 @@ def _as_user_error(server: Server, error: BaseException) -> UserError:
 
 @asynccontextmanager
 async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator[Fleet]:
-    """Logs in everywhere at once."""
+    """Logs in everywhere at once, and has the command recorded if it is one for `colonnade events`."""
     gate = asyncio.Semaphore(LOGINS_AT_ONCE)
     async with AsyncExitStack() as stack:
 
@@ -82,6 +83,8 @@ async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator
         all_servers = tuple(servers)
         results = await asyncio.gather(*(login(server) for server in all_servers))
         named = [(server.name, result) for server, result in zip(all_servers, results, strict=True)]
+        if command_event.current:
+            command_event.current.begin([result.server for result in results if isinstance(result, Remote)], access)
         yield Fleet(
             {name: result for name, result in named if isinstance(result, Remote)},
             {name: result for name, result in named if isinstance(result, UserError)},

@@ -33,6 +33,7 @@ from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
 from colonnade.spec.environments import LAB, PRODUCTION, read_spec
 from colonnade.spec.lab_site import to_lab
+from colonnade.spec.operators import build_operators, operator_problems
 from colonnade.spec.paths import resolve
 from colonnade.spec.placement import place_roles
 from colonnade.spec.servers import ServerEntries
@@ -149,7 +150,9 @@ def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tupl
         access=_access(spec.ssh, folder, placed),
         options=options,
         edge=edge.build(spec),
+        operator_keys=build_operators(spec.operators),
     )
+    fail_on(operator_problems(site.operator_keys), document.positions)
     checks = (
         component_hosts.problems,
         caches.problems,

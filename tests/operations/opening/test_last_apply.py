@@ -112,10 +112,11 @@ def test_only_a_whole_apply_is_recorded(fails: bool, monkeypatch: pytest.MonkeyP
 def test_an_apply_fails_without_its_record(failure, problem, monkeypatch):
     async def follow(remote, on_answer, *_, steps):
         if remote.server.name != "b":
-            return on_answer({"step": 0, "ok": True, "seconds": 0})
-        if failure == "connection":
+            on_answer({"step": 0, "ok": True, "seconds": 0})
+        elif failure == "connection":
             raise ConnectionResetError
-        on_answer({"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""})
+        else:
+            on_answer({"step": 0, "ok": False, "problem": "an earlier apply is still running here", "detail": ""})
 
     monkeypatch.setattr(recording, "follow", follow)
     fleet = fleet_of(designed("trio"))

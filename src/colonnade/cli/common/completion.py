@@ -26,6 +26,11 @@ def app_names(ctx: typer.Context) -> list[str]:
     return [app.spec_name for app in site.apps] if site else []
 
 
+def operator_names(ctx: typer.Context) -> list[str]:
+    site = _load_site(ctx)
+    return [operator.name for operator in site.operator_keys] if site else []
+
+
 def environment_names(ctx: typer.Context) -> list[str]:
     from colonnade.spec.environments import known_environments
 

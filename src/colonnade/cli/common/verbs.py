@@ -12,6 +12,7 @@ TOPICS = {
         "explain": "explain:explain",
         "schema": "schema:schema",
         "secrets": "secrets:app",
+        "operators": "operators:app",
     },
     "Change the servers": {
         "plan": "plan:plan",
@@ -35,6 +36,7 @@ TOPICS = {
         "doctor": "doctor:doctor",
         "alerts": "alerts:app",
         "logs": "logs:logs",
+        "events": "events:events",
         "trace": "trace:trace",
         "dashboard": "dashboard:dashboard",
     },
@@ -60,7 +62,7 @@ GROUPS = tuple(verb for verb, target in VERBS.items() if target.endswith(":app")
 def connects(words: Sequence[str]) -> bool:
     """Return whether the command line needs the site's servers. `lab` creates the network that it uses."""
     match words:
-        case ["init" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_]:
+        case ["init" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_] | ["operators", "line", *_]:
             return False
         case ["check", *options]:
             return "--connect" in options or "--live" in options

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from colonnade.components.base.diagnostics import diagnostics
 from colonnade.components.base.faults import faults
+from colonnade.components.base.operators import KEY_FILES, operator_resources
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.shared.cached_resources import cached_resources
@@ -70,7 +71,7 @@ def text(layout: Layout, path: str) -> str:
 def sshd(layout: Layout, *, is_jump: bool) -> str:
     """A balancer passes the operator on to the site's other servers, and nowhere else."""
     servers = [server for server in layout.site.servers if is_jump and not layout.site.access.is_direct(server)]
-    return render("base", SSHD, site=layout.site, servers=servers)
+    return render("base", SSHD, site=layout.site, servers=servers, key_files=KEY_FILES)
 
 
 @lru_cache(maxsize=64)
@@ -99,6 +100,7 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     # Its package would leave that to the next boot. Not a unit of the site: removing a server stops those.
     yield Task("start D-Bus", "systemctl start dbus.service")
     yield Directory("/etc/colonnade")
+    yield from operator_resources(layout.site)
     yield File(REVISION, revision_text(layout.vault))
     # On every server, so that the record outlives the database servers.
     yield File(POSTGRES_RECORD, f"{layout.postgres.version}\n")

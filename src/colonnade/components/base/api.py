@@ -2,5 +2,6 @@
 
 from colonnade.components.base import UNDRAIN
 from colonnade.components.base.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
+from colonnade.components.base.operators import KEY_FILES
 
-__all__ = ["UNDRAIN", "drain_script", "drained_by_operator", "leased_drain_script", "undrain_script"]
+__all__ = ["KEY_FILES", "UNDRAIN", "drain_script", "drained_by_operator", "leased_drain_script", "undrain_script"]

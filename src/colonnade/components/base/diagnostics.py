@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
+from colonnade.components.base.operators import operator_diagnostics
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script
@@ -69,6 +70,7 @@ def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     yield Diagnostic("base", "old programs", read_old_programs, OLD_PROGRAMS)
     yield Diagnostic("base", "clock", read_clock, CLOCK)
     yield Diagnostic("base", "mirrors", read_mirrors, MIRRORS)
+    yield from operator_diagnostics(layout.site)
 
 
 def read_mirrors(answer: Answer) -> Iterable[Problem]:

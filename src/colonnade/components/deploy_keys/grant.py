@@ -47,6 +47,7 @@ def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
     return {
         "app": app.name,
         "hello": hello,
+        "event": True,
         "lock": server.has(Role.ETCD),
         "release": _release(app, runs) if runs or server.has(Role.WEB) else None,
         "migrate": {**migrate_unit(app, RELEASE), "limit": app.migrate_limit} if runs and app.migrate else None,

@@ -5,6 +5,7 @@ from colonnade.components.public_certificates.dns import provider_settings
 from colonnade.components.public_certificates.dns_providers import option_names
 from colonnade.components.public_certificates.names import (
     FOLDER,
+    ORDER_DUE,
     bought_names,
     bought_path,
     crt_list,
@@ -16,6 +17,7 @@ from colonnade.components.public_certificates.options import CertificateOptions,
 
 __all__ = [
     "FOLDER",
+    "ORDER_DUE",
     "CertificateOptions",
     "DnsTable",
     "bought_names",

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 
 FOLDER = "/var/lib/colonnade-certificates"
 """A file for each name, with the chain and the key."""
+ORDER_DUE = f"systemctl start colonnade-certificates.service && cat {FOLDER}/state.json"
+"""Orders the certificates that are due, and then prints the state of each by its name."""
 BOUGHT = "/etc/colonnade/tls/bought"
 """A file for each certificate of `[certificates.files]`."""
 

@@ -12,6 +12,7 @@ from colonnade.model import events
 from colonnade.model.site import Role, Site
 from colonnade.model.textfile import Sample, as_text, prepend_command, write_command
 from colonnade.observe.html.text import clean
+from colonnade.remote.command_event import note_detail
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.operator_key import own_name
 
@@ -53,6 +54,7 @@ async def recorded_run(site: Site, fleet: Fleet, verb: str, subject: str = "", *
         raise
     finally:
         words = (verb, *labels.values())
+        note_detail(": ".join((*labels.values(), run.subject)) if run.subject else "")
         # A monitor that cannot be written to is no failure of the verb: its graph lacks one mark.
         samples = run_samples(verb, not problem, perf_counter() - started, labels)
         await write_metrics(site, fleet, "-".join(words), samples)

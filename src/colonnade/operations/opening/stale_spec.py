@@ -11,7 +11,9 @@ from colonnade.errors import UserError
 from colonnade.model.spec_history import AppliedSpec, History, changes_to, digest, extended
 from colonnade.spec import Loaded
 from colonnade.spec.commits import Checkout
+from colonnade.spec.operators import operators_in
 from colonnade.spec.secrets.operator_key import own_name
+from colonnade.spec.secrets.operators import former_operators
 
 HINT = "git pull (in a shallow clone: git fetch --unshallow); to undo them: colonnade apply --overwrite"
 
@@ -40,12 +42,20 @@ def undone_changes(loaded: Loaded, history: History) -> Iterator[Undone]:
             continue
         *earlier, last = setters
         is_own = last.checkout == own
-        if is_own and not last.committed:
+        if (is_own and not last.committed) or (value is None and _is_former_key(loaded, key, last)):
             continue
         goes_back = value is None or any(applied.changes[key] == value for applied in earlier)
         # A new value may replace a colleague's too, but only a whole history shows that it was written without it.
         if (goes_back or (not is_own and checkout.has_history)) and not _has_had(checkout, history, last, key):
             yield Undone(last, key, value)
+
+
+def _is_former_key(loaded: Loaded, key: str, applied: AppliedSpec) -> bool:
+    """Return whether the applied value is a key that `operators remove` has deleted from the spec."""
+    if not key.startswith("operators."):
+        return False
+    keys = operators_in({key: applied.changes[key] or ""}).values()
+    return any(former.keys.shares_a_key(operator) for former in former_operators(loaded) for operator in keys)
 
 
 def _has_had(checkout: Checkout, history: History, applied: AppliedSpec, key: str) -> bool:

@@ -14,6 +14,7 @@ from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.spec.secrets.operators import former_operators
 from colonnade.spec.secrets.store import open_contents
 
 READ = shell_script(
@@ -55,4 +56,8 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
     if session.loaded.secrets_path.exists() and (rotation := open_contents(session.loaded).rotation):
         title = f"the rotation of {rotation_texts.name(rotation)}"
         unfinished.append(Unfinished(title, rotation_texts.command(rotation), ("secrets rotate",)))
+    for name in (departure.name for departure in former_operators(session.loaded) if not departure.finished):
+        # The removal itself applies and rotates.
+        command = f"colonnade operators remove {name}"
+        unfinished.append(Unfinished(f"the removal of {name}", command, ("apply", "secrets rotate")))
     return list(dict.fromkeys(unfinished))

@@ -10,6 +10,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
+from colonnade.model.operator_keys import OperatorKeys
 from colonnade.model.vault import Ancestor, Vault
 from colonnade.version import VERSION
 
@@ -75,6 +76,21 @@ class Rotation(Part):
     """accept: daemons accept the new secrets too. use: clients use them. revoke: the old ones end."""
 
 
+class Departure(Part):
+    """The removal of an operator. It stays in the file, so that no spec can bring the keys back."""
+
+    name: str
+    ssh_key: str
+    secrets_key: str
+    knows: int
+    """`site_rotations` of the last generated secrets that the operator could read."""
+    finished: bool = False
+
+    @property
+    def keys(self) -> OperatorKeys:
+        return OperatorKeys(self.name, self.ssh_key, self.secrets_key)
+
+
 class Change(Part):
     """A change of the file. Without `at`, it is the file's beginning, or stands for changes that were not recorded."""
 
@@ -111,6 +127,7 @@ class Contents(Part):
     values: dict[str, str] = Field(default={}, repr=False)
     operators: dict[str, str]
     """Names of the people who can open the file, by their public keys."""
+    departures: tuple[Departure, ...] = ()
     history: tuple[Change, ...] = ()
     """The oldest first. Older releases keep this field and the next, and add nothing to them."""
     stamps: dict[str, Stamp] = {}

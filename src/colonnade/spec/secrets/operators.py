@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from colonnade.errors import Exit, UserError
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.loading import Loaded
+from colonnade.spec.secrets.contents import Departure
 from colonnade.spec.secrets.history import newer
 from colonnade.spec.secrets.store import change, open_contents
 
@@ -18,6 +19,11 @@ def operators(loaded: Loaded) -> Mapping[str, str]:
     return open_contents(loaded).operators if loaded.secrets_path.exists() else {}
 
 
+def former_operators(loaded: Loaded) -> tuple[Departure, ...]:
+    """Return the removals of operators, the oldest first."""
+    return open_contents(loaded).departures if loaded.secrets_path.exists() else ()
+
+
 def share(loaded: Loaded, key: str, name: str) -> None:
     """Encrypts the file for one more operator, or gives one another name. UserError when that is no public key."""
     _require_public(key)
@@ -25,7 +31,11 @@ def share(loaded: Loaded, key: str, name: str) -> None:
 
 
 def unshare(loaded: Loaded, key: str) -> None:
-    """Encrypts the file for the others alone. UserError when there are none."""
+    """Encrypts the file for the others alone. UserError when there are none, or `apply` would share it again."""
+    for operator in loaded.site.operator_keys:
+        if operator.secrets_key == key:
+            problem = "is in [operators], so the next apply would share the file again"
+            raise UserError(operator.name, problem, f"colonnade operators remove {operator.name}")
     if operators(loaded).keys() <= {key}:
         raise UserError(
             loaded.secrets_path.name, "no other operator could open it", "colonnade secrets share KEY first"

@@ -12,8 +12,9 @@ from colonnade.model.option_values import SecretName
 from colonnade.model.site import SSH_TIMEOUT
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.tables.edge import AccessTable, RateLimitTable, RedirectEntry
+from colonnade.spec.tables.operators import OperatorTable
 from colonnade.spec.tables.servers import ServersTable
-from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, Addresses, Line
+from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, OPERATOR, Addresses, Line
 
 
 class SshTable(Table):
@@ -77,6 +78,9 @@ class SpecTable(Table):
     )
     servers: ServersTable = Field(description="servers by role and name")
     ssh: SshTable = Field(default_factory=SshTable, description="how the operator logs in, and who may")
+    operators: dict[Annotated[str, Field(pattern=OPERATOR)], OperatorTable] = Field(
+        default_factory=dict, description="who can log in to the servers and open the secrets file, by name"
+    )
     secrets: dict[SecretName, SecretTable] = Field(
         default_factory=dict, description="secrets whose values come from a command, by name"
     )

@@ -36,6 +36,7 @@ CALENDAR = (
     rf"^(minutely|hourly|daily|weekly|monthly|quarterly|yearly"
     rf"|({DAY}((,|\.\.){DAY})* )?({PART} )?{PART}:{PART}(:{PART})?)( (UTC|[A-Z][A-Za-z_]+/[A-Za-z_/]+))?$"
 )
+OPERATOR = r"^[A-Za-z][A-Za-z0-9_-]{0,31}$"
 LOGIN = r"^[a-z_][a-z0-9_-]*$"
 EVENTS = r"^[KEg$lshzxetmdnA]+$"
 EXTENSION = r"^[a-z0-9_-]{1,63}$"
@@ -45,6 +46,7 @@ LOCALE = r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$"
 PUBLIC_KEY = r"(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43})( .*)?"
 
 RULES = {
+    OPERATOR: 'a name of at most 32 letters, digits, - and _, like "anna"',
     MEMORY: 'a size of memory, like "256mb"',
     BODY_SIZE: 'a size as nginx writes it, like "200m"',
     HOSTNAME: 'a host name in lower case, like "shop.example.com"',

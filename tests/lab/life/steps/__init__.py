@@ -15,7 +15,7 @@ STEPS: dict[str, type[Step]] = {
 }
 ONLY_READ = (
     *("check", "explain", "schema", "plan", "releases", "status", "top", "doctor", "logs", "trace", "dashboard"),
-    *("secrets list", "secrets get", "secrets operators", "backup list", "lab ps", "drill list"),
+    *("secrets list", "secrets get", "secrets operators", "backup list", "lab ps", "drill list", "events"),
 )
 LEFT_OUT = {
     "init": "writes a first spec, before the site exists",
@@ -33,6 +33,8 @@ LEFT_OUT = {
     "db copy": "needs a second site",
     "db start-jobs": "follows `db copy`",
     "db make-room": "needs a full disk",
+    "operators line": "needs a second operator",
+    "operators remove": "needs a second operator",
     "lab down": "ends the life",
     "lab pause": "drills pause machines, and check more than a life does",
     "lab cut": "drills cut networks, and check more than a life does",

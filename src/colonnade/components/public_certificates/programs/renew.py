@@ -223,6 +223,8 @@ class Balancer:
         if certificate:
             state = {"issuer": certificate.issuer, "start": certificate.start, "end": certificate.end}
             state["renewal"] = self.renewal(name, certificate)
+            if certificate.is_valid() and not self.certificate(name, certificate.chain):
+                state["former_key"] = True
         if os.path.exists(self.path(name, "error")):
             with open(self.path(name, "error")) as file:
                 state["error"] = json.load(file)["error"]

@@ -1,0 +1,77 @@
+"""Which commands `colonnade events` lists, and with which words. A test fails for a command that is in neither list."""
+
+from __future__ import annotations
+
+import getpass
+import os
+import re
+import shlex
+import socket
+from collections.abc import Iterator, Sequence
+
+from colonnade.cli.common.given_options import ALONE, WITH_VALUE
+from colonnade.cli.common.verbs import GROUPS
+
+RECORDED = (
+    *("apply", "scale", "drain", "undrain", "patch", "secrets rotate", "operators remove", "alerts test"),
+    *("deploy", "rollback", "exec", "run-once", "maintenance", "psql", "restore", "recover", "delete-data"),
+    *("backup now", "backup verify", "backup sheet", "uploads import", "uploads export", "lab up", "drill run"),
+    *("db import", "db follow", "db export", "db copy", "db start-jobs", "db make-room"),
+)
+"""They change the site, or open its data."""
+NOT_RECORDED = (
+    *("check", "plan", "releases", "status", "top", "doctor", "logs", "trace", "dashboard", "events", "backup list"),
+    *("init", "explain", "schema", "operators line", "drill list"),
+    *("secrets set", "secrets get", "secrets import", "secrets pull", "secrets list", "secrets unset", "secrets key"),
+    *("secrets share", "secrets unshare", "secrets operators", "secrets merge", "secrets accept-older"),
+    *("lab down", "lab ps", "lab stop", "lab pause", "lab start", "lab cut", "lab heal"),
+)
+"""They only read the state of the site, or change only this computer."""
+FREE_TEXT = ("exec", "psql", "db import", "db follow")
+"""Their arguments can hold passwords, so their events have only these options:"""
+HARMLESS_FLAGS, HARMLESS_OPTIONS = ("--admin", "--replica", "--beside", "--finish"), ("--app", "--on")
+CI_ACTORS = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
+
+
+def event_text(words: Sequence[str]) -> str | None:
+    """Return the command line as its event shows it, or None if the command is not recorded."""
+    length = 2 if words and words[0] in GROUPS else 1
+    command, arguments = " ".join(words[:length]), words[length:]
+    if command in NOT_RECORDED or (command == "patch" and "--dry-run" in arguments):
+        return None
+    options = _without_common_options(arguments[: arguments.index("--")] if "--" in arguments else arguments)
+    if command not in FREE_TEXT:
+        after_options = arguments[arguments.index("--") + 1 :] if "--" in arguments else ()
+        return shlex.join([*words[:length], *options, *after_options])
+    harmless, hidden = _split_harmless(options)
+    hidden += arguments[arguments.index("--") + 1 :] if "--" in arguments else ()
+    if command == "exec" and hidden and re.fullmatch(r"[\w./-]+", hidden[0]):
+        harmless += ["--", hidden.pop(0)]
+    return shlex.join([*words[:length], *harmless]) + (" …" if hidden else "")
+
+
+def client_name() -> str:
+    """Return who the client says that it is. In CI that is the person who has started the job."""
+    user = next((os.environ[name] for name in CI_ACTORS if os.environ.get(name)), "") or getpass.getuser()
+    return f"{user}@{socket.gethostname()}"
+
+
+def _without_common_options(arguments: Sequence[str]) -> Iterator[str]:
+    words = iter(arguments)
+    for word in words:
+        if word in WITH_VALUE:
+            next(words, "")
+        elif word not in ALONE and word.partition("=")[0] not in WITH_VALUE and word[:2] not in WITH_VALUE:
+            yield word
+
+
+def _split_harmless(words: Iterator[str]) -> tuple[list[str], list[str]]:
+    harmless, hidden = list[str](), list[str]()
+    for word in words:
+        if word in HARMLESS_OPTIONS:
+            harmless += [word, next(words, "")]
+        elif word in HARMLESS_FLAGS or word.partition("=")[0] in HARMLESS_OPTIONS:
+            harmless.append(word)
+        else:
+            hidden.append(word)
+    return harmless, hidden

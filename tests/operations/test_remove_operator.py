@@ -1,0 +1,197 @@
+"""`[operators]` in the spec, the guards of `apply`, and a removal that is interrupted at each of its steps."""
+
+import asyncio
+import tomllib
+from dataclasses import replace
+from datetime import UTC, datetime
+from types import SimpleNamespace
+
+import asyncssh
+import pytest
+from pyrage import x25519
+
+from colonnade.components.base.operators import KEY_FILES
+from colonnade.errors import UserError
+from colonnade.model.operator_keys import OperatorKeys
+from colonnade.onhost.ssh_keys import HOME_FILES
+from colonnade.operations import remove_operator as removing
+from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
+from colonnade.operations.operator_access import lockout_error, require_no_former_operator
+from colonnade.operations.session import load_session
+from colonnade.spec import load
+from colonnade.spec.operators import operator_line, without_operator
+from colonnade.spec.secrets import operators, rotation
+from colonnade.spec.secrets.contents import Rotation, Secret
+from colonnade.spec.secrets.store import change, open_contents, set_secret
+from tests.spec.conftest import ALL, APP, HEAD
+
+
+def new_keys(name):
+    ssh_key = asyncssh.generate_private_key("ssh-ed25519").export_public_key().decode().strip()
+    return OperatorKeys(name, ssh_key, str(x25519.Identity.generate().to_public()))
+
+
+ANNA, BEN = new_keys("anna"), new_keys("ben")
+
+
+def write_spec(spec, *team):
+    spec.write_text(f"{HEAD}{ALL}{APP}[operators]\n" + "".join(f"{operator_line(keys)}\n" for keys in team))
+    return load(spec)
+
+
+@pytest.mark.parametrize(
+    ("keys", "problem"),
+    [
+        (OperatorKeys("ben", ANNA.ssh_key, BEN.secrets_key), "has a key of anna"),
+        (OperatorKeys("ben", BEN.ssh_key[:-4], BEN.secrets_key), "expected a public SSH key"),
+        (OperatorKeys("ben", BEN.ssh_key, "AGE-SECRET-KEY-1HIDDEN"), 'begins with "age1"'),
+    ],
+)
+def test_wrong_keys_are_refused_and_not_printed(steps, keys, problem):
+    with pytest.raises(UserError, match=problem) as caught:
+        write_spec(steps.spec, ANNA, keys)
+    assert "HIDDEN" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '[operators]\nanna = { a = "1" } # left\nben = { a = "2" }\n',
+        '[operators.anna]\na = "1"\nb = "1"\n\n[operators.ben]\na = "2"\n',
+        'operators.anna.a = "1"\noperators.ben.a = "2"\noperators."anna".b = "1"\n',
+        'operators = { anna = { a = "1" }, ben = { a = "2" } }\r\n',
+    ],
+)
+def test_an_operator_is_deleted_in_each_form(text):
+    assert tomllib.loads(without_operator(text, "anna")) == {"operators": {"ben": {"a": "2"}}}
+
+
+def access(own, home=(), files=KEY_FILES):
+    applied = {keys.fingerprint: keys.name for keys in (ANNA, BEN)}
+    return {"own_key": own, "operators": applied, "home_keys": dict.fromkeys(home, ""), "files": list(files)}
+
+
+@pytest.mark.parametrize(
+    ("team", "server", "problem"),
+    [
+        ([BEN], access(ANNA.fingerprint), "you have logged in with the key of anna"),
+        ([], access(ANNA.fingerprint), "you have logged in with the key of anna"),
+        ([BEN], access(ANNA.fingerprint, home=[ANNA.fingerprint]), None),
+        ([BEN], access(BEN.fingerprint), None),
+        ([BEN], access(""), "does not say which key is yours"),
+        ([ANNA, BEN], access("", files=[f"%h/{HOME_FILES[0]}"]), None),
+        ([ANNA, BEN], access(BEN.fingerprint, files=["/etc/ssh/keys/%u"]), "sshd reads keys from /etc/ssh/keys/%u"),
+    ],
+)
+def test_no_apply_locks_its_operator_out(steps, team, server, problem):
+    error = lockout_error(write_spec(steps.spec, *team).site, "a", server)
+    assert problem in error.problem if problem else error is None
+
+
+@pytest.fixture
+def site(steps, monkeypatch):
+    """Ben removes Anna. `has_key` are the servers that let her in, and `stop_at` is the step that Ctrl-C hits."""
+    loaded = write_spec(steps.spec, ANNA, BEN)
+    operators.share(loaded, ANNA.secrets_key, "anna")
+    set_secret(loaded, "STRIPE_KEY", "x")
+    site = SimpleNamespace(
+        loaded=loaded, has_key=set("abc"), down=set(), stop_at=0, history=with_this_apply(loaded, ())
+    )
+
+    def step():
+        site.stop_at -= 1
+        if site.stop_at == 0:
+            raise InterruptedError
+
+    async def ask(remote, *_):
+        if (name := remote.server.name) in site.down:
+            raise UserError(name, "no answer")
+        files = ["authorized_keys"] if name in site.has_key else []
+        site.has_key.discard(name)
+        return {"files": files, "logins": 0, "unknown_logins": 0}
+
+    async def rotate(session, secret, app=None, **_):
+        now = datetime.now(UTC)
+        if not open_contents(loaded).rotation:
+            step()
+            assert not site.has_key and ANNA.secrets_key not in operators.operators(loaded)
+            change(loaded, lambda old: rotation.begin(old, Rotation(secret=secret, began=now), loaded.site, now))
+        while open_contents(loaded).rotation:
+            step()
+            change(loaded, lambda old: rotation.next_step(old, now, rotation.SESSIONS))
+
+    steps.connect(removing)
+    monkeypatch.setattr(removing, "ask", ask)
+    monkeypatch.setattr(removing, "rotate", rotate)
+    steps.note(removing, "read_history", lambda *_: site.history)
+    steps.note(removing, "read_server_access", {"a": access(BEN.fingerprint, home=["SHA256:stray"])})
+    for name in ("require_newest", "apply", "_require_new_certificates"):
+        steps.note(removing, name, lambda *_: step())
+    site.remove = lambda name="anna": asyncio.run(
+        removing.remove_operator(load_session(steps.spec, None), name, yes=True)
+    )
+    site.root = lambda: open_contents(loaded).root
+    return site
+
+
+@pytest.mark.parametrize("stop_at", range(1, 8))
+def test_an_interrupted_removal_is_finished_with_one_rotation(site, stop_at):
+    site.stop_at = stop_at
+    with pytest.raises(InterruptedError):
+        site.remove()
+    assert not any(departure.finished for departure in operators.former_operators(site.loaded))
+    for _ in range(2):
+        left = "\n".join(site.remove())
+        assert "STRIPE_KEY" in left and "SHA256:stray" in left
+        assert (site.root().site_rotations, open_contents(site.loaded).rotation) == (1, None)
+    assert load(site.loaded.path).site.operator_keys == (BEN,)
+    assert [departure.finished for departure in operators.former_operators(site.loaded)] == [True]
+
+
+def test_a_rotation_whose_secrets_the_leaver_knows_does_not_count(site):
+    now = datetime.now(UTC)
+    begun = change(
+        site.loaded, lambda old: rotation.begin(old, Rotation(secret=Secret.ALL, began=now), site.loaded.site, now)
+    )
+    site.remove()
+    assert site.root().site_key not in (begun.root.site_key, begun.also.site_key)
+
+
+def test_no_secret_is_replaced_while_a_server_may_have_the_key(site):
+    site.down = {"b"}
+    with pytest.raises(UserError, match=r"(?s)^b: anna may still log in.*colonnade operators remove anna"):
+        site.remove()
+    assert (site.has_key, site.root().site_rotations) == ({"b"}, 0)
+    assert load(site.loaded.path).site.operator_keys == (BEN,)
+
+
+def test_a_key_that_has_come_back_needs_another_rotation(site):
+    site.remove()
+    site.has_key.add("c")
+    site.remove()
+    assert (site.has_key, site.root().site_rotations) == (set(), 2)
+
+
+def test_a_line_that_was_deleted_by_hand_is_found_in_the_history(site):
+    site.history = with_this_apply(write_spec(site.loaded.path, BEN), site.history)
+    site.remove()
+    assert [departure.keys for departure in operators.former_operators(site.loaded)] == [ANNA]
+
+
+def test_nobody_removes_their_own_keys_or_an_unknown_name(site):
+    for name, problem in (("ben", "would be locked out"), ("ana", 'did you mean "anna"')):
+        with pytest.raises(UserError, match=problem):
+            site.remove(name)
+    assert site.has_key == set("abc") and operators.former_operators(site.loaded) == ()
+
+
+def test_the_keys_stay_out_of_the_spec(site):
+    with pytest.raises(UserError, match="operators remove anna"):
+        operators.unshare(site.loaded, ANNA.secrets_key)
+    colleague = [replace(applied, checkout="another") for applied in site.history]
+    assert stale_spec_error(write_spec(site.loaded.path, BEN), colleague)
+    site.remove()
+    assert not stale_spec_error(load(site.loaded.path), colleague)
+    with pytest.raises(UserError, match="ann has a key that was removed"):
+        require_no_former_operator(write_spec(site.loaded.path, OperatorKeys("ann", ANNA.ssh_key, BEN.secrets_key)))
+    require_no_former_operator(write_spec(site.loaded.path, new_keys("anna")))
