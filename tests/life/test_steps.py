@@ -118,6 +118,11 @@ def test_the_edits_of_steps_change_the_spec_as_they_change_the_model(tmp_path):
     [
         ("interrupted: run the same command again to finish", "colonnade scale all=4 -e lab --yes"),
         ("error: a: failed\n  try: colonnade apply -e lab", "colonnade apply -e lab --yes"),
+        (
+            "error: a: failed\n  try: run the command again to finish: colonnade operators remove -e lab anna\n"
+            "  first: colonnade secrets rotate -e lab all --now again resumes from here",
+            "colonnade operators remove -e lab anna --yes",
+        ),
         ("error: a: failed\n  try: colonnade undrain -e lab a", "colonnade undrain -e lab a"),
         ("error: a: failed\n  try: colonnade deploy -e lab again", "colonnade deploy -e lab"),
         ("error: a: failed\n  try: colonnade apply -e lab finishes it", "colonnade apply -e lab --yes"),

@@ -9,6 +9,7 @@ from tests.lab.life.model import Site
 from tests.lab.life.step import Step
 from tests.lab.life.steps import STEPS
 from tests.lab.life.steps.spec import Create
+from tests.lab.life.steps.team import SHARED
 
 INTERRUPTED_SHARE = 0.25
 # Each seed prefers other steps, so that some lives repeat what is rare in most.
@@ -20,6 +21,10 @@ def choices(entry: type[Step], site: Site, number: int) -> list[dict]:
     if (site.down and not entry.while_down) or not (site.apps or entry is Create):
         return []
     return list(entry.choices(site, number))
+
+
+def colleague_can_take(entry: type[Step], site: Site) -> bool:
+    return site.has_colleague and entry.name in SHARED
 
 
 def generate(seed: int, site: Site, number: int = 0) -> Iterator[Step]:
@@ -38,14 +43,16 @@ def _choose(random: Random, weights: dict[type[Step], float], site: Site, number
     arguments = random.choice(choices(entry, site, number))
     is_interrupted = random.random() < INTERRUPTED_SHARE and "interrupt" not in site.without
     seconds = round(random.uniform(0.1, 1) * entry.seconds, 1)
-    return entry(number, **arguments, interrupt=seconds if is_interrupted else 0.0)
+    by_colleague = colleague_can_take(entry, site) and random.random() < 0.5
+    return entry(number, **arguments, interrupt=seconds if is_interrupted else 0.0, by_colleague=by_colleague)
 
 
 def possible(steps: Iterable[Step], site: Site) -> list[Step]:
     """Return the steps without those that cannot happen, such as a rollback to a version that was never deployed."""
     kept = []
     for step in steps:
-        if step.arguments in choices(type(step), site, step.number):
+        has_operator = not step.by_colleague or colleague_can_take(type(step), site)
+        if has_operator and step.arguments in choices(type(step), site, step.number):
             kept.append(step)
             site = step.result(site)
     return kept

@@ -26,6 +26,9 @@ def request(shell: Shell, app: str, method: str, page: str) -> tuple[int, str]:
     try:
         # Read each time, because a rotation replaces the CA.
         tls = ssl.create_default_context(cafile=shell.folder / ".colonnade/lab/ca.crt")
+        # During the colleague's rotation only the colleague has the new CA.
+        if (colleagues := shell.folder / "colleague/.colonnade/lab/ca.crt").exists():
+            tls.load_verify_locations(colleagues)
         with closing(HTTPSConnection(host(app), context=tls)) as connection:
             connection.auto_open = False
             plain = socket.create_connection((shell.virtual_address, 443), TIMEOUT)

@@ -118,6 +118,7 @@ class Site:
     data: dict[str, Data] = field(default_factory=dict)
     settings: dict[str, str] = field(default_factory=lambda: first_values(SITE_SETTINGS))
     token: str = "0"
+    has_colleague: bool = False
     servers: tuple[str, ...] = ("a", "b", "c")
     down: str = ""
     drained: str = ""

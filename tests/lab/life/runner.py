@@ -15,7 +15,7 @@ from tests.lab.life.load import Load
 from tests.lab.life.model import Site
 from tests.lab.life.observer import PATIENCE, Observer, Violation
 from tests.lab.life.shell import Ended, Shell
-from tests.lab.life.step import Step
+from tests.lab.life.step import AS_COLLEAGUE, COLLEAGUE, Step
 from tests.lab.life.steps import STEPS
 
 INTERRUPTED = 130
@@ -31,7 +31,14 @@ def finishing_command(command: str, errors: str) -> str | None:
     if named := re.search(rf"""colonnade ({"|".join(CHANGING)})( [-\w=]+| "[^"]*")*$""", hints, flags=re.M):
         if not re.search(r" -e lab\b|^colonnade lab ", named[0]):
             raise Violation({"finishes": [f"the error names a command for production: {named[0]}"]})
-        needs_yes = "--yes" in command and named[1] in ("apply", "restore", "recover", "secrets rotate", "scale")
+        needs_yes = "--yes" in command and named[1] in (
+            "apply",
+            "restore",
+            "recover",
+            "secrets rotate",
+            "scale",
+            "operators remove",
+        )
         return named[0] + (" --yes" if needs_yes and "--yes" not in named[0] else "")
     return command if re.search(r"\bagain\b", error) else None
 
@@ -89,7 +96,11 @@ class Life:
         with self.load.running(self.shell):
             for command in script.before:
                 self._require(command)
+            if step.by_colleague:
+                self._require(f"{COLLEAGUE} pull")
             ended = self._finish(step, script.command)
+            if step.by_colleague:
+                self._require(f"{COLLEAGUE} push; colonnade events -e lab -n 1 | grep -w colleague")
             self.site = step.result(before, has_failed=ended.status != 0)
             if not before.apps:
                 self.shell.find_machines()
@@ -115,7 +126,8 @@ class Life:
 
     def _finish(self, step: Step, command: str) -> Ended:
         """Run the step's command, and after a failure the command that it names."""
-        ended = self.shell.run(command, step.interrupt)
+        operator = f"{AS_COLLEAGUE} " if step.by_colleague else ""
+        ended = self.shell.run(operator + command, step.interrupt)
         if step.interrupt and ended.status == 0:
             self.notes.append("ended before Ctrl-C")
         for _ in range(2 if step.interrupt else 1):
@@ -133,7 +145,7 @@ class Life:
                 raise Violation({"finishes": [f"{command} has failed, and names no command:\n{ended.errors[-1500:]}"]})
             for edit in edits:
                 self._require(edit)
-            ended = self.shell.run(named)
+            ended = self.shell.run(operator + named)
         if not self._is_final(step, ended):
             raise Violation({"finishes": [f"the named command has failed too:\n{ended.errors[-1500:]}"]})
         return ended

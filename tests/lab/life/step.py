@@ -9,6 +9,8 @@ from typing import ClassVar
 from tests.lab.life.model import Site
 
 APPLY = "colonnade apply -e lab --yes"
+COLLEAGUE = '"$LIFE/colleague"'
+AS_COLLEAGUE = f"{COLLEAGUE} run"
 
 
 @dataclass(frozen=True)
@@ -44,6 +46,8 @@ class Step:
     number: int
     interrupt: float = field(default=0.0, kw_only=True)
     """Seconds after which the operator presses Ctrl-C; 0: never."""
+    by_colleague: bool = field(default=False, kw_only=True)
+    """Whether the second operator pulls, runs the step's command, and pushes."""
 
     @classmethod
     def choices(cls, site: Site, number: int) -> Iterable[dict]:
@@ -82,7 +86,7 @@ class Step:
     @property
     def arguments(self) -> dict:
         """Return its arguments, without those that have their default."""
-        own = (item for item in fields(self) if item.name not in ("number", "interrupt"))
+        own = (item for item in fields(self) if item.name not in ("number", "interrupt", "by_colleague"))
         return {item.name: getattr(self, item.name) for item in own if getattr(self, item.name) != item.default}
 
     def result(self, site: Site, has_failed: bool | None = None) -> Site:
@@ -100,6 +104,7 @@ class Step:
 
     def __str__(self) -> str:
         arguments = self.arguments | ({"interrupt": self.interrupt} if self.interrupt else {})
+        arguments |= {"by_colleague": True} if self.by_colleague else {}
         return " ".join([str(self.number), self.name, *(f"{name}={value}" for name, value in arguments.items())])
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import fields
 
 from tests.lab.life.step import Step
-from tests.lab.life.steps import data, releases, servers, spec
+from tests.lab.life.steps import data, releases, servers, spec, team
 
 STEPS: dict[str, type[Step]] = {
     entry.name: entry
-    for module in (spec, releases, servers, data)
+    for module in (spec, releases, servers, data, team)
     for entry in vars(module).values()
     if isinstance(entry, type) and issubclass(entry, Step) and hasattr(entry, "name")
 }
@@ -23,18 +23,15 @@ LEFT_OUT = {
     "secrets import": "stores values as `secrets set` does",
     "secrets unset": "changes only the secrets file, and no server",
     "secrets key": "changes only the operator's computer",
-    "secrets share": "needs a second operator",
-    "secrets unshare": "needs a second operator",
-    "secrets merge": "needs a second operator",
-    "secrets accept-older": "needs a second operator",
+    "secrets share": "`apply` shares the file with the spec's operators",
+    "secrets unshare": "is a part of `operators remove`",
+    "secrets accept-older": "undoes a colleague's changes on purpose",
     "alerts test": "needs a receiver, and changes nothing on the site",
     "backup sheet": "records only that the operator has kept the sheet",
     "db follow": "needs a database outside the site",
     "db copy": "needs a second site",
     "db start-jobs": "follows `db copy`",
     "db make-room": "needs a full disk",
-    "operators line": "needs a second operator",
-    "operators remove": "needs a second operator",
     "lab down": "ends the life",
     "lab pause": "drills pause machines, and check more than a life does",
     "lab cut": "drills cut networks, and check more than a life does",
