@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import chain, groupby
@@ -15,7 +15,8 @@ from colonnade.apply.steps import try_changes
 from colonnade.components import discover
 from colonnade.errors import UserError
 from colonnade.model.design import Design
-from colonnade.model.plan import Change, Plan
+from colonnade.model.layout import Layout
+from colonnade.model.plan import GENERATION, Change, Plan
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Progress
 from colonnade.model.resources import Unit
@@ -25,6 +26,8 @@ from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 
 Changes = Mapping[str, tuple[Change, ...]]
+RollOut = Callable[[Layout, str, list[str]], Awaitable[None]]
+"""Gives an app a generation with the applied settings, on these servers in this order. Raises UserError."""
 
 
 @dataclass(frozen=True)
@@ -33,15 +36,26 @@ class Execution:
     plan: Plan
     fleet: Fleet
     progress: Progress
+    roll_out: RollOut
     failures: dict[str, UserError] = field(default_factory=dict)
 
     async def run(self) -> dict[str, UserError]:
         """All phases in order; the first phase with a failure is the last. Returns every server's failure."""
         for phase in self.plan.phases:
-            await self._phase(self.plan.of(phase))
+            await (self._generations if phase == (GENERATION,) else self._phase)(self.plan.of(phase))
             if self.failures:
                 break
         return self.failures
+
+    async def _generations(self, changes: Changes) -> None:
+        """Rolls out one app after the other. New servers come last: they have no generation to go back to."""
+        ranked = sorted(chain(*changes.values()), key=lambda change: change.first)
+        for app in dict.fromkeys(change.target for change in ranked):
+            try:
+                await self.roll_out(self.design.layout, app, [c.server for c in ranked if c.target == app])
+            except UserError as error:
+                self.failures[error.where] = error
+                return
 
     async def _phase(self, changes: Changes) -> None:
         """Changes without impact run everywhere at once, the rest a failure domain at a time.

@@ -6,15 +6,17 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from graphlib import TopologicalSorter
 
+from colonnade.apply.generations import new_generations, removed_apps
 from colonnade.apply.markers import marker_changes
 from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
+from colonnade.apply.older_sites.app_units import adopt_apps
 from colonnade.apply.older_sites.shared_cache import convert_shared_cache
 from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.components import discover
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
-from colonnade.model.plan import PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan, SendProgram
+from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan, SendProgram
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, User
 from colonnade.onhost.plan_steps import (
     AddUser,
@@ -34,20 +36,23 @@ def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
     changes: list[Change] = []
     for name, server in design.servers.items():
         if name in actual:
-            changes += members_change(design.layout.site.servers, name, actual[name])
-            changes += _prepare(server, actual[name])
-            changes += _programs(server, actual[name])
-            changes += _leftovers(server, actual[name])
+            adoptions, state = adopt_apps(design.layout.site, name, actual[name])
+            changes += members_change(design.layout.site.servers, name, state)
+            changes += adoptions
+            changes += _prepare(server, state)
+            changes += _programs(server, state)
+            changes += _leftovers(server, state, list(removed_apps(design, name, state)))
             hashes = {file.path: file.sha256 for _, file in server.all(File)}
             for component, resources in server.components:
-                changes += _component(name, component, resources, hashes, actual[name])
-    changes += missing_releases(design.layout.site, actual)
+                changes += _component(name, component, resources, hashes, state)
+    copies = list(missing_releases(design.layout.site, actual))
+    changes += [*copies, *new_generations(design, actual, copies)]
     changes += missing_state_files(design.layout.site, actual)
     changes += marker_changes(design.layout.site, actual)
     marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)
     if len(design.servers) == 1:
         marked = tuple(replace(c, effect=NO_OTHER_SERVER) if _stops_requests(c) else c for c in marked)
-    plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (RETIRE,)), marked)
+    plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (GENERATION,), (RETIRE,)), marked)
     return convert_shared_cache(plan, design.layout, actual)
 
 
@@ -60,6 +65,8 @@ def _first(change: Change, actual: Actual) -> bool:
     """Nothing that runs can notice the change: what prepares never does, the rest not before its first start."""
     if change.component in (PREPARE, PROGRAMS, RELEASE, RETIRE):
         return not change.stops
+    if change.component == GENERATION:
+        return change.action == "start"
     return all(unit["component"] != change.component for unit in actual.manifest["units"].values())
 
 
@@ -171,9 +178,9 @@ def _task(server: str, component: str, task: Task, hashes: Mapping[str, str], ac
     yield Change(server, component, "run", task.name, step=step)
 
 
-def _leftovers(design: ServerDesign, actual: Actual) -> Iterator[Change]:
+def _leftovers(design: ServerDesign, actual: Actual, apps: list[Change]) -> Iterator[Change]:
     """What the manifest names and the design no longer does. Packages and data stay: others may use them."""
-    stopped = list(removed_units(design, actual))
+    stopped = [*apps, *removed_units(design, actual)]
     yield from stopped
     paths = {file.path for _, file in design.all(File)}
     programs = {program.path for _, program in design.all(Program)}

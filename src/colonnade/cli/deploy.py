@@ -3,18 +3,29 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+import sys
+from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import asdict
-from typing import Annotated
+from functools import partial
+from typing import Annotated, Any
 
 import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
-from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
-from colonnade.cli.common.session import Session, check_addresses, lower_priority, open_session, print_json, terminal
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption, YesOption
+from colonnade.cli.common.session import (
+    Session,
+    check_addresses,
+    log,
+    lower_priority,
+    open_session,
+    print_json,
+    terminal,
+)
 from colonnade.cli.output import rehearsal
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.operations import apply as applying
 from colonnade.operations.deploy import deploy as operation
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import bundles
@@ -28,6 +39,9 @@ ReachableOption = Annotated[
 ]
 AgainOption = Annotated[
     bool, typer.Option("--again", help="start new workers even if nothing has changed since the live release")
+]
+ApplyOption = Annotated[
+    bool, typer.Option("--apply", help="apply the spec too: the app's changed settings start together with the release")
 ]
 RehearseOption = Annotated[
     bool, typer.Option("--rehearse", help="only try the migration, on a throwaway copy of the database")
@@ -48,13 +62,18 @@ def deploy(
     app: AppsOption = None,
     reachable: ReachableOption = False,
     again: AgainOption = False,
+    apply: ApplyOption = False,
+    yes: YesOption = False,
     rehearse: RehearseOption = False,
     output: OutputOption = "text",
 ) -> None:
     """Build a release and deploy it, one server at a time. Rolls back if it is unhealthy."""
     key = take_deploy_key(file, environment, terminal())
-    if key and rehearse:
-        raise UserError("--rehearse", "a deploy key cannot rehearse", "run it as an operator", exit_code=Exit.USAGE)
+    if key and (rehearse or apply):
+        verb = "rehearse" if rehearse else "apply"
+        raise UserError(f"--{verb}", f"a deploy key cannot {verb}", "run it as an operator", exit_code=Exit.USAGE)
+    if rehearse and apply:
+        raise UserError("--apply", "a rehearsal changes nothing", "leave out one of the two", exit_code=Exit.USAGE)
     if key:
         check_addresses(key.loaded)
     session = key or open_session(file, environment)
@@ -67,11 +86,45 @@ def deploy(
     report = deployed.append if output == "json" else show_deployed
     try:
         built = bundles(session, key.apps(app) if key else selected_apps(session.site, app))
-        asyncio.run(operation.deploy(session, built, reachable=reachable, again=again, on_live=report))
+        run = partial(operation.deploy, session, built, reachable=reachable, again=again, on_live=report)
+        if not (apply or _deploy_or_offer(run, isinstance(session, Session) and sys.stdin.isatty())):
+            return None
+        if isinstance(session, Session):
+            names = [chosen.name for chosen, _ in built]
+            asyncio.run(applying.apply(session, yes=yes, reachable=reachable, deployed_next=names))
+            asyncio.run(run(applied=True, on_differences=_refuse_differences))
     finally:
         # Also of the apps that are live when the next one fails.
         if output == "json":
             print_json({"version": VERSION, "apps": [asdict(done) for done in deployed]})
+
+
+class SettingsDiffer(Exception):
+    """The operator is to be asked, without the site's lock."""
+
+
+def _deploy_or_offer(run: Callable[..., Coroutine[Any, Any, None]], can_ask: bool) -> bool:
+    """Deploys with the live settings. Returns True instead if the operator wants the spec's settings with it."""
+
+    def warn(app: App, names: list[str]) -> None:
+        log(f"warning: a deploy leaves out these changes to {app.spec_name}: {', '.join(names)}")
+        if can_ask:
+            raise SettingsDiffer
+        log("  an operator makes them live with colonnade apply, or together with a release: colonnade deploy --apply")
+
+    try:
+        asyncio.run(run(on_differences=warn))
+    except SettingsDiffer:
+        if typer.confirm("Apply them together with this release?", default=True, err=True):
+            return True
+        can_ask = False
+        asyncio.run(run(on_differences=warn))
+    return False
+
+
+def _refuse_differences(app: App, names: list[str]) -> None:
+    problem = f"the servers have other settings than this spec: {', '.join(names)}; nothing was deployed"
+    raise UserError(app.spec_name, problem, "colonnade plan shows whether a colleague has applied meanwhile")
 
 
 def _rehearse(session: Session, apps: Sequence[App], reachable: bool, output: str) -> None:

@@ -26,6 +26,9 @@ def rollback(
     across: Annotated[
         bool, typer.Option("--across-irreversible", help="even if a migration since then is irreversible")
     ] = False,
+    ignore_processes: Annotated[
+        bool, typer.Option("--ignore-processes", help="even if a process does not stay up with that release")
+    ] = False,
     reachable: ReachableOption = False,
 ) -> None:
     """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
@@ -36,5 +39,6 @@ def rollback(
     if isinstance(session, Session):
         lower_priority(session)
     chosen, started = key.app(app) if key else selected_app(session.site, app), perf_counter()
-    live = asyncio.run(operation.rollback(session, chosen, release, across=across, reachable=reachable))
+    options = {"across": across, "reachable": reachable, "judge_processes": not ignore_processes}
+    live = asyncio.run(operation.rollback(session, chosen, release, **options))
     print(f"{chosen.name}: release {live} is live, {perf_counter() - started:.1f} s")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Annotated
 
 import typer
@@ -34,4 +33,4 @@ def job_command(app: App, name: str) -> Invocation:
     if job is None:
         hint = nearest(name, [job.name for job in app.jobs]) or f"add it under [apps.{app.spec_name}.jobs]"
         raise UserError(name, f"{app.name} has no such job", hint, exit_code=Exit.USAGE)
-    return Invocation(run_now(app, job), partial(claim_properties, app))
+    return Invocation(run_now(app, job), claim_properties(app))

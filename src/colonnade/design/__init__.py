@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
@@ -134,6 +135,9 @@ def without_repeats(server: Server, parts: Iterable[Part]) -> tuple[Part, ...]:
 def _claimed_name(resource: Resource) -> str | None:
     """Return the name that no other resource may have. The plan merges packages, users and folders itself."""
     match resource:
+        case File() if template := re.fullmatch(r"/etc/colonnade/apps/\w+\.units/(.+)", resource.path):
+            # A generation writes its units from these.
+            return f"the file /etc/systemd/system/{template[1]}"
         case File() | Program():
             return f"the file {resource.path}"
         case Unit():

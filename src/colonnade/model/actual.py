@@ -11,6 +11,7 @@ from colonnade.model.layout import Facts
 from colonnade.model.site import Role, Server
 
 if TYPE_CHECKING:
+    from colonnade.onhost.app_survey import LiveApp
     from colonnade.onhost.read import ServerState
 
 # [sha256, owner, group, mode], as the agent describes a file; None when it is not there.
@@ -35,6 +36,8 @@ class Actual:
     """The servers of the site, as the last apply left them in this one's memory."""
     releases: Mapping[str, str] = field(default_factory=dict)
     """What is current on it of each application."""
+    apps: Mapping[str, LiveApp] = field(default_factory=dict)
+    """The apps that have had a generation on it."""
     markers: frozenset[str] = frozenset()
     """Which files of model/recovery.py it has."""
 
@@ -50,6 +53,7 @@ def from_answer(answer: ServerState) -> Actual:
         users=frozenset(answer["users"]),
         servers=tuple(_server(entry) for entry in answer["servers"]),
         releases=answer["releases"],
+        apps=answer["apps"],
         markers=frozenset(answer.get("markers", ())),
         ports={int(port): (holder[0], int(holder[1])) for port, holder in answer["ports"].items()},
     )

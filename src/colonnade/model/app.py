@@ -41,6 +41,12 @@ class Process:
     command: str
     count: int = 1
     """Instances on each app server."""
+    drain: int | None = None
+    """Seconds that an instance has to finish its work; the app's `drain` when None."""
+    overlap: bool = True
+    """Whether a new instance may start while its predecessor finishes."""
+    settle: int = 10
+    """Seconds for which a new instance must stay up. With 0 it may end whenever it likes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,6 +185,8 @@ class App:
     """Instances on each app server."""
     memory: str | None = None
     """Limit of each worker, process, job and command, like `512M`; most of the server when None."""
+    tmp_size: str | None = None
+    """Limit of each temporary folder of those; a share of the server's memory when None."""
     drain: int = 30
     """Seconds a stopping worker has to finish what it has begun."""
     start: int = 30

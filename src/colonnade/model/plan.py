@@ -14,6 +14,8 @@ PROGRAMS = "programs"
 """Phase in which servers get executables that Debian does not have."""
 RELEASE = "release"
 """Phase in which servers that are new get what the others serve already."""
+GENERATION = "generation"
+"""Phase in which apps get their applied settings. All that their health gate passes through is in place by then."""
 RETIRE = "retire"
 """The last phase: what has left the design is stopped once nothing refers to it."""
 
@@ -46,13 +48,18 @@ class CopyStateFiles(TypedDict):
     paths: Sequence[str]
 
 
+class NewGeneration(TypedDict):
+    op: Literal["generation"]
+    app: str
+
+
 class NoStep(TypedDict):
     """Marks a line of the plan that other code carries out, such as a drain."""
 
     op: Literal["none"]
 
 
-Step = ServerStep | SendProgram | CopyRelease | CopyStateFiles | NoStep
+Step = ServerStep | SendProgram | CopyRelease | CopyStateFiles | NewGeneration | NoStep
 
 
 @dataclass(frozen=True)
@@ -62,7 +69,7 @@ class Change:
     server: str
     component: str
     action: str
-    """add, change, remove, install, start, restart, reload, stop, run, remember, send, ship, drain or forget."""
+    """add, change, remove, install, start, restart, reload, stop, run, adopt, remember, send, ship, drain, forget."""
     target: str
     effect: str = "none"
     diff: str = field(default="", repr=False)

@@ -61,6 +61,8 @@ class ProbeFacts:
     """Percent used."""
     out_of_memory_at: int | None = None
     """Unix time."""
+    at_limit: str | None = None
+    """A sentence about an app that has reached a limit, and works all the same."""
     uploads_of: str | None = None
     """The app whose uploaded files it is about."""
     certificate_of: str | None = None

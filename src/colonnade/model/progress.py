@@ -34,3 +34,5 @@ class Progress:
     """What a long step is doing; it may come every second."""
     begin: Report = silent
     """The steps of a component begin."""
+    note: Log = silent
+    """A line that stays, and counts as no step."""

@@ -77,8 +77,8 @@ class Unit:
     """A systemd unit that runs and starts at boot, or (`running=False`) is stopped and masked.
 
     A change to a file in `restart_on` restarts it, one in `reload_on` reloads it. `ready` is a shell command that
-    succeeds once the unit serves; `ready_within` bounds the wait in seconds. `conditional` units may rest until the
-    first release is there. A restart of one with `interrupts=False` has no impact: no primary moves for it.
+    succeeds once the unit serves; `ready_within` bounds the wait in seconds. `conditional` units may rest where their
+    condition fails. A restart of one with `interrupts=False` has no impact: no primary moves for it.
     """
 
     name: str

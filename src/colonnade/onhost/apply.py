@@ -15,7 +15,10 @@ from typing import assert_never
 
 from colonnade.onhost import plan_steps as plan
 from colonnade.onhost.manifest import load_manifest, save_manifest
+from colonnade.onhost.older_apps import adopt_app
 from colonnade.onhost.packages import install_packages, lift_policy, require_reboot, upgrade_packages
+from colonnade.onhost.pausing import stop_app
+from colonnade.onhost.release_state import one_at_a_time
 from colonnade.onhost.replace_files import check_file, discard, give, replace_files
 from colonnade.onhost.shared import LOCK, Document, Failed, describe, exclusive, require, run, write_atomically
 from colonnade.onhost.units import DAEMON_RELOAD, NotReady, Systemd, restart_unit, start_unit, stop_unit
@@ -87,6 +90,11 @@ def _run_step(step: plan.ServerStep, manifest: Document) -> None:
         restart_unit(step)
     elif step["op"] == "task":
         run_task(step, manifest)
+    elif step["op"] == "adopt-app":
+        with one_at_a_time():
+            adopt_app(step["app"], manifest)
+    elif step["op"] == "stop-app":
+        stop_app(step)
     elif step["op"] == "marker":
         set_marker(step)
     elif step["op"] == "remember":

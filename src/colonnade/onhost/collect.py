@@ -43,9 +43,9 @@ class Collected(TypedDict):
 
 
 def collect_static(app: str, release: str, unit: CollectUnit, limit: int, most: float) -> Collected:
-    """Runs the command for at most `limit` seconds, and ends it when it has made more than `most` bytes."""
+    """Runs the command for at most `limit` seconds, and ends it when its files and its log have `most` bytes."""
     root, name = root_of(app), f"colonnade-collect-{app}.service"
-    folder, output_folder = f"{root}/collect", f"{root}/collect/files"
+    folder = f"{root}/collect"
     try:
         run(["systemctl", "stop", name])
         shutil.rmtree(folder, ignore_errors=True)
@@ -53,8 +53,8 @@ def collect_static(app: str, release: str, unit: CollectUnit, limit: int, most: 
         os.chmod(folder, READABLE)
         opened = OpenedFiles(os.path.realpath(f"{root}/releases/{release}/app"))
         begin(name, root, release, unit, limit)
-        wait(name, output_folder, most, opened)
-        done, made = os.path.exists(f"{folder}/done"), size(output_folder)
+        wait(name, folder, most, opened)
+        done, made = os.path.exists(f"{folder}/done"), size(folder)
     except OSError as error:
         raise Failed(str(error)) from error
     return {"done": done, "bytes": made, "opened": opened.paths(), "printed": text(f"{folder}/log")[-PRINTED:]}
@@ -111,7 +111,7 @@ def give(folder: str, user: str) -> None:
             shutil.chown(name, user, user)
 
 
-def wait(unit: str, output_folder: str, most: float, opened: OpenedFiles) -> None:
+def wait(unit: str, folder: str, most: float, opened: OpenedFiles) -> None:
     measured = time.monotonic()
     while active(unit):
         opened.read()
@@ -120,7 +120,7 @@ def wait(unit: str, output_folder: str, most: float, opened: OpenedFiles) -> Non
             raise Failed("the operator has disconnected")
         if time.monotonic() - measured > MEASURE:
             measured = time.monotonic()
-            if size(output_folder) > most:
+            if size(folder) > most:
                 run(["systemctl", "kill", "--signal=SIGKILL", unit])
         time.sleep(PAUSE)
 

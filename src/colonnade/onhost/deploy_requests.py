@@ -15,7 +15,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost import collect, events, lock, migrate, release, release_state, workers
+from colonnade.onhost import app_survey, collect, events, generations, lock, migrate, release, release_state
 from colonnade.onhost.layers import FOLDER, KEY, Entry
 from colonnade.onhost.shared import Document, Failed
 
@@ -24,7 +24,7 @@ from colonnade.onhost.shared import Document, Failed
 NAMES: dict[Callable[..., object], tuple[str, str]] = {
     lock.hold_lock: ("lock", ""),
     events.write_event: ("event", ""),
-    release_state.survey: ("release", "survey"),
+    app_survey.survey: ("release", "survey"),
     release.find_unknown_groups: ("release", "unknown"),
     release.find_missing_files: ("release", "lacking"),
     release.fill_layer: ("release", "fill"),
@@ -35,11 +35,11 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     release.forget_migration: ("release", "forget_migration"),
     release.add_to_history: ("release", "note"),
     release.prune_releases: ("release", "prune"),
-    workers.start_workers: ("release", "begin"),
-    workers.start_release: ("release", "turn"),
-    workers.retire_workers: ("release", "retire"),
-    workers.read_states: ("release", "look"),
-    workers.read_logs: ("release", "why"),
+    generations.start_workers: ("release", "begin"),
+    generations.start_release: ("release", "turn"),
+    generations.retire_workers: ("release", "retire"),
+    app_survey.read_states: ("release", "look"),
+    app_survey.read_logs: ("release", "why"),
     migrate.run_migration: ("migrate", ""),
     collect.collect_static: ("collect", "collect"),
     collect.remove_collected: ("collect", "clear"),
@@ -184,9 +184,8 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
             return partial(release.set_links, app, links)
         case "intend":
             fields = "target base who since migrating_on migrating_until"
-            return partial(
-                release.write_intent, app, document(request["intent"], fields) if request["intent"] else None
-            )
+            intent = document(request["intent"], fields, "verb") if request["intent"] else None
+            return partial(release.write_intent, app, intent)
         case "migrated":
             return partial(release.mark_migrated, app, release_id(request["release"]), bool(request["irreversible"]))
         case "forget_migration":
@@ -200,24 +199,27 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
 
 
 def workers_call(app: str, granted: Document, request: Document) -> partial[Any]:
+    """Drops the settings that a request names: the server chooses them, and prefers the live settings."""
     match request["op"]:
         case "survey":
             names = [own["names"] for own in granted["generations"]]
-            return partial(release_state.survey, app, names, granted["processes"])
+            return partial(app_survey.survey, app, names, granted["processes"])
         case "look":
-            return partial(workers.read_states, app, generation(granted, "units", request)["units"])
+            return partial(app_survey.read_states, app, generation(granted, "units", request)["units"])
         case "why":
             units = generation(granted, "units", request)["units"]
-            return partial(workers.read_logs, app, units, number(request["since"], 1e10))
+            return partial(app_survey.read_logs, app, units, number(request["since"], 1e10))
         case "begin":
             names = generation(granted, "names", request)["names"]
-            return partial(workers.start_workers, app, release_or_none(request["release"]), names)
+            return partial(generations.start_workers, app, release_or_none(request["release"]), names)
         case "turn":
             names, name = generation(granted, "names", request)["names"], release_or_none(request["release"])
-            return partial(workers.start_release, app, name, names, granted["processes"], bool(request.get("fresh")))
+            return partial(
+                generations.start_release, app, name, names, granted["processes"], bool(request.get("fresh"))
+            )
         case "retire":
             own = generation(granted, "names", request)
-            return partial(workers.retire_workers, app, own["names"], own["end"], bool(request["kill"]))
+            return partial(generations.retire_workers, app, own["names"], own["end"], bool(request["kill"]))
     raise Failed(f"this key cannot ask for {request['op']!r:.80}")
 
 

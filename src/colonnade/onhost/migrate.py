@@ -14,11 +14,20 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import NotRequired, TypedDict
 
-from colonnade.onhost.release_state import active, root_of, said_irreversible, text
+from colonnade.onhost.app_settings import choose_settings, is_older, pinned
+from colonnade.onhost.release_state import IRREVERSIBLE, active, root_of, said_irreversible, text
 from colonnade.onhost.shared import Document, Failed, flush, run, shown_by_systemd
 from colonnade.onhost.waiting import operator_is_gone
 
 PAUSE = 0.1
+# While the unit $1 runs, a log $2 of more than 64 MB loses all but its last MB and its word on a way back.
+SHORTEN = f"""
+while sleep 1; [ "$(systemctl show -P ActiveState "$1")" = activating ]; do
+    [ "$(stat -c %s "$2")" -gt {64 << 20} ] || continue
+    kept=$(grep -am 1 '^{IRREVERSIBLE}' "$2"; tail -c 1M "$2")
+    printf '%s\\n' "$kept" >"$2"
+done
+"""
 
 
 class MigrateUnit(TypedDict):
@@ -42,10 +51,15 @@ class MigrationState(TypedDict):
     printed: NotRequired[str]
 
 
-def run_migration(app: str, release: str, unit: MigrateUnit, start: bool, limit: int, seen: int) -> MigrationState:
+def run_migration(
+    app: str, release: str, unit: MigrateUnit, start: bool, limit: int, seen: int, settings: str = ""
+) -> MigrationState:
     """Starts the migration if asked to, and waits for its end or for more than `seen` reports."""
     name, folder = f"colonnade-migrate-{app}.service", f"{root_of(app)}/releases/{release}"
     if not active(name) and start and not os.path.exists(f"{folder}/migrated"):
+        if not is_older(app):
+            chosen = choose_settings(app, release, settings)
+            unit = {**unit, "properties": [pinned(app, line, release, chosen) for line in unit["properties"]]}
         begin(name, folder, unit, limit)
     while active(name):
         if len(events := reports(unit)) > seen:
@@ -82,6 +96,8 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
     done = run([*words, "--expand-environment=no", *flags, *unit["command"]])
     if done.returncode:
         raise Failed("the migration could not be started", done.stdout)
+    # A unit of its own, since the caller may go before the migration ends.
+    run(["systemd-run", "--quiet", "--collect", "--expand-environment=no", "/bin/sh", "-c", SHORTEN, "sh", name, log])
 
 
 def reports(unit: MigrateUnit) -> list[Document]:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
 from colonnade.onhost.packages import REBOOT_REQUIRED
-from colonnade.onhost.read import unit_of
+from colonnade.onhost.read import RELEASES, unit_of
 from colonnade.onhost.shared import shown_by_systemd
 
 KERNEL = "/vmlinuz"
@@ -84,5 +84,12 @@ def start_times(units: list[str]) -> dict[str, float]:
 
 
 def lasting(units: list[str]) -> list[str]:
-    """Without those that end by themselves: a restart would begin a job anew."""
-    return [name for name, values in shown_by_systemd(units, "Type").items() if values.get("Type") != "oneshot"]
+    """Leaves out the units that end by themselves: jobs, an operator's commands, and the generation before."""
+    shown = shown_by_systemd(units, "Type,Transient,ActiveState").items()
+    ends = {"Type": "oneshot", "Transient": "yes", "ActiveState": "deactivating"}.items()
+    return [name for name, values in shown if not (values.items() & ends or is_retired(name))]
+
+
+def is_retired(unit: str) -> bool:
+    worker = re.fullmatch(r"colonnade-(\w+)@(\w+)\.service", unit)
+    return bool(worker and os.path.exists(f"{RELEASES}/{worker[1]}/workers/{worker[2]}.retired"))

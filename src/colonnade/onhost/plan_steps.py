@@ -108,6 +108,18 @@ class RunTask(TypedDict):
     stamp: str
 
 
+class AdoptApp(TypedDict):
+    op: Literal["adopt-app"]
+    app: str
+
+
+class StopApp(TypedDict):
+    op: Literal["stop-app"]
+    app: str
+    forget: bool
+    """Whether the app leaves the server. Otherwise only its processes stop, until the next boot."""
+
+
 class SetMarker(TypedDict):
     op: Literal["marker"]
     path: str
@@ -151,6 +163,8 @@ ServerStep = (
     | StopUnit
     | RestartUnit
     | RunTask
+    | AdoptApp
+    | StopApp
     | SetMarker
     | RememberServers
     | RecordApply

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Sequence
 from typing import TypedDict
 
+from colonnade.onhost.app_survey import LiveApp, live_apps
 from colonnade.onhost.manifest import load_manifest
 from colonnade.onhost.shared import Document, describe, run, unit_states
 
@@ -50,6 +51,7 @@ class ServerState(TypedDict):
     facts: MeasuredFacts
     servers: list[Document]
     releases: dict[str, str]
+    apps: dict[str, LiveApp]
     markers: list[str]
     manifest: Document
     files: dict[str, list[str] | None]
@@ -68,6 +70,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
         "facts": facts(address, public),
         "servers": manifest["servers"],
         "releases": releases(),
+        "apps": live_apps(),
         "markers": [path for path in markers if os.path.exists(path)],
         "manifest": manifest,
         "files": {path: describe(path) for path in manifest["files"]},

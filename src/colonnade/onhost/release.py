@@ -15,9 +15,10 @@ from contextlib import suppress
 from colonnade.onhost import file_lists
 from colonnade.onhost.document_versions import stamp
 from colonnade.onhost.file_lists import GroupNames, Groups
+from colonnade.onhost.in_use import names_in_use, remove_settings
 from colonnade.onhost.layers import USER_BASE, fill, lacking, require_usable_as, sweep
-from colonnade.onhost.release_state import history, one_at_a_time, pointed, root_of
-from colonnade.onhost.shared import Document, Failed, flush, rename, write_atomically
+from colonnade.onhost.release_state import discard, history, link, one_at_a_time, pointed, root_of
+from colonnade.onhost.shared import Document, Failed, write_atomically
 
 HISTORY = 200
 METRICS = "/var/lib/colonnade-metrics"
@@ -87,30 +88,15 @@ def point(app: str, links: Mapping[str, str]) -> None:
         else:
             discard(f"{root_of(app)}/{name}")
     if current := links.get("current"):
-        measure(app, current)
+        # Servers on two releases are an alert.
+        write_metrics(f"release-{app}", f'colonnade_release_info{{app="{app}",release="{current}"}} 1\n')
 
 
-def link(path: str, target: str) -> None:
-    beside = path + ".new"
-    if os.path.lexists(beside):
-        os.unlink(beside)
-    os.symlink(target, beside)
-    rename(beside, path)
-
-
-def discard(path: str) -> None:
-    if os.path.lexists(path):
-        os.unlink(path)
-        flush(os.path.dirname(path))
-
-
-def measure(app: str, release: str) -> None:
-    """Tells node-exporter which release is current: servers on two releases are an alert."""
-    line = f'colonnade_release_info{{app="{app}",release="{release}"}} 1\n'
-    # On a full disk the way back has to work, measured or not.
+def write_metrics(name: str, lines: str) -> None:
+    """Leaves numbers for node-exporter. On a full disk the way back has to work, measured or not."""
     with suppress(OSError):
         os.makedirs(METRICS, exist_ok=True)
-        write_atomically(f"{METRICS}/release-{app}.prom", line.encode(), 0o644)
+        write_atomically(f"{METRICS}/{name}.prom", lines.encode(), 0o644)
 
 
 @one_at_a_time()
@@ -157,8 +143,9 @@ def add_to_history(app: str, line: Document) -> None:
 def prune_releases(app: str, spared: Sequence[str]) -> list[str]:
     """Removes the releases that are neither spared nor in use, and the layers of no release. Returns those releases."""
     root = root_of(app)
-    workers = [f"workers/{name}" for name in os.listdir(f"{root}/workers")] if os.path.isdir(f"{root}/workers") else []
-    kept = {*spared, *(pointed(root, name) for name in ("current", "next", "last", *workers))}
+    in_use = names_in_use(app)
+    remove_settings(app, in_use)
+    kept = {*spared, *in_use, *(pointed(root, name) for name in ("current", "next", "last"))}
     folder = f"{root}/releases"
     # nginx cannot list a folder: by these names it finds the assets that old pages ask for.
     links = dict.fromkeys((name for name in os.listdir(root) if name.startswith("kept-")), "")

@@ -1,15 +1,14 @@
-"""The state of an application and its workers on one server. Changes nothing, except that it creates its folder."""
+"""An app's folder on one server: its lock, its links, and the records of its releases."""
 
 from __future__ import annotations
 
 import json
 import os
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TypedDict
 
-from colonnade.onhost.shared import Document, Failed, exclusive, run, shown_by_systemd
+from colonnade.onhost.shared import Document, Failed, exclusive, flush, rename, run
 
 ROOT = "/srv/colonnade"
 LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90
@@ -17,29 +16,6 @@ LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90
 IRREVERSIBLE = "colonnade: irreversible"
 PYTHON = f"{sys.version_info.major}.{sys.version_info.minor}"
 MACHINE = os.uname().machine
-
-
-Units = dict[str, tuple[str, int, str]]
-"""By unit: its ActiveState, its restarts since it was started, and the release that it was started with."""
-
-
-class GenerationState(TypedDict):
-    release: str
-    retired: bool
-    workers: Units
-
-
-class Survey(TypedDict):
-    current: str
-    served: list[str]
-    releases: dict[str, Document]
-    generations: list[GenerationState]
-    processes: Units
-    intent: Document | None
-    history: list[Document]
-    migrating: bool
-    python: str
-    machine: str
 
 
 @contextmanager
@@ -59,38 +35,18 @@ def root_of(app: str) -> str:
     return f"{ROOT}/{app}"
 
 
-@one_at_a_time()
-def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[str]) -> Survey | None:
-    """Returns the app's releases and workers, or None if no apply of this version has made the app's folders yet."""
-    root, needed = root_of(app), ("releases", "workers") if generations else ("releases",)
-    if not all(os.path.isdir(f"{root}/{folder}") for folder in needed):
-        return None
-    os.makedirs(f"{root}/layers", exist_ok=True)
-    return {
-        "current": pointed(root, "current"),
-        "served": [pointed(root, name) for name in ("next", "last")],
-        "releases": {name: described(f"{root}/releases/{name}") for name in kept(root)},
-        "generations": [generation(root, app, names) for names in generations],
-        "processes": workers(processes),
-        "intent": loaded(f"{root}/deploy.json"),
-        "history": history(root),
-        "migrating": active(f"colonnade-migrate-{app}.service"),
-        "python": PYTHON,
-        "machine": MACHINE,
-    }
+def link(path: str, target: str) -> None:
+    beside = path + ".new"
+    if os.path.lexists(beside):
+        os.unlink(beside)
+    os.symlink(target, beside)
+    rename(beside, path)
 
 
-def generation(root: str, app: str, names: Sequence[str]) -> GenerationState:
-    """Reads the workers that are started and ended together. All of them have the same release."""
-    return {
-        "release": pointed(root, f"workers/{names[0]}"),
-        "retired": os.path.exists(f"{root}/workers/{names[0]}.retired"),
-        "workers": workers(units(app, names)),
-    }
-
-
-def units(app: str, names: Sequence[str]) -> list[str]:
-    return [f"colonnade-{app}@{name}.service" for name in names]
+def discard(path: str) -> None:
+    if os.path.lexists(path):
+        os.unlink(path)
+        flush(os.path.dirname(path))
 
 
 def pointed(root: str, name: str) -> str:
@@ -107,6 +63,8 @@ def kept(root: str) -> list[str]:
 
 def described(folder: str) -> Document:
     document = loaded(f"{folder}/release.json") or {}
+    if names := text(f"{folder}/variables").split():
+        document["variables"] = names
     if os.path.exists(f"{folder}/migrated"):
         document["migrated"] = True
         document["irreversible"] = os.path.exists(f"{folder}/irreversible") or said_irreversible(folder)
@@ -125,36 +83,9 @@ def loaded(path: str) -> Document | None:
         return None
 
 
-def workers(units: Sequence[str]) -> Units:
-    result = {}
-    for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts").items():
-        home = "/run/" + unit.replace("@", "-").rpartition(".")[0]
-        result[unit] = (
-            properties.get("ActiveState", ""),
-            int(properties.get("NRestarts", 0)),
-            started_with(f"{home}/.release", unit),
-        )
-    return result
-
-
-def started_with(path: str, unit: str) -> str:
-    """The release; none when the app's settings have changed since: what is ending keeps the earlier ones."""
-    app = unit.removeprefix("colonnade-").partition("@")[0].removesuffix(".service")
+def text(path: str) -> str:
     try:
-        outdated = os.path.getmtime(path) < os.path.getmtime(f"/etc/colonnade/apps/{app}.env")
-    except FileNotFoundError:
-        outdated = False
-    return "" if outdated else text(path, opener=open_untrusted)
-
-
-def open_untrusted(path: str, flags: int) -> int:
-    """An app may put a link or a pipe in place of its file."""
-    return os.open(path, flags | os.O_NOFOLLOW | os.O_NONBLOCK)
-
-
-def text(path: str, opener: Callable[[str, int], int] | None = None) -> str:
-    try:
-        with open(path, errors="replace", opener=opener) as file:
+        with open(path, errors="replace") as file:
             return file.read().strip()
     except OSError:
         return ""

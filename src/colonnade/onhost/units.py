@@ -85,8 +85,6 @@ def restart_unit(step: Readiness) -> None:
 
 def _ask_systemd(step: Readiness, action: str) -> None:
     name = step["name"]
-    if action == "restart" and step["conditional"] and is_ending(name):
-        return
     if action == "restart" and progress(step):
         # A restart would throw that work away. Once it has stalled, a restart may be what helps.
         with suppress(NotReady):
@@ -97,12 +95,6 @@ def _ask_systemd(step: Readiness, action: str) -> None:
     done = run([*words, *(["--no-block"] if step["ready"] else []), name])
     if done.returncode:
         raise Failed(f"{name} could not {action}", done.stdout + journal(name))
-
-
-def is_ending(name: str) -> bool:
-    """It runs, but would not start any more: its place is taken, and a restart would cut off what it has begun."""
-    active = unit_states([name])[name][0] == "active"
-    return active and "Conditions failed" in run(["systemd-analyze", "condition", f"--unit={name}"]).stdout
 
 
 def stop_unit(step: StopUnit, manifest: Document) -> None:

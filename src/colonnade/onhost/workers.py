@@ -1,98 +1,107 @@
-"""Starts and retires an app's workers on one server. `workers/NAME` in the app's folder links to a worker's release."""
+"""Keeps an app's workers on one server, in two slots: `1`, `2`, … and `1b`, `2b`, …
+
+In the app's folder, `workers/NAME` links to a worker's release and `workers/NAME.settings` to its settings.
+`workers/NAME.retired` says that the worker only finishes what it has begun.
+"""
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Sequence
 
-from colonnade.onhost import release_state
-from colonnade.onhost.release import discard, link, point
-from colonnade.onhost.release_state import Units, one_at_a_time, pointed, root_of
+from colonnade.onhost.app_settings import index_of
+from colonnade.onhost.app_units import Generation, at_work, remove_ended, write_unit, written_units
+from colonnade.onhost.release_state import discard, link, pointed, root_of
 from colonnade.onhost.shared import Failed, run, write_atomically
-from colonnade.onhost.worker_ports import unreachable_workers
+
+SUFFIXES = ("", "b")
 
 
-@one_at_a_time()
-def start_release(app: str, release: str, names: Sequence[str], processes: Sequence[str], fresh: bool) -> None:
-    """Makes a release current, and starts its processes and these workers beside the workers that serve.
-
-    Processes stop first, or they would import other code. Without `fresh`, workers that run already stay.
-    """
-    prepare(app, names, release, fresh)
-    run(["systemctl", "stop", *processes])
-    point(app, {"current": release})
-    if release:
-        start([*release_state.units(app, names), *processes])
+def slot_of(name: str) -> int:
+    """Returns the slot of a worker, by its name or the name of its unit."""
+    return int(name.removesuffix(".service").endswith(SUFFIXES[1]))
 
 
-@one_at_a_time()
-def start_workers(app: str, release: str, names: Sequence[str]) -> None:
-    """Starts these workers with a release, and changes nothing else yet."""
-    prepare(app, names, release, fresh=True)
-    start(release_state.units(app, names))
+def workers_in(app: str, slot: int) -> list[str]:
+    folder = f"{root_of(app)}/workers"
+    names = os.listdir(folder) if os.path.isdir(folder) else ()
+    return sorted((name for name in names if re.fullmatch(rf"\d+{SUFFIXES[slot]}", name)), key=lambda n: (len(n), n))
 
 
-@one_at_a_time()
-def retire_workers(app: str, names: Sequence[str], end: Sequence[str], kill: bool) -> None:
-    """Ends workers that get no new requests any more. The command `end` lets them finish what they have begun."""
+def expected_workers(app: str, generation: Generation) -> list[str]:
+    count = index_of(app, generation.settings)["workers"]
+    return [f"{number}{SUFFIXES[generation.slot]}" for number in range(1, count + 1)]
+
+
+def worker_units(app: str, names: Sequence[str]) -> list[str]:
+    return [f"colonnade-{app}@{name}.service" for name in names]
+
+
+def generation_in(app: str, slot: int) -> Generation:
+    """Returns what a slot has. The release is empty if the slot rests."""
+    first = f"workers/1{SUFFIXES[slot]}"
+    release = pointed(root_of(app), first)
+    return Generation(slot, release, pointed(root_of(app), f"{first}.settings") if release else "")
+
+
+def is_retired(app: str, slot: int) -> bool:
+    return os.path.exists(f"{root_of(app)}/workers/1{SUFFIXES[slot]}.retired")
+
+
+def serves(app: str, slot: int) -> bool:
+    return bool(generation_in(app, slot).release) and not is_retired(app, slot)
+
+
+def place_workers(app: str, generation: Generation, names: Sequence[str], fresh: bool) -> None:
+    """Fills a slot, and starts nothing. Without `fresh`, workers that the slot has of this generation stay."""
+    slot = generation.slot
+    run(["systemctl", "stop", ending_unit(app, slot)])
+    # Retired workers may have ended since the survey.
+    if fresh or generation_in(app, slot) != generation or workers_in(app, slot) != list(names):
+        kill_workers(app, slot)
+    for name in names:
+        link_worker(app, generation, name)
+        discard(f"{root_of(app)}/workers/{name}.retired")
+
+
+def link_worker(app: str, generation: Generation, name: str) -> None:
+    """Gives a worker its generation. Without settings it runs from the template of an older colonnade."""
+    path = f"{root_of(app)}/workers/{name}"
+    if generation.settings:
+        conditions = (f"ConditionPathExists={file}" for file in (path, f"{path}.settings", f"!{path}.retired"))
+        write_unit(app, generation, worker_units(app, [name])[0], conditions)
+        link(f"{path}.settings", f"../settings/{generation.settings}")
+    link(path, f"../releases/{generation.release}")
+
+
+def end_workers(app: str, slot: int, end: Sequence[str]) -> None:
+    """Starts the command `end`, which lets the workers finish what they have begun, and does not wait for it."""
+    names, unit = workers_in(app, slot), ending_unit(app, slot)
     for name in names:
         write_atomically(f"{root_of(app)}/workers/{name}.retired", b"", 0o644)
-    if kill:
-        # A worker that hangs would use all its time to stop.
-        remove(app, names)
-        # As in end-workers: systemd notes that their condition fails.
-        run(["systemctl", "start", *release_state.units(app, names)])
-        return
-    unit = ending_unit(app, names)
     run(["systemctl", "stop", unit])
-    done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *end])
+    done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *end, *names])
     if done.returncode:
         raise Failed("the old workers could not be ended", done.stdout)
 
 
-@one_at_a_time()
-def read_states(app: str, units: Sequence[str]) -> Units:
-    return release_state.workers(units)
+def ending_unit(app: str, slot: int) -> str:
+    return f"colonnade-end-{app}-1{SUFFIXES[slot]}.service"
 
 
-@one_at_a_time()
-def read_logs(app: str, units: Sequence[str], since: float) -> str:
-    """Names the workers that cannot be reached, and returns the last lines that the units themselves wrote."""
-    matches = [word for unit in units for word in ("+", f"_SYSTEMD_UNIT={unit}")][1:]
-    printed = run(["journalctl", "-q", "-o", "cat", "--no-pager", "-n", "20", f"--since=@{since:.0f}", *matches]).stdout
-    return "".join(f"{line}\n" for line in unreachable_workers(units)) + printed
-
-
-def prepare(app: str, names: Sequence[str], release: str, fresh: bool) -> None:
-    root = root_of(app)
-    run(["systemctl", "stop", ending_unit(app, names)])
-    # Retired workers may have ended since the survey.
-    if fresh or not all(pointed(root, f"workers/{name}") for name in names):
-        remove(app, names)
-        for name in names if release else ():
-            link(f"{root}/workers/{name}", f"../releases/{release}")
-    for name in names:
-        discard(f"{root}/workers/{name}.retired")
-
-
-def start(units: Sequence[str]) -> None:
-    run(["systemctl", "reset-failed", *units])
-    done = run(["systemctl", "start", *units])
-    if done.returncode:
-        raise Failed("the workers could not be started", done.stdout)
-
-
-def ending_unit(app: str, names: Sequence[str]) -> str:
-    return f"colonnade-end-{app}-{names[0]}.service"
-
-
-def remove(app: str, names: Sequence[str]) -> None:
-    """Kills these workers, and removes their links."""
-    states = release_state.workers(release_state.units(app, names))
-    if running := [unit for unit, (state, *_) in states.items() if state not in ("inactive", "failed", "")]:
+def kill_workers(app: str, slot: int) -> None:
+    """Kills the workers of a slot, and removes their links and units."""
+    names = workers_in(app, slot)
+    if running := at_work(worker_units(app, names)):
         # The stop comes first, so that nothing starts them again.
         run(["systemctl", "stop", "--no-block", *running])
         run(["systemctl", "kill", "--signal=SIGKILL", *running])
         run(["systemctl", "stop", *running])
-    for name in names:
-        discard(f"{root_of(app)}/workers/{name}")
-        discard(f"{root_of(app)}/workers/{name}.retired")
+    # The first worker last: its link stands for the slot.
+    for name in reversed(names):
+        for suffix in ("", ".settings", ".retired"):
+            discard(f"{root_of(app)}/workers/{name}{suffix}")
+    remove_ended(
+        [unit for unit in written_units(app) if unit.startswith(f"colonnade-{app}@") and slot_of(unit) == slot]
+    )

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
+from functools import partial
 from time import perf_counter
 
 from colonnade.apply.decommission.execute import Decommission
@@ -19,14 +20,19 @@ from colonnade.apply.preconditions import (
 from colonnade.apply.stored_data.refusals import Intent
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
+from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
 from colonnade.model.revision import PATH as REVISION
+from colonnade.model.progress import Progress
 from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to, only_finished
 from colonnade.operations.backup.bucket import bucket_error
 from colonnade.operations.backup.new_bucket import require_bucket
 from colonnade.operations.backup.passphrase import require_same_passphrase
 from colonnade.operations.deploy.fetch_programs import fetch_programs
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.restart import apply_settings
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.opening.last_apply import has_other_records, record_apply, record_beginning
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.opening.secrets_revision import require_newest
@@ -44,6 +50,7 @@ from colonnade.operations.site_state import (
     require_room,
     review_data,
 )
+from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.store import store_vault
 
 
@@ -62,11 +69,13 @@ async def apply(
     keep_data: bool = True,
     new_apps: Iterable[str] = (),
     copied_uploads: Iterable[str] = (),
+    deployed_next: Collection[str] = (),
 ) -> Applied:
     """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged.
 
     `new_apps` are not renamed apps, and `copied_uploads` are the apps whose new bucket has their files.
     `keep_data` is False where a restore replaces all data afterwards.
+    The apps in `deployed_next` keep their generation: a deploy follows, and brings their settings along.
     """
     site, started = session.site, perf_counter()
     intent = Intent(_stored_names(site, new_apps), _stored_names(site, copied_uploads))
@@ -98,7 +107,7 @@ async def apply(
                 if not yes:
                     await _require_same(session, plan)
                 store_vault(session.loaded, session.vault)
-                await execute(session, state, plan)
+                await execute(session, state, plan, deployed_next)
             if untried and (error := await bucket_error(site, session.vault, untried)):
                 session.log(f"warning: the site makes no backups: {error}")
         elif not state.failures:
@@ -189,15 +198,35 @@ async def _close_unfinished(session: Session, state: SiteState) -> None:
         await record_apply(state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, history))
 
 
-async def execute(session: Session, state: SiteState, plan: Plan) -> None:
+async def execute(session: Session, state: SiteState, plan: Plan, deployed_next: Collection[str] = ()) -> None:
     fetch_programs(plan, state.actual)
     history = with_this_apply(session.loaded, state.history)
     await record_beginning(state.fleet, state.design.servers, state.actual, history)
     with session.operator.apply_progress(plan) as progress:
+        roll_out = partial(_roll_out, session, state.fleet, progress, deployed_next)
         if state.removals:
-            decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress)
+            decommission = Decommission(state.transition, state.design, state.removals, state.fleet, progress, roll_out)
             failures = await decommission.run(state.actual)
         else:
-            failures = await Execution(state.design, plan, state.fleet, progress).run()
+            failures = await Execution(state.design, plan, state.fleet, progress, roll_out).run()
     _raise_first(session, failures.values())
     await record_apply(state.fleet, state.design.servers.keys() - state.failures.keys(), state.spec, history)
+
+
+async def _roll_out(
+    session: Session,
+    fleet: Fleet,
+    progress: Progress,
+    left_out: Collection[str],
+    layout: Layout,
+    name: str,
+    on: list[str],
+) -> None:
+    if name not in left_out:
+        app = next(app for app in layout.site.apps if app.name == name)
+        releases = Releases(AppServers(layout, fleet, app), session.visitor_cas, progress.note)
+        await apply_settings(releases, [layout.site.by_name[server] for server in on])
+    for server in on:
+        progress.step(
+            server, f"{name} gets its settings with the deploy" if name in left_out else f"generation of {name}"
+        )

@@ -1,23 +1,75 @@
-"""Turns the maintenance page of apps on and off, on every load balancer."""
+"""Turns the maintenance page of apps on and off, and pauses their processes and jobs."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import asyncio
+from collections.abc import Iterable, Sequence
 from typing import Literal
 
 from colonnade.components.haproxy.api import turn_off, turn_on
 from colonnade.components.shared.haproxy_admin import BALANCER
+from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
+from colonnade.model.progress import Log
 from colonnade.model.site import Role, Site
+from colonnade.onhost import pausing
+from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessFailed, ProcessGate, ProcessWatch
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import waiting_for
 
 
-async def maintenance(session: Session, state: Literal["on", "off"], apps: Iterable[str]) -> None:
+async def maintenance(
+    session: Session, state: Literal["on", "off"], apps: Sequence[App], *, pause: bool = False
+) -> None:
+    """Switches the page. `pause` also stops the apps' processes and jobs; `off` ends a pause before the page goes."""
     async with open_operation(session, "maintenance") as fleet:
-        away = await switch_maintenance(session.site, fleet, state, apps)
-    for name in away:
+        all_servers = [AppServers(session.layout(), fleet, app) for app in apps]
+        lost = [server.name for server in session.site.with_role(Role.APP) if server.name not in fleet.remotes]
+        if pause and lost:
+            problem = f"{', '.join(lost)} cannot be reached, and may go on writing; nothing was changed"
+            raise UserError("--pause", problem, "bring them back, or remove them", exit_code=Exit.UNREACHABLE)
+        resumed = [gate for servers in all_servers for gate in await _resume(servers)] if state == "off" else []
+        away = await switch_maintenance(session.site, fleet, state, [app.name for app in apps])
+        if pause:
+            await _pause(all_servers, session.log)
+        await _require_running(resumed, session.log)
+    for name in dict.fromkeys((*away, *(lost if state == "off" else ()))):
         session.log(f"{name} cannot be reached: run the command again when it is reachable")
+
+
+async def _pause(all_servers: Sequence[AppServers], log: Log) -> None:
+    """Waits until no process or job runs. Each has its `drain` seconds to finish."""
+    async with waiting_for(log, "pause", "processes and jobs to end") as waiting:
+        while running := [
+            f"{unit} on {server}"
+            for servers in all_servers
+            for server, units in (await servers.run_on(servers.apps, pausing.pause)).items()
+            for unit in units
+        ]:
+            waiting.what = f"{', '.join(running)} to end"
+            await asyncio.sleep(LOOK_EVERY)
+
+
+async def _resume(servers: AppServers) -> list[ProcessGate]:
+    slots = await servers.run_on(servers.apps, pausing.resume)
+    resumed = ((server, slots[server.name]) for server in servers.apps)
+    return [
+        ProcessGate(servers, server, slot, ProcessWatch(servers.app)) for server, slot in resumed if slot is not None
+    ]
+
+
+async def _require_running(gates: Sequence[ProcessGate], log: Log) -> None:
+    async with waiting_for(log, "maintenance", "the processes to stay up"):
+        results = await asyncio.gather(*(gate.wait_until_settled() for gate in gates), return_exceptions=True)
+    for gate, result in zip(gates, results, strict=True):
+        if isinstance(result, ProcessFailed):
+            hint = f"colonnade logs --app {gate.servers.app.name}"
+            raise UserError(gate.server.name, f"maintenance is off, but {result}", hint)
+        if result:
+            raise result
 
 
 async def switch_maintenance(site: Site, fleet: Fleet, state: Literal["on", "off"], apps: Iterable[str]) -> list[str]:

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager
+from dataclasses import dataclass
 from time import monotonic
 
 from colonnade.errors import UserError
 from colonnade.model.probe import Readings
-from colonnade.model.progress import Report, silent
+from colonnade.model.progress import Log, Report, silent
 
 # Seconds between two reports of a server.
 REPORT_EVERY = 10.0
+
+# Seconds after which a step that is not done says what it waits for.
+SAY_EVERY = 2.5
 
 # The command line sets it: any command logs in.
 on_slow_login: Report = silent
@@ -52,6 +57,29 @@ class Wait:
             for name, text in (progress or reason or {}).items():
                 self._report(name, text)
         return monotonic() >= self._since + self.seconds
+
+
+@dataclass
+class Waiting:
+    what: str
+    """The step may change it."""
+
+
+@asynccontextmanager
+async def waiting_for(log: Log, where: str, what: str) -> AsyncIterator[Waiting]:
+    """Logs a line like `a: waiting for the migration, 5 s` every few seconds, until the block has ended."""
+    waiting, started = Waiting(what), asyncio.get_running_loop().time()
+
+    async def say() -> None:
+        while True:
+            await asyncio.sleep(SAY_EVERY)
+            log(f"{where}: waiting for {waiting.what}, {asyncio.get_running_loop().time() - started:.0f} s")
+
+    task = asyncio.create_task(say())
+    try:
+        yield waiting
+    finally:
+        task.cancel()
 
 
 def progress_of(readings: Readings) -> dict[str, str]:

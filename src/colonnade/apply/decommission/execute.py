@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from colonnade.apply.decommission.plan import Removal, plan_additions, stopped_apps
 from colonnade.apply.drain.execute import undrain_servers
 from colonnade.apply.drain.out_of_service import LEASE_SECONDS, OutOfService
-from colonnade.apply.execute import Execution
+from colonnade.apply.execute import Execution, RollOut
 from colonnade.apply.members import MEMBERS_STEP
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
@@ -33,6 +33,7 @@ class Decommission:
     removals: tuple[Removal, ...]
     fleet: Fleet
     progress: Progress
+    roll_out: RollOut
 
     async def run(self, actual: Mapping[str, Actual]) -> dict[str, UserError]:
         """Every server's failure; the first part with a failure is the last."""
@@ -50,7 +51,7 @@ class Decommission:
         return await self._execute(self.target, members)
 
     async def _execute(self, design: Design, plan: Plan) -> dict[str, UserError]:
-        return await Execution(design, plan, self.fleet, self.progress).run()
+        return await Execution(design, plan, self.fleet, self.progress, self.roll_out).run()
 
     async def _remove(self, removal: Removal) -> None:
         if removal.stops:

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from colonnade.apply.drain.plan import drains_of, drains_of_components
+from colonnade.apply.generations import stop_app
 from colonnade.apply.members import known_members, member_order, merge_roles
 from colonnade.apply.plan import make_plan
 from colonnade.apply.unit_changes import stop_step
 from colonnade.components import discover
-from colonnade.components.app.api import instances, unit
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
@@ -18,7 +18,7 @@ from colonnade.model.cleanup import Cleanup
 from colonnade.model.design import Design
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
-from colonnade.model.plan import RETIRE, Change, Plan
+from colonnade.model.plan import GENERATION, RETIRE, Change, Plan
 from colonnade.model.site import Server, Site
 from colonnade.onhost.plan_steps import ArchiveData, RemoveSite
 
@@ -78,7 +78,8 @@ def _runs(site: Site, server: Server, actual: Mapping[str, Actual]) -> bool:
     if server.name not in actual:
         return False
     units = actual[server.name].manifest["units"].values()
-    return bool(set(_components(site, server)) & {entry["component"] for entry in units if entry["running"]})
+    running = {entry["component"] for entry in units if entry["running"]}
+    return bool(set(_components(site, server)) & (running | {"app"} if actual[server.name].apps else running))
 
 
 def _components(site: Site, server: Server) -> list[str]:
@@ -98,6 +99,8 @@ def plan_additions(transition: Design, target: Design, actual: Mapping[str, Actu
     def is_wanted(change: Change) -> bool:
         starts = change.first or change.stops or change.action == "start"
         if starts and (change.server, change.component) in removed:
+            return False
+        if (change.component == GENERATION or change.step["op"] == "adopt-app") and (change.server, "app") in removed:
             return False
         return change.server in target.servers or (change.component in admitting and not change.stops)
 
@@ -131,6 +134,8 @@ def _removal(transition: Design, target: Design, server: Server, actual: Actual 
 
 def _stops(server: Server, components: tuple[str, ...], actual: Actual) -> Iterator[Change]:
     for component in components:
+        if component == "app":
+            yield from (stop_app(server.name, component, app, "none, drained before") for app in actual.apps)
         for name, entry in sorted(actual.manifest["units"].items()):
             if entry["component"] == component:
                 step = stop_step(component, name, forget=True)
@@ -151,9 +156,9 @@ def _deletions(
 
 
 def stopped_apps(site: Site, removal: Removal) -> tuple[App, ...]:
-    """Those whose workers it stops. None with stopped workers already: to close connections would restart them."""
-    units = {change.target for change in removal.stops}
-    return tuple(app for app in site.apps if all(unit(app, *instance) in units for instance in instances(app)))
+    """Returns the apps whose workers the removal stops."""
+    stopped = {change.target for change in removal.stops if change.step["op"] == "stop-app"}
+    return tuple(app for app in site.apps if app.name in stopped)
 
 
 def removal_changes(removal: Removal) -> tuple[Change, ...]:

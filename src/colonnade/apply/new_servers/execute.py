@@ -27,6 +27,9 @@ async def copy_app_state(fleet: Fleet, server: str, step: CopyRelease | CopyStat
         await copy_state_files(fleet, server, step)
         return
     await copy_release(fleet, server, step, what)
+    if "app" in step["parts"]:
+        paused = [f"{RELEASES}/{step['app']}/paused"]
+        await copy_state_files(fleet, server, CopyStateFiles(op="ship-marks", source=step["source"], paths=paused))
     if not step.get("more_follows"):
         await make_current(fleet.remotes[server], step["app"], step["release"])
 

@@ -61,7 +61,7 @@ class Inventory:
     @property
     def applied_apps(self) -> set[str]:
         """The apps for which any server has units."""
-        return self._names_in_units(APP_UNIT)
+        return self._names_in_units(APP_UNIT).union(*(state.apps for state in self.actual.values()))
 
     @property
     def applied_uploads(self) -> set[str]:

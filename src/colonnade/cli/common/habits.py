@@ -12,8 +12,7 @@ COUNTERPARTS = {
     "ps": "colonnade status, which lists the servers with their daemons and workers",
     "ps:scale": "colonnade scale APP.workers=N, for the workers on each app server",
     "config": "write plain values into [apps.NAME.env] of the spec; for secret values, see `colonnade secrets --help`",
-    "restart": "colonnade deploy --again, which builds this folder and replaces all workers",
-    "ps:restart": "colonnade deploy --again, which builds this folder and replaces all workers",
+    "ps:restart": "colonnade restart",
     "ssh": "colonnade exec --on SERVER -- bash, for a shell as the app; for a shell as root, use ssh itself",
 }
 

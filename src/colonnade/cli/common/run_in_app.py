@@ -13,10 +13,15 @@ import typer
 from colonnade.cli.common.app_option import selected_apps
 from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.session import Session, log, open_session
-from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.observe.run_probes import run_probes
-from colonnade.operations.deploy.run_command import Invocation, app_servers, exec_command, healthy_server
+from colonnade.operations.deploy.run_command import (
+    Invocation,
+    app_servers,
+    exec_command,
+    healthy_server,
+    in_live_generation,
+)
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal
@@ -54,8 +59,6 @@ async def _attended(remote: Remote, app: App, command: Invocation) -> int:
     terminal = on_terminal()
     # A name of its own, so that exactly this one is stopped when the operator goes.
     unit = f"colonnade-{app.name}-exec-{secrets.token_hex(4)}"
-    live, _, _ = await remote.run(f"test -e /srv/colonnade/{app.name}/current")
-    if live:
-        raise UserError(remote.server.name, f"{app.name} has no release there yet", "colonnade deploy")
+    command = await in_live_generation(remote, app, command)
     log(f"on {remote.server.name}")
     return await run_in_terminal(remote, exec_command(unit, command, terminal=terminal), terminal=terminal)

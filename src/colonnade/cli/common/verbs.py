@@ -25,6 +25,7 @@ TOPICS = {
     "Run apps": {
         "deploy": "deploy:deploy",
         "rollback": "rollback:rollback",
+        "restart": "restart:restart",
         "releases": "releases:releases",
         "exec": "exec:execute",
         "run-once": "run_once:run_once",

@@ -51,6 +51,12 @@ class ApplyProgress:
         elif prints:
             print(f"{monotonic() - self._started:6.1f} s  {server}: {self._last[server]}", file=sys.stderr, flush=True)
 
+    def _note(self, text: str) -> None:
+        if self._live:
+            self._console.print(text, markup=False)
+        else:
+            print(f"{monotonic() - self._started:6.1f} s  {text}", file=sys.stderr, flush=True)
+
     def _table(self) -> Table:
         table = Table.grid(padding=(0, 2))
         for server, total in self._total.items():
@@ -62,7 +68,7 @@ class ApplyProgress:
     def __enter__(self) -> Progress:
         if self._live:
             self._live.__enter__()
-        return Progress(self._step, self._activity, partial(self._show, prints=False))
+        return Progress(self._step, self._activity, partial(self._show, prints=False), self._note)
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None

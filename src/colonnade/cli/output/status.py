@@ -67,6 +67,8 @@ def _footer(status: SiteStatus) -> Iterable[str]:
     for release, names in releases_by_app(status.servers).items():
         yield f"  release {release} on {', '.join(names)}"
     yield from _memory_kills(status)
+    for server, readings in status.servers.items():
+        yield from (f"  on {server}, {reading.facts.at_limit}" for reading in readings if reading.facts.at_limit)
     for name, text in uploaded_files(status.servers).items():
         yield f"  uploaded files of {name}: {text}"
     for name, text in public_certificates(status.servers).items():

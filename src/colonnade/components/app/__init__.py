@@ -1,48 +1,32 @@
-"""The applications: one systemd instance for each worker, confined, started once a release is there."""
+"""The apps: what their generations need on a server. Nothing here starts one: see docs/design/releases.md."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
 
-from colonnade.components.app import background, migration_guard
-from colonnade.components.app.app_servers import (
-    FORWARDED,
-    RUN_GRANIAN,
-    RUN_GUNICORN,
-    RUN_UVICORN,
-    command_line,
-    is_list,
-)
+from colonnade.components.app import background, job_metrics, migration_guard
+from colonnade.components.app.alerts import alerts
+from colonnade.components.app.app_servers import FORWARDED, RUN_GRANIAN, RUN_GUNICORN, RUN_UVICORN
 from colonnade.components.app.ending import PROGRAM
-from colonnade.components.app.environment import FILE, environment, overrides
 from colonnade.components.app.probes import probes
-from colonnade.components.app.sandbox import (
-    RELEASES,
-    WORKERS,
-    account,
-    environment_path,
-    overrides_path,
-    restrict_code,
-    root,
-)
-from colonnade.components.app.unit_file import TRANSLATE_PORT, Program, unit_file
-from colonnade.components.app.workers import environment_of, instances, link_workers, port, serves, unit
+from colonnade.components.app.sandbox import APPLIED, RELEASES, WORKERS, account, restrict_code, root
+from colonnade.components.app.settings import settings_files
+from colonnade.components.app.unit_file import TRANSLATE_PORT, templates_of
+from colonnade.components.app.workers import instances, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.generations import SUFFIXES, instance
+from colonnade.components.shared.generations import SUFFIXES
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
-from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.release_folders import release_folders
-from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Certificate, Layout, Listener, Offer
-from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
+from colonnade.model.resources import Directory, File, Package, Resource, Task, User
 from colonnade.model.site import Role, Server, Site
 
 
@@ -64,18 +48,14 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         )
 
 
-def environment_file(layout: Layout, app: App) -> str:
-    """The same on every server."""
-    return render("app", FILE, variables=environment(layout, app))
-
-
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from _common_resources(layout)
     yield from migration_guard.resources(layout, server)
     for app in layout.site.apps:
         yield from _app_resources(layout, app)
-        yield from _workers(layout, server, app)
-        yield from background.resources(app, server)
+        yield from settings_files(layout, server, app)
+        yield from background.resources(app)
+        yield from job_metrics.resources(layout, app)
 
 
 @cached_resources
@@ -86,7 +66,7 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     if any(app.image for app in layout.site.apps):
         yield Package(SHELL_PACKAGE)
     yield User("colonnade-app")
-    yield Directory("/etc/colonnade/apps")
+    yield Directory(APPLIED)
     yield Directory(RELEASES)
     yield File(PROGRAM, program("app", "end_workers.py"), mode=0o755)
     yield File(RUN_UVICORN, program("app", "run_uvicorn.py"), mode=0o755)
@@ -103,31 +83,7 @@ def _app_resources(layout: Layout, app: App) -> Iterable[Resource]:
     yield from release_folders(root(app))
     yield Directory(f"{root(app)}/{WORKERS}", mode=0o711)
     yield Task(f"permissions of {app.name}", f"cd {root(app)} && {restrict_code(account(app.name))}")
-    yield File(environment_path(app), environment_file(layout, app), mode=0o600, secret=True)
-    for client in (Client.SESSIONS, Client.MIGRATIONS):
-        variables = render("app", FILE, variables=overrides(layout, app, client))
-        yield File(overrides_path(app, client), variables, mode=0o600, secret=True)
-
-
-def _workers(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
-    certificate = layout.certificate(f"app-{app.name}", server)
-    shared, link = environment_path(app), link_workers(app)
-    template = f"/etc/systemd/system/colonnade-{app.name}@.service"
-    start = command_line(app, server, certificate)
-    runtime = f"colonnade-{app.name}-%i"
-    worker_program = Program(f"{app.name}, worker %i", start, runtime, numbered=True, is_list=is_list(app.command))
-    yield File(template, unit_file(app, worker_program), prepare=link)
-    for worker, generation in instances(app):
-        worker_file = environment_of(app, instance(worker, generation))
-        at = str(port(app, worker, generation))
-        pairs = [("PORT", at), ("COLONNADE_WORKER", str(worker)), ("COLONNADE_SERVER", server.name)]
-        yield File(worker_file, render("app", FILE, variables=pairs), prepare=link)
-        yield Unit(
-            unit(app, worker, generation),
-            restart_on=(shared, worker_file, template, certificate.certificate_path),
-            conditional=True,
-            effect="the other workers take its requests",
-        )
+    yield Directory(templates_of(app))
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
@@ -153,6 +109,7 @@ COMPONENT = Component(
     listen=listen,
     resources=resources,
     probes=probes,
+    alerts=alerts,
     faults=faults,
     journals=(restarts_journal("colonnade-*@*.service"),),
     survives=survives,

@@ -8,6 +8,7 @@ from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
+from colonnade.components.app.settings import differences, fingerprints, index_path
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 
 __all__ = [
@@ -24,7 +25,10 @@ __all__ = [
     "claim_properties",
     "close_connections",
     "collect_unit",
+    "differences",
     "end_command",
+    "fingerprints",
+    "index_path",
     "instances",
     "migrate_unit",
     "pack_collected",

@@ -24,17 +24,16 @@ def closing(app: App) -> float:
     return round(app.drain * CLOSING, 1)
 
 
-def end_command(app: App, *generations: int, verb: str = "stop") -> tuple[str, ...]:
-    """With `restart` the workers stay, and only their connections end."""
+def end_command(app: App, verb: str = "stop") -> tuple[str, ...]:
+    """Returns the command, to which the workers' names are added. With `restart` only their connections end."""
     # uvicorn closes its WebSockets itself with code 1012, service restart.
     code = "code" if app.server == "uvicorn" and app.asgi else "no-code"
-    names = (instance(worker, generation) for generation in generations for worker in range(1, app.workers + 1))
-    seconds = (str(app.drain), str(closing(app)))
-    return ("/usr/bin/python3", "-I", PROGRAM, verb, root(app), app.name, *seconds, code, *names)
+    return ("/usr/bin/python3", "-I", PROGRAM, verb, root(app), app.name, str(app.drain), str(closing(app)), code)
 
 
 def close_connections(app: App) -> str:
     """Shell, on a server that is drained. It goes on by itself, and must have ended before the server is undrained."""
     unit = CLOSING_UNITS.replace("*", app.name)
-    start = ("systemd-run", "--quiet", "--collect", f"--unit={unit}", *end_command(app, 0, 1, verb="restart"))
+    names = (instance(worker, generation) for generation in (0, 1) for worker in range(1, app.workers + 1))
+    start = ("systemd-run", "--quiet", "--collect", f"--unit={unit}", *end_command(app, "restart"), *names)
     return f"systemctl is-active --quiet {unit} || {shlex.join(start)}"

@@ -26,7 +26,6 @@ def image_properties(app: App, release: str) -> tuple[str, ...]:
         f"BindReadOnlyPaths=/etc/hosts /etc/resolv.conf /usr/bin/busybox:{BUSYBOX}",
         # /home and /root are the image's, and many have the program there.
         "ProtectHome=read-only",
-        *(f"TemporaryFileSystem={path}:mode=1777" for path in runtime_folders(app)),
         *((f"BindPaths={uploads_folder(app)}",) if app.uploads else ()),
     )
 

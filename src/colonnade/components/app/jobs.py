@@ -29,15 +29,15 @@ def run_scheduled(app: App, job: Job) -> str:
     return f"/usr/bin/python3 -I {RUN_JOB} {job.name} '{job.at}' {program}"
 
 
-def claim_properties(app: App, unit: str) -> tuple[str, ...]:
+def claim_properties(app: App) -> tuple[str, ...]:
     """For a run by hand. Only root can start the unit of a program in an image."""
-    return (f"EnvironmentFile={environment_path(app)}",) if app.image else unit_properties(app, unit, "current")
+    return (f"EnvironmentFile={environment_path(app)}",) if app.image else unit_properties(app, "current")
 
 
 def in_image(app: App, job: Job) -> tuple[str, ...]:
     """Starts the program in a unit of its own, with this one's output."""
     unit = f"{job_unit(app, job)}-run"
-    properties = (*unit_properties(app, unit, "current"), f"Environment=COLONNADE_JOB={job.name}")
+    properties = (*unit_properties(app, "current"), f"Environment=COLONNADE_JOB={job.name}")
     return (
         *("/usr/bin/python3", "-I", RUN_IN_UNIT, f"{unit}.service"),
         *("/usr/bin/systemd-run", "--quiet", "--wait", "--collect", "--pipe", f"--unit={unit}"),

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
-from colonnade.components.app.background import process_units
+from colonnade.components.app.background import process_unit, running_instance
+from colonnade.components.app.bounds import bounds_probe
 from colonnade.components.app.jobs import job_unit
 from colonnade.components.app.sandbox import RELEASES, WORKERS, root
 from colonnade.components.app.workers import environment_of, serves, unit
@@ -18,8 +19,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
 
-# A process that was started anew and has not lived this long yet may be about to end again.
-SETTLED = 10
+PAUSED = "paused until colonnade maintenance off"
 OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
 
 
@@ -35,20 +35,26 @@ def read_worker(app: str, output: Output) -> Result:
     return Status.DOWN, "does not answer" if code == "000" else f"health check answers {code}", facts
 
 
-def read_process(output: Output) -> Result:
+def read_process(settle: int, output: Output) -> Result:
     """`ActiveState`, restarts, seconds since it was started. Pages are served without it: never worse than degraded."""
-    state, restarts, started, now = output.text.split()
+    state, restarts, started, now, *notes = output.text.split()
+    if "paused" in notes:
+        return Status.DEGRADED, PAUSED, NO_FACTS
+    if state == "inactive" and notes:
+        return Status.OK, "starts when its predecessor has finished", NO_FACTS
     if state == "inactive":
         return Status.DEGRADED, "does not run: no release yet, or stopped by hand", NO_FACTS
     since = float(now) - int(started) / 1e6
-    if state != "active" or (restarts != "0" and since < SETTLED):
+    if settle and (state != "active" or (restarts != "0" and since < settle)):
         return Status.DEGRADED, f"does not stay up: restarted {restarts} times", NO_FACTS
     return Status.OK, "runs", NO_FACTS
 
 
 def read_job(output: Output) -> Result:
     """The timer's state and how the last run on this server ended."""
-    timer, result = output.text.split()
+    timer, result, *notes = output.text.split()
+    if "paused" in notes:
+        return Status.DEGRADED, PAUSED, NO_FACTS
     if timer != "active":
         return Status.DEGRADED, "its timer does not run", NO_FACTS
     if result == "oom-kill":
@@ -94,16 +100,21 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
             read = partial(read_with_memory_kill, partial(read_worker, app.name))
             yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
         yield from _background_probes(app)
+        yield bounds_probe(layout, app)
 
 
 def _background_probes(app: App) -> Iterable[Probe]:
-    for process in process_units(app):
-        # One by one: several come in an order of systemd's own.
-        names = ("ActiveState", "NRestarts", "ExecMainStartTimestampMonotonic")
-        show = "; ".join(f"systemctl show -P {name} {process}" for name in names)
-        command = f"{show}; cut -d ' ' -f 1 /proc/uptime; {last_memory_kill(process)}"
-        yield Probe("app", process, command, partial(read_with_memory_kill, read_process))
+    paused = f"[ ! -e {root(app)}/paused ] || echo paused"
+    # One by one: several come in an order of systemd's own.
+    names = ("ActiveState", "NRestarts", "ExecMainStartTimestampMonotonic")
+    show = "; ".join(f"systemctl show -P {name} $unit" for name in names)
+    look = f"{show}; cut -d ' ' -f 1 /proc/uptime; {paused}; {last_memory_kill('$unit')}"
+    for process in app.processes:
+        waits = "" if process.overlap else "; systemctl show -P Job $unit"
+        read = partial(read_with_memory_kill, partial(read_process, process.settle))
+        for name in (process_unit(app, process, number) for number in range(1, process.count + 1)):
+            yield Probe("app", name, f"unit={running_instance(app, name)}; {look}{waits}", read)
     for job in app.jobs:
         name = job_unit(app, job)
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"
-        yield Probe("app", f"{name}.timer", show, read_job)
+        yield Probe("app", f"{name}.timer", f"{show}; {paused}", read_job)

@@ -20,8 +20,7 @@ MIGRATION_STOP = 5
 
 
 def migrate_unit(app: App, release: str) -> MigrateUnit:
-    unit = f"colonnade-{app.name}-migrate"
-    properties = unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)
+    properties = unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS)
     return {
         "command": release_command(app, str(app.migrate)),
         "properties": (*properties, f"TimeoutStopSec={MIGRATION_STOP}"),
@@ -36,7 +35,7 @@ def collect_unit(app: App, release: str) -> CollectUnit:
         "static": str(app.static),
         "command": str(app.collect),
         "variables": placeholders(app),
-        "properties": unit_properties(app, f"colonnade-{app.name}-collect", f"releases/{release}", secrets=False),
+        "properties": unit_properties(app, f"releases/{release}", secrets=False),
     }
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from colonnade.components.app.image_sandbox import image_properties
+from colonnade.components.app.image_sandbox import image_properties, runtime_folders
+from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.components.uploads.api import uploads_folder
@@ -10,17 +11,18 @@ from colonnade.model.app import App
 from colonnade.model.scripts import shell_script
 
 RELEASES = "/srv/colonnade"
+APPLIED = "/etc/colonnade/apps"
+"""What `apply` writes. A generation runs from a copy: see onhost/app_settings.py."""
 # In an app's folder: a link for each worker to its release, and a file beside it once the worker is to end.
 WORKERS, RETIRED = "workers", "retired"
 # After the commands of the app's own packages.
 PATH = "/usr/local/bin:/usr/bin:/bin"
 
 # What apps on one server would share otherwise: memory, and systemd's word on who runs which command.
-ISOLATED = (
-    "PrivateIPC=true",
-    "TemporaryFileSystem=/dev/shm:mode=1777",
-    "InaccessiblePaths=-/run/dbus -/run/systemd/transient",
-)
+ISOLATED = ("PrivateIPC=true", "InaccessiblePaths=-/run/dbus -/run/systemd/transient")
+HOME = "/run/colonnade-home"
+TEMPORARY = ("/tmp", "/var/tmp", "/dev/shm", HOME)  # noqa: S108 - each unit has its own
+DEFAULT_TMP_SIZE = "25%"
 # Of the server, for each unit: one worker may be large while the others are small.
 DEFAULT_MEMORY = "80%"
 # The highest there is: the kernel kills the largest process of an app before any daemon, however large that is.
@@ -30,7 +32,18 @@ KILLED_FIRST = "OOMScoreAdjust=1000"
 def apart(app: App, release: str) -> tuple[str, ...]:
     """How the sandbox of an app's process in a release differs from a daemon's. Its later lines count."""
     memory = (f"MemoryMax={app.memory or DEFAULT_MEMORY}", KILLED_FIRST)
-    return (*memory, *ISOLATED, *(image_properties(app, release) if app.image else writable(app)))
+    files = image_properties(app, release) if app.image else writable(app)
+    return (*memory, *ISOLATED, f"LogNamespace={journal_of(app)}", *files, *_bounded(app))
+
+
+def temporary_folders(app: App) -> tuple[str, ...]:
+    return tuple(dict.fromkeys((*TEMPORARY, *runtime_folders(app))))
+
+
+def _bounded(app: App) -> tuple[str, ...]:
+    """Returns a file system for each temporary folder. With PrivateTmp all units would share the room of two."""
+    options = f"mode=1777,size={app.tmp_size or DEFAULT_TMP_SIZE}"
+    return ("PrivateTmp=false", *(f"TemporaryFileSystem={path}:{options}" for path in temporary_folders(app)))
 
 
 def writable(app: App) -> tuple[str, ...]:
@@ -55,16 +68,16 @@ def root(app: App) -> str:
 
 def environment_path(app: App) -> str:
     """The file with everything secret; only root reads it, systemd among others."""
-    return f"/etc/colonnade/apps/{app.name}.env"
+    return f"{APPLIED}/{app.name}.env"
 
 
 def overrides_path(app: App, client: Client) -> str:
     """The variables that lead a command to the database as this client. An earlier version's `apply` wrote none."""
-    return f"/etc/colonnade/apps/{app.name}.{client}.env"
+    return f"{APPLIED}/{app.name}.{client}.env"
 
 
 def unit_properties(
-    app: App, unit: str, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS
+    app: App, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS
 ) -> tuple[str, ...]:
     """Properties of a transient unit in the environment of a release, a path like `releases/4f0c…` or `current`."""
     folder = f"{root(app)}/{release}"
@@ -73,9 +86,7 @@ def unit_properties(
         f"User={account(app.name)}",
         f"Group={account(app.name)}",
         "SupplementaryGroups=colonnade-app",
-        *_surroundings(app, unit, folder),
-        f"RuntimeDirectory={unit}",
-        "RuntimeDirectoryMode=0700",
+        *_surroundings(app, folder),
         *(f"EnvironmentFile={file}" for file in files),
         f"EnvironmentFile=-{folder}/release.env",
         f"TimeoutStopSec={app.drain}",
@@ -84,12 +95,12 @@ def unit_properties(
     )
 
 
-def _surroundings(app: App, unit: str, folder: str) -> tuple[str, ...]:
+def _surroundings(app: App, folder: str) -> tuple[str, ...]:
     """Where it starts, and what leads it to its packages. In an image the image says that."""
     if app.image:
-        return (f"Environment=HOME=/run/{unit} PYTHONUNBUFFERED=1",)
+        return (f"Environment=HOME={HOME} PYTHONUNBUFFERED=1",)
     return (
         f"WorkingDirectory={folder}/app",
         f"Environment=PYTHONPATH={folder}/app:{folder}/site PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1",
-        f"Environment=HOME=/run/{unit} PATH={folder}/site/bin:{PATH}",
+        f"Environment=HOME={HOME} PATH={folder}/site/bin:{PATH}",
     )

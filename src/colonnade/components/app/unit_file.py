@@ -1,10 +1,13 @@
-"""The systemd unit of anything that runs a release."""
+"""The template of a unit that runs a release.
+
+A server writes a generation's units from it, with the generation's release in place of `current`.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from colonnade.components.app.sandbox import PATH, RETIRED, WORKERS, apart, environment_path, overrides_path, root
+from colonnade.components.app.sandbox import APPLIED, HOME, PATH, apart, environment_path, overrides_path, root
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.components.uploads.api import uploads_unit
@@ -21,8 +24,6 @@ class Program:
     description: str
     start: str
     """ExecStart."""
-    runtime: str
-    """Folder under /run, its home."""
     own: str = ""
     """Variables of its own, none of them secret."""
     numbered: bool = False
@@ -31,19 +32,23 @@ class Program:
     """Its main process is a shell, which passes no signal on."""
     limit: int | None = None
     """Seconds for a program that ends by itself; None for one that does not."""
+    drain: int | None = None
+    """Seconds that it has to stop, where they are not the app's."""
+
+
+def templates_of(app: App) -> str:
+    return f"{APPLIED}/{app.name}.units"
 
 
 def unit_file(app: App, program: Program) -> str:
-    # A worker keeps its release while another one becomes current.
-    release = f"{root(app)}/{WORKERS}/%i" if program.numbered else f"{root(app)}/current"
+    release = f"{root(app)}/current"
     return render(
         "app",
         TEMPLATE,
         app=app,
         program=program,
-        root=root(app),
         release=release,
-        retired=RETIRED,
+        home=HOME,
         shared=environment_path(app),
         session=overrides_path(app, Client.SESSIONS),
         programs=PATH,

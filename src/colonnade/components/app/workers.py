@@ -1,11 +1,10 @@
-"""An app's workers on a server: their instances, ports, units, and links to releases."""
+"""An app's workers on a server: their instances, ports and units."""
 
 from __future__ import annotations
 
-from colonnade.components.app.sandbox import RETIRED, WORKERS, root
+from colonnade.components.app.sandbox import APPLIED, RETIRED
 from colonnade.components.shared.generations import instance
 from colonnade.model.app import App
-from colonnade.model.scripts import shell_script
 
 FIRST_PORT = 8000
 # Monitors, exporters and others have ports from 9000 on.
@@ -37,7 +36,7 @@ def position_of(first_port: int) -> int | None:
 
 def environment_of(app: App, name: str) -> str:
     """File with the port of the instance of that name."""
-    return f"/etc/colonnade/apps/{app.name}-{name}.env"
+    return f"{APPLIED}/{app.name}-{name}.env"
 
 
 def instances(app: App) -> tuple[tuple[int, int], ...]:
@@ -52,10 +51,3 @@ def unit(app: App, worker: int, generation: int = 0) -> str:
 def serves(instance: str) -> str:
     """Shell: whether it has a release, and is not about to end. `instance` is the path of its link."""
     return f"[ -e {instance} ] && [ ! -e {instance}.{RETIRED} ]"
-
-
-def link_workers(app: App) -> str:
-    """Shell, before a worker's files change: one that is new gets the live release, as those beside it have it."""
-    current, links = f"{root(app)}/current", f"{root(app)}/{WORKERS}"
-    names = " ".join(str(worker) for worker in range(1, app.workers + 1))
-    return shell_script("components/app", "link-workers", CURRENT=current, LINKS=links, WORKERS=names, RETIRED=RETIRED)

@@ -13,6 +13,7 @@ from colonnade.components.base.operators import KEY_FILES, operator_resources
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.shared.cached_resources import cached_resources
+from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
@@ -89,6 +90,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(SSHD, sshd(layout, is_jump=server in layout.site.access.via), check="sshd -t -f {path}")
     yield File(JOURNALD, journald(layout, server.roles))
     yield from common_resources(layout)
+    for app in layout.site.apps if server.has(Role.APP) else ():
+        path = f"/etc/systemd/journald@{journal_of(app)}.conf"
+        yield File(path, journald(layout, frozenset({Role.APP})))
+        yield Task(f"journal of {app.name}", f"systemctl try-restart systemd-journald@{journal_of(app)}", on=(path,))
+
+
+def journal_bytes(layout: Layout) -> int:
+    """Returns the limit of the server's journal, which is also the limit of each app's journal."""
+    size = layout.site.option(BaseOptions).journal
+    return int(size[:-1]) << 10 * ("KMGT".index(size[-1]) + 1)
 
 
 @cached_resources

@@ -1,7 +1,7 @@
 """What other code may import of this component."""
 
-from colonnade.components.base import UNDRAIN
+from colonnade.components.base import UNDRAIN, journal_bytes
 from colonnade.components.base.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
 from colonnade.components.base.operators import KEY_FILES
 
-__all__ = ["KEY_FILES", "UNDRAIN", "drain_script", "drained_by_operator", "leased_drain_script", "undrain_script"]
+__all__ = ["KEY_FILES", "UNDRAIN", "drain_script", "drained_by_operator", "journal_bytes", "leased_drain_script", "undrain_script"]

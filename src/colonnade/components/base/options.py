@@ -15,5 +15,7 @@ TimeServer = Annotated[str, shaped(r" *[\w.:%-]+( [\w .-]*)?", "a host name or a
 
 class BaseOptions(Table):
     ntp: tuple[TimeServer, ...] = Field((), description="time servers; Debian's pool when empty")
-    journal: str = Field("512M", pattern=r"^\d+[KMGT]$", description="maximum disk space for the journal")
+    journal: str = Field(
+        "512M", pattern=r"^\d+[KMGT]$", description="maximum disk space for the journal, and for each app's own"
+    )
     security_updates: bool = Field(True, description="install Debian's security updates at night, in turns")

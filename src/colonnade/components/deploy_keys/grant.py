@@ -67,7 +67,7 @@ def _release(app: App, runs: bool) -> dict[str, Any]:
         {
             "names": [instance(worker, generation) for worker in workers],
             "units": [*(unit(app, worker, generation) for worker in workers), *processes],
-            "end": end_command(app, generation),
+            "end": end_command(app),
         }
         for generation in ((0, 1) if runs else ())
     ]

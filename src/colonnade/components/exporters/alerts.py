@@ -26,6 +26,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
 
 
 def _there() -> Iterable[Rule]:
+    processes = f'label_replace({active()}, "app", "$1", "name", "colonnade-([^-@]+)-.+@.+")'
     yield AlertRule(
         "ServerDown",
         'up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0',
@@ -48,7 +49,7 @@ def _there() -> Iterable[Rule]:
     )
     yield AlertRule(
         "UnitDown",
-        f"{active()} == 0",
+        f"{active()} == 0 unless on (server, name) ({processes} and on (server, app) colonnade_app_paused == 1)",
         WARNING,
         "server",
         "{{ $labels.name }} does not run on {{ $labels.server }}",

@@ -32,13 +32,13 @@ def worker_name(name: str) -> str:
 
 @cache
 def either(unit: str) -> str:
-    """A regular expression for both instances of a worker's unit, without `.service`; for others it is their name."""
-    return re.sub(r"(@\d+)$", r"\1b?", unit.removesuffix(".service"))
+    """Returns a regular expression for the unit of a worker or process in any generation, without `.service`."""
+    return re.sub(r"(@\d+)$", r"\1[b-z]?", unit.removesuffix(".service"))
 
 
 def active(selector: str = "") -> str:
     """PromQL: whether each unit is active, by server and name. Of a worker's instances one is enough."""
     state = f'node_systemd_unit_state{{state="active"{selector}}}'
     named = f'label_replace({state}, "unit", "$1", "name", "(.+)")'
-    joined = f'label_replace({named}, "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")'
+    joined = f'label_replace({named}, "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")'
     return f'label_replace(max by (server, unit) ({joined}), "name", "$1", "unit", "(.+)")'

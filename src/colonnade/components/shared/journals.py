@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from colonnade.model.app import App
 from colonnade.model.journal import Journal
 
 # systemd's own, of any unit.
@@ -16,6 +17,11 @@ HAPROXY = (
     (r"Server (\S+ is (?:slow|back in rotation))", r"\1"),
     (r"backend (\S+) has no server available", r"\1 has no server"),
 )
+
+
+def journal_of(app: App) -> str:
+    """Returns the namespace of the app's own journal, which keeps the app from pushing out the lines of others."""
+    return f"app-{app.name}"
 
 
 def pattern_of(message: str) -> str:

@@ -26,6 +26,7 @@ from colonnade.operations.deploy.build.layer import layer
 from colonnade.operations.deploy.kept_output import KeptOutput
 from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time
 from colonnade.remote.agent import ask
+from colonnade.remote.waiting import waiting_for
 
 LIMIT = 600
 """Seconds; a large site's stylesheets take minutes."""
@@ -71,7 +72,8 @@ class Collection:
             server = self.servers.apps[0]
             await self.ship(bundle, server)
             self.log(f"{server.name} collects static files: {app.collect}")
-            path = await self._collect(server, bundle.release, kept)
+            async with waiting_for(self.log, server.name, "collect"):
+                path = await self._collect(server, bundle.release, kept)
         return completed(app, bundle, static.files(app, path, tree.read(path, ())))
 
     async def _collect(self, server: Server, release: str, kept: KeptOutput) -> Path:

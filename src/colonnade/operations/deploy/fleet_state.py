@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass
 from datetime import datetime
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from colonnade.model.document_versions import from_fields, read_document
 from colonnade.model.site import Role, Server
-from colonnade.onhost.release_state import Survey, Units
+from colonnade.onhost.app_settings import Settings, fits
+from colonnade.onhost.app_survey import Survey, Units
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,41 +27,49 @@ class Intent:
     migrating_on: str = ""
     """The server that runs the migration, and until when (Unix time) the migration can be at work."""
     migrating_until: float = 0
+    verb: str = "deploy"
 
     def document(self) -> dict[str, Any]:
         return asdict(self)
 
 
+class Generation(NamedTuple):
+    """A release with the name of its settings. A server that an older colonnade has applied names no settings."""
+
+    release: str
+    settings: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Worker:
+    """A worker, or an instance of a process. `Units` in onhost/app_survey.py explains the fields."""
+
     state: str
-    """systemd's ActiveState."""
     restarts: int
     release: str
-    """What it was started with."""
 
 
 @dataclass(frozen=True, slots=True)
-class Generation:
-    """Workers of a server that are started and ended together."""
+class Slot:
+    """One of the two places that a server has for a generation's workers."""
 
-    release: str
-    """Empty when they rest."""
+    generation: Generation
+    """Its release is empty when the slot rests."""
     retired: bool
-    """They only end what they have begun."""
+    """The workers only end what they have begun."""
     workers: Mapping[str, Worker]
 
     @property
     def serves(self) -> bool:
-        return bool(self.release) and not self.retired
+        return bool(self.generation.release) and not self.retired
 
-    def runs(self, release: str) -> bool:
-        return self.release == release and runs(self.workers, release)
+    def runs(self, generation: Generation) -> bool:
+        return self.generation == generation and runs(self.workers, generation.release)
 
 
 def runs(workers: Mapping[str, Worker], release: str) -> bool:
-    """Returns whether each worker is active and was started with the release."""
-    return all(worker.state == "active" and worker.release == release for worker in workers.values())
+    """Returns whether each unit has the release, and runs or has a reason not to."""
+    return all(w.state in ("active", "waiting", "paused") and w.release == release for w in workers.values())
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,38 +79,55 @@ class ServerAppState:
     server: Server
     current: str
     releases: Mapping[str, Mapping[str, Any]]
-    generations: tuple[Generation, ...]
+    slots: tuple[Slot, ...]
     processes: Mapping[str, Worker]
     intent: Intent | None
     history: tuple[Mapping[str, Any], ...]
     migrating: bool
     python: str
     machine: str
+    live: Settings | None = None
+    applied: Settings | None = None
 
-    def runs(self, release: str) -> bool:
-        """Returns whether the release is current, one generation serves it, and no other release is served."""
-        serving = [generation for generation in self.generations if generation.serves]
-        return (
-            self.current == release and len(serving) == 1 and serving[0].runs(release) and runs(self.processes, release)
-        )
+    def settings_for(self, runtime: str | None, *, applied: bool = False) -> Settings | None:
+        """Returns the live settings. Returns the applied settings if asked to, or if only they fit the runtime."""
+        choices = (self.applied,) if applied else (self.live, self.applied)
+        return next((settings for settings in choices if settings and fits(settings["runtime"], runtime)), None)
+
+    def generation_of(self, release: str, runtime: str | None = None, *, applied: bool = False) -> Generation:
+        """`runtime` is needed for a release that the server does not have yet."""
+        settings = self.settings_for(runtime or self.releases.get(release, {}).get("runtime"), applied=applied)
+        return Generation(release, settings["name"] if settings and release else "")
+
+    @property
+    def taken_over(self) -> Generation:
+        """The generation that jobs and commands run from."""
+        return Generation(self.current, self.live["name"] if self.live else "")
+
+    def runs(self, generation: Generation) -> bool:
+        """Returns whether the generation has taken over, and nothing else serves."""
+        serving = [slot for slot in self.slots if slot.serves]
+        is_alone = self.taken_over == generation and len(serving) == 1
+        return is_alone and serving[0].runs(generation) and runs(self.processes, generation.release)
 
     @property
     def serving(self) -> int:
-        """The generation that serves; the first when none does."""
-        return next((number for number, generation in enumerate(self.generations) if generation.serves), 0)
+        """The slot that serves, by preference with the generation that has taken over. 1 if none serves."""
+        serving = [number for number, slot in enumerate(self.slots) if slot.serves]
+        return min(serving, key=lambda number: self.slots[number].generation != self.taken_over, default=1)
 
-    def generation_for(self, release: str, base: str) -> int:
-        """Chooses the generation that runs the release already, else one that does not serve, else that of an
-        interrupted deploy.
+    def slot_for(self, generation: Generation, base: Generation) -> int:
+        """Chooses the slot that runs the generation already, else one that does not serve, else that of an
+        interrupted change.
         """
-        numbers = range(len(self.generations))
-        runs = (number for number in numbers if self.generations[number].runs(release))
-        rests = (number for number in numbers if not self.generations[number].serves)
-        other = (number for number in numbers if self.generations[number].release != base)
+        numbers = range(len(self.slots))
+        runs = (number for number in numbers if self.slots[number].runs(generation))
+        rests = (number for number in numbers if not self.slots[number].serves)
+        other = (number for number in numbers if self.slots[number].generation != base)
         return next((number for choice in (runs, rests, other) for number in choice), 1)
 
 
-def _workers(answer: Units) -> dict[str, Worker]:
+def as_workers(answer: Units) -> dict[str, Worker]:
     return {unit: Worker(*values) for unit, values in answer.items()}
 
 
@@ -112,15 +138,17 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer["current"],
         {release: read("release.json", record) for release, record in answer["releases"].items()},
         tuple(
-            Generation(generation["release"], generation["retired"], _workers(generation["workers"]))
-            for generation in answer["generations"]
+            Slot(Generation(slot["release"], slot.get("settings", "")), slot["retired"], as_workers(slot["workers"]))
+            for slot in answer["generations"]
         ),
-        _workers(answer["processes"]),
+        as_workers(answer["processes"]),
         from_fields(Intent, read("deploy.json", answer["intent"])) if answer["intent"] else None,
         tuple(read("history.jsonl", line) for line in answer["history"]),
         answer["migrating"],
         answer["python"],
         answer["machine"],
+        answer.get("live"),
+        answer.get("applied"),
     )
 
 
@@ -152,15 +180,20 @@ class AppState:
         counted = Counter(state.current for state in self.with_release(Role.APP) if state.current)
         return next((release for release, _ in counted.most_common(1)), "")
 
-    def remaining(self, release: str) -> tuple[ServerAppState, ...]:
-        """Returns the app servers that do not run the release."""
-        return tuple(state for state in self.with_release(Role.APP) if not state.runs(release))
+    def generations(self, release: str, runtime: str | None = None, *, applied: bool = False) -> dict[str, Generation]:
+        """Returns the release's generation for each app server."""
+        states = self.with_release(Role.APP)
+        return {state.server.name: state.generation_of(release, runtime, applied=applied) for state in states}
 
-    def complete(self, release: str) -> bool:
+    def remaining(self, target: Mapping[str, Generation]) -> tuple[ServerAppState, ...]:
+        """Returns the app servers that do not run their generation."""
+        return tuple(state for state in self.with_release(Role.APP) if not state.runs(target[state.server.name]))
+
+    def complete(self, release: str, *, applied: bool = False) -> bool:
         """Returns whether the release runs everywhere, and nothing was left unfinished."""
         return (
             not self.intent
-            and not self.remaining(release)
+            and not self.remaining(self.generations(release, applied=applied))
             and all(state.current == release for state in self.with_release(Role.WEB))
         )
 

@@ -23,11 +23,9 @@ async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: s
 
 @dataclass(frozen=True)
 class KeyServers(AppServers):
-    def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
+    def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns drains that have the names of granted scripts in place of their commands."""
-        drain, undrain, drained = (
-            drain_step(verb, server.name, generation) for verb in ("drain", "undrain", "drained")
-        )
+        drain, undrain, drained = (drain_step(verb, server.name, slot) for verb in ("drain", "undrain", "drained"))
         webs = self.layout.with_role(Role.WEB)
         return tuple(Drain("app", server.name, web.name, drain, undrain, "", drained) for web in webs)
 

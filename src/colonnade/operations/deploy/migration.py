@@ -25,6 +25,7 @@ from colonnade.operations.deploy.migration_reports import (
 )
 from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time
 from colonnade.remote.agent import StepFailed, ask
+from colonnade.remote.waiting import waiting_for
 
 # systemd ends it at the limit; then come the stops of the migration and of its guard, and the answer.
 AFTER_LIMIT = 30.0
@@ -38,6 +39,8 @@ class MigrationUnseen(UserError):
 class Migration:
     servers: AppServers
     log: Callable[[str], None]
+    settings: str = ""
+    """The name of the settings that it gets on the first app server. By default the server chooses."""
 
     async def settle(self, app_state: AppState, intent: Intent) -> UserError | None:
         """Waits for the migration of an interrupted deploy. UserError if it may still run on a server that is away.
@@ -154,8 +157,9 @@ class Migration:
         within = limit + AFTER_LIMIT + QUICK
         remote, unit = self.servers.fleet.remotes[server.name], migrate_unit(app, release)
         try:
-            answer = ask(remote, run_migration, app.name, release, unit, start, limit, seen)
-            return await in_time(server, "the migration", within, answer)
+            answer = ask(remote, run_migration, app.name, release, unit, start, limit, seen, self.settings)
+            async with waiting_for(self.log, server.name, "the migration"):
+                return await in_time(server, "the migration", within, answer)
         except StepFailed:
             raise
         except UserError as error:

@@ -6,7 +6,7 @@ import getpass
 import socket
 import ssl
 import tempfile
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, asynccontextmanager, contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -15,19 +15,19 @@ from typing import Any
 
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, TransferProgress
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
-from colonnade.onhost.release import add_to_history, forget_all_migrations, prune_releases, write_intent
+from colonnade.onhost.release import add_to_history, forget_all_migrations, prune_releases, set_links, write_intent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection
-from colonnade.operations.deploy.fleet_state import AppState, Intent, last_live
+from colonnade.operations.deploy.fleet_state import AppState, Generation, Intent, ServerAppState, last_live
 from colonnade.operations.deploy.health_gate import HealthGate
 from colonnade.operations.deploy.migration import Migration, MigrationUnseen
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.operations.deploy.send_release import Shipment
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import ServerUpdates
+from colonnade.operations.deploy.server_update import ServerUpdates, Turn
 
 
 def now() -> str:
@@ -52,9 +52,8 @@ class Releases:
         """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running."""
         state = await self.servers.survey()
         if state.intent:
-            self.log(
-                f"{state.intent.who} left a deploy of {state.intent.target} unfinished, since {state.intent.since}"
-            )
+            left = state.intent
+            self.log(f"{left.who} left a {left.verb} of {left.target} unfinished, since {left.since}")
             if failure := await Migration(self.servers, self.log).settle(state, state.intent):
                 if will_migrate:
                     raise failure
@@ -88,7 +87,7 @@ class Releases:
 
         The intent stays only if the deploy's end is unknown, or its way back fails.
         """
-        intent = Intent(record["release"], app_state.live, who(), now())
+        intent = Intent(record["release"], app_state.live, who(), now(), verb=verb)
         if verb == "deploy" and app_state.intent and app_state.migrated_by_unfinished(intent.target):
             intent = replace(intent, migrating_on=app_state.intent.migrating_on)
         line = {"at": now(), "who": who(), "verb": verb, "from": app_state.live}
@@ -104,14 +103,34 @@ class Releases:
         await self.servers.run_on(self.servers.all, write_intent, None)
         await self._prune(record["release"])
 
-    async def roll_out(self, app_state: AppState, intent: Intent, hold: float, *, judge_pages: bool) -> None:
-        """Updates one app server after the other, and all of them back if one fails."""
+    async def roll_out(self, app_state: AppState, intent: Intent, turn: Turn, *, applied: bool = False) -> None:
+        """Makes the intent's release live. Web servers first serve the static files of both releases."""
+        target = app_state.generations(intent.target, self.servers.app.runtime, applied=applied)
+        states = app_state.with_release(Role.APP)
+        update = RollingUpdate(self.updates(states, target, app_state.generations(intent.base)), turn)
+        await self.servers.run_on(self.servers.webs, set_links, {"next": intent.target, "last": intent.base})
+        try:
+            await update.run(states, lambda: self._point(intent.target))
+        except UserError:
+            if intent.base:
+                with self._logging_errors():
+                    await self._point(intent.base)
+            raise
+
+    def updates(
+        self, states: Sequence[ServerAppState], target: Mapping[str, Generation], base: Mapping[str, Generation]
+    ) -> ServerUpdates:
         for address in unrouted_addresses(self.servers.layout.site):
             self.log(f"{address} is not checked: this computer has no route to it")
-        gate = HealthGate(self.servers.layout, self.servers.app, ssl.create_default_context(cadata=self.ca_cert))
-        updates = ServerUpdates(self.servers, gate, intent.base)
-        update = RollingUpdate(self.servers, updates, intent.target, hold, judge_pages, self.log)
-        await update.run(app_state)
+        counts = (state.applied["workers"] for state in states if state.applied)
+        servers = self.servers.with_workers(min(counts, default=self.servers.app.workers))
+        gate = HealthGate(servers.layout, servers.app, ssl.create_default_context(cadata=self.ca_cert))
+        return ServerUpdates(servers, gate, self.log, target, base)
+
+    async def _point(self, release: str) -> None:
+        """Makes the release current on servers that are only web servers. App servers did that in their turn."""
+        webs = [server for server in self.servers.webs if not server.has(Role.APP)]
+        await self.servers.run_on(webs, set_links, {"current": release})
 
     async def migrate(self) -> None:
         """Runs the live release's migration, for a database that is older than the release."""

@@ -9,23 +9,30 @@ from colonnade.operations.deploy.connect import Deployer, open_apps
 from colonnade.operations.deploy.fleet_state import AppState, irreversible_since, last_live, previous
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.server_update import ProcessFailedOnServer, Turn
 from colonnade.operations.opening.run_record import recorded_run
 
 
 async def rollback(
-    deployer: Deployer, app: App, release: str | None = None, *, across: bool = False, reachable: bool = False
+    deployer: Deployer,
+    app: App,
+    release: str | None = None,
+    *,
+    across: bool = False,
+    reachable: bool = False,
+    judge_processes: bool = True,
 ) -> str:
     """Rolls the app back, and returns the release that is live then. `across` passes an irreversible migration."""
     async with (
         open_apps(deployer, "rollback", [app], reachable) as (releases,),
         recorded_run(deployer.site, releases.servers.fleet, "rollback", app=app.name) as run,
     ):
-        live = await return_to(releases, release, across=across)
+        live = await return_to(releases, release, across=across, judge_processes=judge_processes)
         run.subject = f"release {live}"
     return live
 
 
-async def return_to(releases: Releases, release: str | None, *, across: bool) -> str:
+async def return_to(releases: Releases, release: str | None, *, across: bool, judge_processes: bool = True) -> str:
     """Rolls out a kept release, by default the release before the live one, and returns its name."""
     app, state = releases.servers.app, await releases.settle_unfinished()
     chosen = release or _release_before(app, state)
@@ -34,17 +41,29 @@ async def return_to(releases: Releases, release: str | None, *, across: bool) ->
     _require_reversible(state, chosen, across)
     if state.complete(chosen):
         return chosen
+    if gone := _variables_gone(state, chosen):
+        releases.log(f"warning: release {chosen} last ran with variables that are gone: {', '.join(gone)}")
     await _copy_missing_static_files(releases.servers, state, chosen)
     record = {"release": chosen, "revision": state.kept[chosen].get("revision")}
     async with releases.intend(state, "rollback", record) as intent:
-        await releases.roll_out(state, intent, 0, judge_pages=False)
+        try:
+            await releases.roll_out(state, intent, Turn(app.start, judge_processes=judge_processes))
+        except ProcessFailedOnServer as error:
+            hint = "to roll back without that process working: colonnade rollback --ignore-processes"
+            raise UserError(error.where, error.problem, hint, detail=error.detail) from error
     return chosen
 
 
+def _variables_gone(state: AppState, release: str) -> list[str]:
+    now = (own.settings_for(state.kept[release].get("runtime")) for own in state.with_release(Role.APP))
+    before = set(state.kept[release].get("variables", ()))
+    return sorted({name for settings in now if settings for name in before - set(settings["variables"])})
+
+
 def _release_before(app: App, state: AppState) -> str:
-    """Returns the release before an unfinished deploy, or else the release that was live before this one."""
+    """Returns the release that was live before this one. An unfinished deploy is undone, and a rollback finished."""
     if state.intent:
-        return state.intent.base
+        return state.intent.target if state.intent.verb == "rollback" else state.intent.base
     chosen = previous(state.history, state.live, state.kept)
     if chosen is None:
         raise UserError(app.name, "there is no release to roll back to", "see colonnade releases")

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from importlib import resources
 
-from colonnade.components.app.api import unit_properties
+from colonnade.components.app.api import root, unit_properties
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.app_settings import pinned
+from colonnade.remote.connection import Remote
 
 LIVE = "current"
 
@@ -22,8 +24,8 @@ class Invocation:
     """What runs on a server, and in what."""
 
     command: tuple[str, ...]
-    properties: Callable[[str], tuple[str, ...]]
-    """Of a transient unit with this name."""
+    properties: tuple[str, ...]
+    """Of its transient unit."""
 
 
 def in_release(app: App, command: Iterable[str]) -> Invocation:
@@ -32,13 +34,23 @@ def in_release(app: App, command: Iterable[str]) -> Invocation:
     In an image it runs without the ENTRYPOINT, as in `docker exec`.
     """
     inside = (ENTER, *command) if app.image else tuple(command)
-    return Invocation(inside, lambda unit: unit_properties(app, unit, LIVE))
+    return Invocation(inside, unit_properties(app, LIVE))
+
+
+async def in_live_generation(remote: Remote, app: App, invocation: Invocation) -> Invocation:
+    """Binds a command to the release and the settings that are live on the server: a deploy may come while it runs."""
+    links = await remote.run(f"cd {root(app)} && readlink {LIVE} && {{ readlink settings/{LIVE} || echo; }}")
+    if links.status:
+        raise UserError(remote.server.name, f"{app.name} has no release there yet", "colonnade deploy")
+    release, settings = links.output.decode().removeprefix("releases/").splitlines()
+    parts = (invocation.command, invocation.properties)
+    return Invocation(*(tuple(pinned(app.name, word, release, settings) for word in words) for words in parts))
 
 
 def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
     """Returns the shell command for the server. The program that runs the unit stops it when the client disconnects."""
     # Variables come from files that systemd reads: nothing secret is in a command line.
-    flags = [f"--property={unit_property}" for unit_property in invocation.properties(unit)]
+    flags = [f"--property={unit_property}" for unit_property in invocation.properties]
     wait = ("--pty",) if terminal else ("--pipe",)
     start = ["systemd-run", "--quiet", "--wait", "--collect", *wait, f"--unit={unit}", "--expand-environment=no"]
     source = resources.files("colonnade.onhost").joinpath("run_attached.py").read_text()

@@ -7,21 +7,29 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Concatenate, ParamSpec, Self, TypeVar
 
-from colonnade.apply.drain.execute import drain_servers, undrain_servers, without_operator_drains
+from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle, without_operator_drains
 from colonnade.apply.new_servers.execute import copy_release
 from colonnade.components.app.api import end_command, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
+from colonnade.design import lay_out
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server
-from colonnade.onhost import workers
-from colonnade.onhost.release_state import survey
-from colonnade.operations.deploy.fleet_state import AppState, ServerAppState, from_answer
+from colonnade.onhost.app_survey import read_logs, read_states, survey
+from colonnade.onhost.generations import retire_workers, start_release, start_workers
+from colonnade.operations.deploy.fleet_state import (
+    AppState,
+    Generation,
+    ServerAppState,
+    Worker,
+    as_workers,
+    from_answer,
+)
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
@@ -56,20 +64,20 @@ class AppServers:
         return tuple(dict.fromkeys((*self.apps, *self.webs)))
 
     @property
-    def generations(self) -> tuple[tuple[str, ...], ...]:
-        """Names of the workers' instances: those of one generation serve, the others rest or end."""
+    def slots(self) -> tuple[tuple[str, ...], ...]:
+        """Names of the workers' instances: those of one slot serve, the others rest or end."""
         numbers = range(1, self.app.workers + 1)
-        return tuple(tuple(instance(worker, generation) for worker in numbers) for generation in (0, 1))
+        return tuple(tuple(instance(worker, slot) for worker in numbers) for slot in (0, 1))
 
     @property
     def processes(self) -> tuple[str, ...]:
         """Units beside the workers."""
         return process_units(self.app)
 
-    def units(self, generation: int) -> tuple[str, ...]:
+    def units(self, slot: int) -> tuple[str, ...]:
         """Returns the units that run a release on an app server."""
         numbers = range(1, self.app.workers + 1)
-        return (*(unit(self.app, worker, generation) for worker in numbers), *self.processes)
+        return (*(unit(self.app, worker, slot) for worker in numbers), *self.processes)
 
     def _answering(self, role: Role) -> tuple[Server, ...]:
         return tuple(server for server in self.layout.with_role(role) if server.name in self.fleet.remotes)
@@ -92,7 +100,7 @@ class AppServers:
     async def survey_of(self, servers: Iterable[Server]) -> tuple[ServerAppState, ...]:
         async def survey_server(remote: Remote) -> ServerAppState:
             server = remote.server
-            generations, processes = (self.generations, self.processes) if server.has(Role.APP) else ((), ())
+            generations, processes = (self.slots, self.processes) if server.has(Role.APP) else ((), ())
             if (answer := await self._ask(remote, survey, generations, processes)) is None:
                 raise UserError(server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
             return from_answer(server, answer)
@@ -102,6 +110,14 @@ class AppServers:
     def waiting(self, seconds: float) -> Self:
         """Returns these servers with another time limit for each step."""
         return replace(self, seconds=seconds)
+
+    def with_workers(self, count: int) -> Self:
+        """Returns these servers as the web servers know them, while the spec has a number that is not applied."""
+        if count == self.app.workers:
+            return self
+        site, app = self.layout.site, replace(self.app, workers=count)
+        apps = tuple(app if other.name == app.name else other for other in site.apps)
+        return replace(self, app=app, layout=lay_out(replace(site, apps=apps), self.layout.vault, self.layout.facts))
 
     async def run_on(
         self, servers: Iterable[Server], step: Callable[Concatenate[str, P], R], /, *args: P.args, **kwargs: P.kwargs
@@ -115,23 +131,31 @@ class AppServers:
     ) -> R:
         return (await self.run_on((server,), step, *args, **kwargs))[server.name]
 
-    async def start(self, server: Server, generation: int, release: str, *, fresh: bool) -> None:
-        """Makes the release current on a server, and starts its processes and a generation of workers."""
-        patient = self.waiting(self.app.drain + AROUND_STOP)
-        await patient.on(server, workers.start_release, release, self.generations[generation], self.processes, fresh)
+    async def start(self, server: Server, slot: int, generation: Generation, *, fresh: bool) -> None:
+        """Starts a generation's workers and processes on a server."""
+        patient, (release, settings) = self.waiting(self.app.drain + AROUND_STOP), generation
+        await patient.on(server, start_release, release, self.slots[slot], self.processes, fresh, settings)
 
-    async def start_workers(self, server: Server, generation: int, release: str) -> None:
-        """Starts the workers alone: the server's current release stays."""
-        await self.on(server, workers.start_workers, release, self.generations[generation])
+    async def start_workers(self, server: Server, slot: int, generation: Generation) -> None:
+        await self.on(server, start_workers, generation.release, self.slots[slot], generation.settings)
 
-    async def retire(self, server: Server, generation: int, *, kill: bool) -> None:
-        """Asks the workers to end, and does not wait for that."""
-        end = end_command(self.app, generation)
-        await self.on(server, workers.retire_workers, self.generations[generation], end, kill)
+    async def retire(self, server: Server, slot: int, *, kill: bool) -> None:
+        """Asks the slot's generation to end, and does not wait for that. The other slot takes over."""
+        await self.on(server, retire_workers, self.slots[slot], end_command(self.app), kill)
 
-    def drains(self, server: Server, generation: int) -> tuple[Drain, ...]:
+    async def states(self, server: Server, slot: int) -> dict[str, Worker]:
+        """Reads the slot's workers and processes."""
+        return as_workers(await self.on(server, read_states, self.units(slot)))
+
+    async def last_lines(self, server: Server, slot: int, since: float) -> str:
+        return await self.on(server, read_logs, self.units(slot), since) or "(it printed nothing)"
+
+    def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns the drain of these workers at each web server."""
-        return tuple(worker_drains(self.layout, server, self.app, (generation,)))
+        return tuple(worker_drains(self.layout, server, self.app, (slot,)))
+
+    async def wait_until_idle(self, server: Server, slot: int) -> None:
+        await wait_until_idle(self.fleet, self.drains(server, slot), self.app.drain)
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
         await drain_servers(self.fleet, drains, lease)

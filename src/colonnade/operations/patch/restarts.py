@@ -6,10 +6,14 @@ from collections.abc import Collection, Iterable, Mapping
 
 from colonnade.apply.unit_changes import readiness
 from colonnade.components import discover
+from colonnade.components.app.api import process_units
+from colonnade.model.app import App
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import File, Unit
-from colonnade.onhost.plan_steps import RestartUnit
+from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.background import first_name
+from colonnade.onhost.plan_steps import RestartUnit, StopApp
 
 # What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
 REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")
@@ -55,11 +59,28 @@ def upgrade_changes(design: ServerDesign, packages: int, reboot: str) -> tuple[C
     )
 
 
-def restart_changes(design: ServerDesign, outdated: Collection[str]) -> tuple[Change, ...]:
+def outdated_apps(site: Site, outdated: Collection[str]) -> list[App]:
+    """Returns the apps that need a new generation, because a worker or a process of theirs runs old files."""
+    return [
+        app
+        for app in site.apps
+        if any(name.startswith(f"colonnade-{app.name}@") or first_name(name) in process_units(app) for name in outdated)
+    ]
+
+
+def before_reboot(site: Site, server: Server) -> tuple[Change, ...]:
+    """Returns changes that let processes finish their work. A reboot would hang for so long, without a word."""
+    apps = (app.name for app in site.apps if app.processes and server.has(Role.APP))
+    steps = (StopApp(op="stop-app", app=app, forget=False) for app in apps)
+    return tuple(Change(server.name, "app", "stop", step["app"], step=step) for step in steps)
+
+
+def restart_changes(site: Site, design: ServerDesign, outdated: Collection[str]) -> tuple[Change, ...]:
     """Return restarts of the site's units in their order of start, then of the other units.
 
-    Workers need what starts before them.
+    Apps are left out: they get a new generation.
     """
+    outdated = [name for name in outdated if not outdated_apps(site, [name])]
     units: Mapping[str, tuple[str, Unit]] = {unit.name: (component, unit) for component, unit in design.all(Unit)}
     ordered = [*(name for name in units if name in outdated), *sorted(set(outdated) - set(units))]
     return tuple(_restart(design.server.name, *units.get(name, (PREPARE, Unit(name)))) for name in ordered)

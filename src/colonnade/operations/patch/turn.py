@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import partial
 from time import monotonic
 
 from colonnade.apply.steps import apply_changes
 from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
 from colonnade.model.design import Design
 from colonnade.model.plan import Change
 from colonnade.model.progress import Progress, Report
 from colonnade.model.site import Server
+from colonnade.observe.visitor_cas import visitor_cas
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.restart import restart_app
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.patch.drain import ServerDrain
 from colonnade.operations.patch.health import Health
 from colonnade.operations.patch.marks import mark_begun, mark_patched, unmark_begun
 from colonnade.operations.patch.read import read_restarts
 from colonnade.operations.patch.reboots import Connections
-from colonnade.operations.patch.restarts import restart_changes, upgrade_changes
+from colonnade.operations.patch.restarts import before_reboot, outdated_apps, restart_changes, upgrade_changes
 from colonnade.operations.patch.server_updates import ServerUpdates
 
 
@@ -49,12 +55,13 @@ class Turn:
         await self._drain(drain)
         before = await self.health.readings(self.server)
         try:
-            await self._renew()
+            apps = await self._renew()
             await self.health.wait_for_server(self.server, before)
         except UserError as error:
             raise await self._stop(drain, error) from error
         await drain.end(self.connections.fleet)
         try:
+            await self._restart(apps)
             await self.health.wait_for_site()
             self.log(self.server.name, f"in rotation; watched for {self.watch:.0f} s" if self.watch else "in rotation")
             await self.health.watch_site(self.watch)
@@ -77,8 +84,9 @@ class Turn:
             raise StoppedAt(self.server.name, error, drained=self.updates.begun) from error
         self.log(self.server.name, "drained" if is_idle else "drained, with requests in flight")
 
-    async def _renew(self) -> None:
-        """Install the updates, then reboot or restart what needs it."""
+    async def _renew(self) -> list[App]:
+        """Installs the updates, then reboots or restarts daemons. Returns the apps that still run old files."""
+        site = self.design.layout.site
         design, fleet = self.design.servers[self.server.name], self.connections.fleet
         if self.updates.updates or self.updates.begun:
             count, reason = len(self.updates.updates), self.updates.reboot_reason
@@ -88,11 +96,22 @@ class Turn:
         if restarts["reboot"]:
             started = monotonic()
             self.log(self.server.name, f"reboots: {self.updates.reboot_reason or restarts['reboot']}")
+            await self._apply(before_reboot(site, self.server))
             await self.connections.reboot(self.server)
             self.log(self.server.name, f"rebooted in {monotonic() - started:.0f} s")
-        elif changes := restart_changes(design, restarts["units"]):
+            return []
+        if changes := restart_changes(site, design, restarts["units"]):
             await self._apply(changes)
             self.log(self.server.name, f"restarted {', '.join(change.target for change in changes)}")
+        return outdated_apps(site, restarts["units"])
+
+    async def _restart(self, apps: list[App]) -> None:
+        """Gives each app a new generation. The server is in rotation by now, or the undrain would wake the old one."""
+        layout = self.design.layout
+        for app in apps:
+            servers, cas = AppServers(layout, self.connections.fleet, app), visitor_cas(layout.site, layout.vault)
+            await restart_app(Releases(servers, cas, partial(self.log, app.name)), [self.server])
+            self.log(self.server.name, f"restarted {app.name}")
 
     async def _apply(self, changes: tuple[Change, ...]) -> None:
         await apply_changes(

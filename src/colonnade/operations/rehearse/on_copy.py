@@ -63,17 +63,13 @@ async def rehearse_migration(layout: Layout, app: App, release: str, server: Rem
 
 
 def _migration(app: App, release: str) -> Invocation:
-    def properties(unit: str) -> tuple[str, ...]:
-        live = (
-            line.partition("=") for line in unit_properties(app, unit, f"releases/{release}", client=Client.MIGRATIONS)
-        )
-        return (
-            *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
-            f"NetworkNamespacePath=/run/netns/{PROXY}",
-            f"RuntimeMaxSec={app.migrate_limit}",
-            "Nice=10",
-        )
-
+    live = (line.partition("=") for line in unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS))
+    properties = (
+        *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
+        f"NetworkNamespacePath=/run/netns/{PROXY}",
+        f"RuntimeMaxSec={app.migrate_limit}",
+        "Nice=10",
+    )
     return Invocation(tuple(release_command(app, str(app.migrate))), properties)
 
 

@@ -64,4 +64,5 @@ async def match_release(releases: Releases, change: AppRelease, choice: Choice) 
     if change.fitting(choice) is Choice.NOW:
         await releases.migrate()
         return
-    await return_to(releases, change.then, across=True)
+    # The database fits no other release any more.
+    await return_to(releases, change.then, across=True, judge_processes=False)

@@ -62,6 +62,22 @@ class ProcessTable(Table):
 
     command: Line = Field(examples=["celery -A shop worker"], description="command that runs all the time")
     count: int = Field(default=1, ge=1, le=64, description="instances on each app server")
+    drain: int | None = Field(
+        default=None,
+        ge=1,
+        le=86400,
+        examples=[3600],
+        description="seconds it has to finish its work after SIGTERM; the app's drain when not set",
+    )
+    overlap: bool = Field(
+        default=True, description="whether it may start on a server while its predecessor there is still finishing"
+    )
+    settle: int = Field(
+        default=10,
+        ge=0,
+        le=600,
+        description="seconds it must stay up, or the change goes back; 0 for a command that is meant to exit often",
+    )
 
 
 class JobTable(Table):
@@ -253,6 +269,12 @@ class AppTable(Table):
         pattern=SIZE,
         examples=["512M"],
         description="memory limit of each worker, process, job and command; 80 % of the server when not set",
+    )
+    tmp_size: str | None = Field(
+        default=None,
+        pattern=SIZE,
+        examples=["2G"],
+        description="limit of /tmp, /var/tmp, /dev/shm and $HOME of each of those; 25 % of the memory when not set",
     )
     drain: int = Field(
         default=30, ge=1, le=600, description="seconds a stopping worker has to finish in-flight requests"

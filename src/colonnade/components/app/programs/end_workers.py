@@ -23,35 +23,34 @@ REST = 0.25
 
 
 def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str, *names: str) -> None:
-    units = [f"colonnade-{app}@{name}.service" for name in names]
-    ports = [port(app, name) for name in names]
+    names = tuple(name for name in names if os.path.exists(f"{folder}/workers/{name}"))
+    if not names:
+        return
+    units = {name: f"colonnade-{app}@{name}.service" for name in names}
+    ports = [port(folder, app, name) for name in names]
     end = time.monotonic() + float(seconds)
     wait_until_closed(ports, end - float(closing))
     if code == "code":
-        # One of another runtime would not come back.
-        chosen = units if verb == "stop" else [unit for unit in units if would_start(unit)]
+        chosen = [units[name] for name in names if verb == "stop" or not is_retired(folder, name)]
         subprocess.run(["systemctl", verb, "--no-block", *chosen], check=False)
         wait_until_closed(ports, end - float(closing) * REST)
     close_one_by_one(ports, end)
     if verb == "restart":
         return
-    subprocess.run(["systemctl", "stop", *units], check=False)
-    for name in names:
-        for path in (f"{folder}/workers/{name}", f"{folder}/workers/{name}.retired"):
+    subprocess.run(["systemctl", "stop", *units.values()], check=False)
+    # The first worker last: its link stands for all.
+    for name in reversed(names):
+        for path in (f"{folder}/workers/{name}{suffix}" for suffix in ("", ".settings", ".retired")):
             if os.path.lexists(path):
                 os.unlink(path)
-    # Nothing starts: systemd notes that their condition fails, and the next plan that they need not run.
-    subprocess.run(["systemctl", "start", *units], check=False)
 
 
-def would_start(unit: str) -> bool:
-    command = ["systemd-analyze", "condition", f"--unit={unit}"]
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    return "Conditions failed" not in done.stdout
+def is_retired(folder: str, name: str) -> bool:
+    return os.path.exists(f"{folder}/workers/{name}.retired")
 
 
-def port(app: str, name: str) -> int:
-    with open(f"/etc/colonnade/apps/{app}-{name}.env") as file:
+def port(folder: str, app: str, name: str) -> int:
+    with open(f"{folder}/workers/{name}.settings/{app}-{name}.env") as file:
         pairs = dict(line.strip().split("=", 1) for line in file if "=" in line)
     return int(pairs["PORT"].strip('"'))
 

@@ -9,9 +9,7 @@ at most once for each scheduled time, and never twice at once. `now` instead of 
 
 from __future__ import annotations
 
-import calendar
 import os
-import re
 import signal
 import socket
 import subprocess
@@ -23,11 +21,11 @@ from datetime import UTC, datetime
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
+from colonnade.components.app.programs.job_runs import IS_OFF, SILENCE, next_times, run_transaction
+
 # Seconds. Without a primary no server can claim the run. A failover takes at most half a minute, so this is an outage.
 DATABASE_TIMEOUT = 900
 HEARTBEAT = 10
-# A run without a heartbeat for so long has lost its server. The next one may start.
-SILENCE = 120
 # How far back to look for the latest scheduled time. Frequent jobs need only the first.
 SPANS = (90, 3600, 86400, 32 * 86400, 367 * 86400, 5 * 366 * 86400)
 DAY = 86400
@@ -35,8 +33,6 @@ DAY = 86400
 ALREADY_RUNS = 75
 
 SCHEMA = Path(__file__).with_name("create-runs.sql").read_text()
-# `colonnade db copy` makes this table, and `colonnade db start-jobs` drops it.
-IS_OFF = "SELECT to_regclass('colonnade.jobs_off') IS NOT NULL"
 # One server at a time.
 LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
 CLAIM = Path(__file__).with_name("claim-run.sql").read_text()
@@ -59,17 +55,6 @@ def main(job: str, schedule: str, *command: str) -> None:
     if claim_run(job, scheduled, token):
         sys.exit(run(token, command))
     sys.exit(ALREADY_RUNS if by_hand else 0)
-
-
-def next_times(schedule: str, after: float) -> list[int]:
-    """The next two hundred times of a calendar expression, in seconds since 1970."""
-    command = ["systemd-analyze", "calendar", "--iterations=200", f"--base-time=@{int(after)}", schedule]
-    environment = {"TZ": "UTC", "LC_ALL": "C", "PATH": os.defpath}
-    done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True)
-    if done.returncode:
-        sys.exit(65)
-    times = re.findall(r"(?:Next elapse|Iter\S+ #\d+): \w+ (\S+ [\d:]+)(?:\.\d+)? UTC", done.stdout)
-    return [calendar.timegm(time.strptime(text, "%Y-%m-%d %H:%M:%S")) for text in times]
 
 
 def latest_time(schedule: str, now: float, next_times: Callable[[str, float], list[int]] = next_times) -> int | None:
@@ -159,22 +144,6 @@ def retry_transaction(timeout: float, *statements: str, **values: object) -> lis
                 print(str(error).strip(), file=sys.stderr)
                 return None
             time.sleep(2)
-
-
-def run_transaction(*statements: str, **values: object) -> list[tuple]:
-    """The rows of the last statement that returns any."""
-    import psycopg2  # Here, so that colonnade's tests need no PostgreSQL.
-
-    connection = psycopg2.connect(os.environ["COLONNADE_RUNS_URL"], connect_timeout=60)
-    try:
-        with connection, connection.cursor() as cursor:
-            rows: list[tuple] = []
-            for statement in statements:
-                cursor.execute(statement, values)
-                rows = cursor.fetchall() if cursor.description else rows
-            return rows
-    finally:
-        connection.close()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,57 @@
+"""Which apps need a new generation on a server, and which have to leave it. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Mapping
+
+from colonnade.components.app.api import index_path
+from colonnade.model.actual import Actual
+from colonnade.model.app import App
+from colonnade.model.design import Design, ServerDesign
+from colonnade.model.plan import GENERATION, RETIRE, Change, NewGeneration
+from colonnade.model.resources import File
+from colonnade.model.site import Role
+from colonnade.onhost.app_settings import fits, name_from, paths_of
+from colonnade.onhost.plan_steps import StopApp
+
+EFFECT = "none, new workers start beside the old ones"
+
+
+def new_generations(design: Design, actual: Mapping[str, Actual], copies: Iterable[Change]) -> Iterator[Change]:
+    """Yields a change for each app and server that has a release, or gets one by `copies`, and other settings.
+
+    After a change of the runtime, the new settings wait for the next deploy.
+    """
+    copied = {(c.server, c.step["app"]): c.step["source"] for c in copies if c.step["op"] == "ship" and _is_code(c)}
+    for app in design.layout.site.apps:
+        step = NewGeneration(op="generation", app=app.name)
+        for name in (server.name for server in design.layout.with_role(Role.APP) if server.name in actual):
+            holder, live = actual[copied.get((name, app.name), name)], actual[name].apps.get(app.name)
+            if app.name not in holder.releases or not fits(app.runtime, holder.facts.runtimes.get(app.name)):
+                continue
+            if (name, app.name) in copied:
+                yield Change(name, GENERATION, "start", app.name, step=step)
+            elif live != {"settings": settings_name(design.servers[name], app), "is_whole": True}:
+                yield Change(name, GENERATION, "restart", app.name, EFFECT, step=step)
+
+
+def _is_code(copy: Change) -> bool:
+    return copy.step["op"] == "ship" and "app" in copy.step["parts"]
+
+
+def settings_name(design: ServerDesign, app: App) -> str:
+    """Returns the name that the server gives the app's settings once they are applied."""
+    files = {file.path: file for _, file in design.all(File)}
+    return name_from(files[path].sha256 for path in paths_of(app.name, json.loads(files[index_path(app)].content)))
+
+
+def removed_apps(design: Design, server: str, actual: Actual) -> Iterator[Change]:
+    site = design.layout.site
+    staying = {app.name for app in site.apps} if site.by_name[server].has(Role.APP) else set()
+    for app in sorted(actual.apps.keys() - staying):
+        yield stop_app(server, RETIRE, app, "none, it is no longer needed")
+
+
+def stop_app(server: str, phase: str, app: str, effect: str) -> Change:
+    return Change(server, phase, "stop", app, effect, stops=True, step=StopApp(op="stop-app", app=app, forget=True))

@@ -1,0 +1,33 @@
+"""`colonnade restart`: new workers and processes, with the code and the settings that are live."""
+
+from __future__ import annotations
+
+import asyncio
+from time import perf_counter
+from typing import Annotated
+
+import typer
+
+from colonnade.cli.common.app_option import AppsOption, selected_apps
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
+from colonnade.cli.common.session import lower_priority, open_session
+from colonnade.operations.deploy import restart as operation
+
+ProcessArgument = Annotated[
+    str | None, typer.Argument(help="A name in [apps.NAME.processes]; default: all workers and processes.")
+]
+
+
+def restart(
+    process: ProcessArgument = None,
+    app: AppsOption = None,
+    reachable: Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")] = False,
+    file: FileOption = DEFAULT_FILE,
+    environment: EnvironmentOption = None,
+) -> None:
+    """Restart the app without downtime. Builds nothing, runs no migration and changes no setting."""
+    session, started = open_session(file, environment), perf_counter()
+    lower_priority(session)
+    apps = asyncio.run(operation.restart(session, selected_apps(session.site, app), process, reachable=reachable))
+    names = ", ".join(restarted.spec_name for restarted in apps)
+    print(f"{names}: restarted{f' {process}' if process else ''}, {perf_counter() - started:.1f} s")

@@ -1,0 +1,53 @@
+"""Alerts on work that no visitor sees: units that keep restarting, and jobs that fail or do not run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from colonnade.components.app.jobs import job_unit
+from colonnade.model.layout import Layout
+from colonnade.model.rules import AlertRule, Rule, Severity
+
+# Seconds after its time at which a job counts as missed. A failover delays a run, and the numbers are a minute old.
+LATE = 300
+
+
+def alerts(layout: Layout) -> Iterable[Rule]:
+    apps = layout.site.apps
+    # With `settle = 0` a process is meant to exit.
+    names = [*(app.name for app in apps), *(f"{app.name}-{p.name}" for app in apps for p in app.processes if p.settle)]
+    restarts = f'node_systemd_service_restart_total{{name=~"colonnade-({"|".join(sorted(names))})@.+"}}'
+    is_wanted = 'node_systemd_unit_state{state=~"active|activating"} == 1'
+    yield AlertRule(
+        "UnitRestarts",
+        f"increase({restarts}[15m]) > 3 and increase({restarts}[4m]) > 0 and on (server, name) {is_wanted}",
+        Severity.WARNING,
+        "app",
+        "{{ $labels.name }} keeps restarting on {{ $labels.server }}",
+        'It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.',
+        for_="1m",
+    )
+    if jobs := "|".join(sorted(job_unit(app, job) for app in apps for job in app.jobs)):
+        yield from _of_jobs(jobs)
+
+
+def _of_jobs(units: str) -> Iterable[Rule]:
+    def newest(kind: str) -> str:
+        return f'max by (app, name) (colonnade_job_{kind}_timestamp_seconds{{name=~"{units}"}})'
+
+    yield AlertRule(
+        "JobFailed",
+        f"{newest('failure')} > {newest('success')}",
+        Severity.WARNING,
+        "app",
+        "the job {{ $labels.name }} has failed",
+        "Its last run ended with an error, or was lost with its server, at {{ $value | humanizeTimestamp }}.",
+    )
+    yield AlertRule(
+        "JobMissed",
+        f"{newest('due')} < time() - {LATE}",
+        Severity.WARNING,
+        "app",
+        "the job {{ $labels.name }} has not run",
+        "It was due at {{ $value | humanizeTimestamp }}, and no server has started it.",
+    )

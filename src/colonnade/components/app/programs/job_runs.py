@@ -1,0 +1,42 @@
+"""What run-job and measure-jobs share: the times of a schedule, and the database that records the runs."""
+
+from __future__ import annotations
+
+import calendar
+import os
+import re
+import subprocess
+import sys
+import time
+
+# A run without a heartbeat for so long has lost its server. The next one may start.
+SILENCE = 120
+# `colonnade db copy` makes this table, and `colonnade db start-jobs` drops it.
+IS_OFF = "SELECT to_regclass('colonnade.jobs_off') IS NOT NULL"
+
+
+def next_times(schedule: str, after: float) -> list[int]:
+    """The next two hundred times of a calendar expression, in seconds since 1970."""
+    command = ["systemd-analyze", "calendar", "--iterations=200", f"--base-time=@{int(after)}", schedule]
+    environment = {"TZ": "UTC", "LC_ALL": "C", "PATH": os.defpath}
+    done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True)
+    if done.returncode:
+        sys.exit(65)
+    times = re.findall(r"(?:Next elapse|Iter\S+ #\d+): \w+ (\S+ [\d:]+)(?:\.\d+)? UTC", done.stdout)
+    return [calendar.timegm(time.strptime(text, "%Y-%m-%d %H:%M:%S")) for text in times]
+
+
+def run_transaction(*statements: str, **values: object) -> list[tuple]:
+    """The rows of the last statement that returns any."""
+    import psycopg2  # Here, so that colonnade's tests need no PostgreSQL.
+
+    connection = psycopg2.connect(os.environ["COLONNADE_RUNS_URL"], connect_timeout=60)
+    try:
+        with connection, connection.cursor() as cursor:
+            rows: list[tuple] = []
+            for statement in statements:
+                cursor.execute(statement, values)
+                rows = cursor.fetchall() if cursor.description else rows
+            return rows
+    finally:
+        connection.close()

@@ -1,0 +1,103 @@
+"""An app's settings on a server: the files that make a generation, together with a release."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Mapping
+from hashlib import sha256
+from typing import TYPE_CHECKING
+
+from colonnade.components.app import background
+from colonnade.components.app.app_servers import command_line, is_list
+from colonnade.components.app.environment import FILE, environment, overrides
+from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path
+from colonnade.components.app.unit_file import Program, templates_of, unit_file
+from colonnade.components.app.workers import environment_of, instances, port
+from colonnade.components.shared.cached_resources import cached_resources
+from colonnade.components.shared.generations import instance
+from colonnade.components.shared.postgres.clients import Client
+from colonnade.components.shared.rendering import render
+from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.resources import File
+from colonnade.model.site import Server
+
+if TYPE_CHECKING:
+    from colonnade.onhost.app_settings import Index
+
+UNKNOWN = ""
+"""The fingerprint of a secret whose value a deploy key does not have."""
+
+
+def index_path(app: App) -> str:
+    return f"{APPLIED}/{app.name}.json"
+
+
+def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
+    """Yields the variables, the templates of the units, and an index of both."""
+    certificate = layout.certificate(f"app-{app.name}", server)
+    start = command_line(app, server, certificate)
+    worker = Program(f"{app.name}, worker %i", start, numbered=True, is_list=is_list(app.command))
+    files = [
+        *(file for file in _variables(layout, app) if isinstance(file, File)),
+        *_variables_of_workers(app, server),
+        File(f"{templates_of(app)}/colonnade-{app.name}@.service", unit_file(app, worker)),
+        *background.templates(app, server),
+    ]
+    index: Index = {
+        "runtime": app.runtime,
+        "workers": app.workers,
+        "processes": {p.name: {"count": p.count, "overlap": p.overlap} for p in app.processes},
+        "jobs": [job.name for job in app.jobs],
+        "files": [file.path.removeprefix(f"{APPLIED}/") for file in files],
+        "also_reads": [certificate.certificate_path] if app.tls else [],
+        "fingerprints": fingerprints(app, layout.vault.value),
+    }
+    yield from files
+    yield File(index_path(app), json.dumps(index, indent=1) + "\n", mode=0o600, secret=True)
+
+
+@cached_resources
+def _variables(layout: Layout, app: App) -> Iterable[File]:
+    yield File(environment_path(app), environment_file(layout, app), mode=0o600, secret=True)
+    for client in (Client.SESSIONS, Client.MIGRATIONS):
+        variables = render("app", FILE, variables=overrides(layout, app, client))
+        yield File(overrides_path(app, client), variables, mode=0o600, secret=True)
+
+
+def environment_file(layout: Layout, app: App) -> str:
+    """The same on every server."""
+    return render("app", FILE, variables=environment(layout, app))
+
+
+def _variables_of_workers(app: App, server: Server) -> Iterable[File]:
+    for worker, slot in instances(app):
+        at = str(port(app, worker, slot))
+        pairs = [("PORT", at), ("COLONNADE_WORKER", str(worker)), ("COLONNADE_SERVER", server.name)]
+        yield File(environment_of(app, instance(worker, slot)), render("app", FILE, variables=pairs))
+
+
+def fingerprints(app: App, secret: Callable[[str], str | None] | None) -> dict[str, str]:
+    """Returns a digest of each setting that the app's code may depend on, by its name for the operator."""
+    values: dict[str, object] = {
+        **{f"variable {name}": value for name, value in app.env},
+        **{f"process {p.name}": (p.command, p.count, p.drain, p.overlap) for p in app.processes},
+        **{f"job {job.name}": (job.command, job.at, job.limit) for job in app.jobs},
+        **{f"secret {name}": secret and secret(name) for name in app.secrets},
+        "the workers' command": (app.asgi, app.wsgi, app.command, app.server, app.port),
+        "workers": app.workers,
+        "memory": app.memory,
+        "tmp_size": app.tmp_size,
+    }
+    digests = {name: sha256(json.dumps(value).encode()).hexdigest()[:16] for name, value in values.items()}
+    return digests if secret else digests | {f"secret {name}": UNKNOWN for name in app.secrets}
+
+
+def differences(wanted: Mapping[str, str], live: Mapping[str, str]) -> list[str]:
+    """Names what differs between two sets of fingerprints, as in `variable DEBUG (changed)`."""
+    changed = (name for name in wanted if name in live and wanted[name] not in (live[name], UNKNOWN))
+    return [
+        *(f"{name} (new)" for name in wanted if name not in live),
+        *(f"{name} (changed)" for name in changed),
+        *(f"{name} (removed)" for name in live if name not in wanted),
+    ]

@@ -1,0 +1,40 @@
+"""Finds the releases and settings of an app that something still runs from, and removes the other settings."""
+
+from __future__ import annotations
+
+import glob
+import re
+import shutil
+
+from colonnade.onhost import app_units
+from colonnade.onhost.app_settings import copies_of, folder_of, live_name
+from colonnade.onhost.background import processes_of
+from colonnade.onhost.release_state import one_at_a_time, pointed, root_of, text
+
+PROCESSES = "/proc"
+
+
+def names_in_use(app: str) -> set[str]:
+    """Returns the names of releases and settings that workers, processes, jobs and commands have.
+
+    A program may overwrite its environment, so units count by their files. Jobs and commands have a parent of
+    colonnade's own, whose environment or command line names them.
+    """
+    root = root_of(app)
+    units = {*processes_of(app), *app_units.at_work(app_units.written_units(app))}
+    files = [f"{app_units.UNITS}/{unit}" for unit in units]
+    files += [path for name in ("environ", "cmdline") for path in glob.glob(f"{PROCESSES}/[0-9]*/{name}")]
+    pattern = re.compile(rf"{re.escape(root)}/(?:releases|settings)/([0-9a-f]{{12}})")
+    links = (pointed(root, path.removeprefix(root)) for path in glob.glob(f"{root}/workers/*"))
+    return {live_name(app), *links, *(name for path in files for name in pattern.findall(text(path)))}
+
+
+def remove_settings(app: str, used: set[str]) -> None:
+    for name in set(copies_of(app)) - used:
+        shutil.rmtree(folder_of(app, name))
+
+
+@one_at_a_time()
+def prune_settings(app: str) -> None:
+    """Removes the copies of settings that nothing runs from. They have secrets."""
+    remove_settings(app, names_in_use(app))

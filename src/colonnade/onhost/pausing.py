@@ -1,0 +1,76 @@
+"""Stops an app's processes and jobs on one server: for maintenance, before a reboot, or for good."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+
+from colonnade.onhost import app_units, background, workers
+from colonnade.onhost.app_settings import folder_of, is_older
+from colonnade.onhost.app_units import ask_to_stop, at_work, written_units
+from colonnade.onhost.plan_steps import StopApp
+from colonnade.onhost.release import write_metrics
+from colonnade.onhost.release_state import discard, one_at_a_time
+from colonnade.onhost.shared import Failed, reply, run, write_atomically
+from colonnade.onhost.waiting import operator_is_gone
+
+# Seconds between two looks at units that are stopping.
+LOOK_EVERY = 0.5
+
+
+@one_at_a_time()
+def pause(app: str) -> list[str]:
+    """Keeps processes and jobs from starting, and asks those that run to stop. Returns the units that still run."""
+    if is_older(app):
+        raise Failed(f"{app} cannot be paused before the first apply of this version of colonnade")
+    if not os.path.exists(background.pause_mark(app)):
+        write_atomically(background.pause_mark(app), b"paused\n", 0o644)
+        measure_pause(app)
+    running = at_work([unit for unit in _without_workers(app) if unit.endswith(".service")])
+    ask_to_stop(running)
+    return running
+
+
+@one_at_a_time()
+def resume(app: str) -> int | None:
+    """Ends a pause, and returns the slot whose processes it has started. Returns None if there was no pause."""
+    if not os.path.exists(background.pause_mark(app)):
+        return None
+    # A job counts as missed from the time of its timer's file on.
+    for unit in background.job_units(app):
+        os.utime(f"{app_units.UNITS}/{unit}")
+    discard(background.pause_mark(app))
+    measure_pause(app)
+    app_units.reload_systemd()
+    app_units.start(background.processes_of(app), wait=False)
+    return int(workers.serves(app, 1))
+
+
+def measure_pause(app: str) -> None:
+    is_paused = os.path.exists(background.pause_mark(app))
+    write_metrics(f"paused-{app}", f'colonnade_app_paused{{app="{app}"}} {is_paused:d}\n')
+
+
+def stop_app(step: StopApp) -> None:
+    """Stops the app's processes, and waits until they have finished their work. With `forget`, removes all units."""
+    app = step["app"]
+    units = written_units(app) if step["forget"] else [unit for unit in _without_workers(app) if "@" in unit]
+    ask_to_stop(units)
+    while running := at_work(units):
+        if operator_is_gone():
+            raise Failed("the operator has disconnected")
+        reply({"activity": f"waiting until {running[0]} has finished its work"})
+        time.sleep(LOOK_EVERY)
+    if step["forget"]:
+        for slot in (0, 1):
+            run(["systemctl", "stop", workers.ending_unit(app, slot)])
+            workers.kill_workers(app, slot)
+        background.end_processes(app, background.processes_of(app))
+        app_units.remove_ended(written_units(app))
+        app_units.reload_systemd()
+        shutil.rmtree(folder_of(app, ""), ignore_errors=True)
+
+
+def _without_workers(app: str) -> list[str]:
+    return [unit for unit in written_units(app) if not unit.startswith(f"colonnade-{app}@")]
