@@ -3,38 +3,38 @@ groups:
 - name: recorded
   rules:
   - record: tier:spare:count
-    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(colonnade-web@1b?|colonnade-web@2b?)[.]service",server=~"app1|app2"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(colonnade-web@1[b-z]?|colonnade-web@2[b-z]?)[.]service",server=~"app1|app2"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 1
     labels:
       tier: app
   - record: tier:spare:count
     expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(etcd)[.]service",server=~"db1|db2|db3"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 2
     labels:
       tier: etcd
   - record: tier:spare:count
     expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(haproxy)[.]service",server=~"lb1|lb2"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 1
     labels:
       tier: balancer
   - record: tier:spare:count
     expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(nginx)[.]service",server=~"web1|web2"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 1
     labels:
       tier: web
   - record: tier:spare:count
     expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(patroni)[.]service",server=~"db1|db2|db3"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 2
     labels:
       tier: database
   - record: tier:spare:count
     expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(valkey-server@web|valkey-sentinel)[.]service",server=~"db1|db2|db3"},
-      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)")))
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 2
     labels:
       tier: cache
@@ -241,6 +241,72 @@ groups:
         - Nothing, while it fires.
 
         - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
+- name: app
+  rules:
+  - alert: UnitRestarts
+    expr: (increase(node_systemd_service_restart_total{name=~"colonnade-(web)@.+"}[15m]) > 3 and increase(node_systemd_service_restart_total{name=~"colonnade-(web)@.+"}[4m])
+      > 0 and on (server, name) node_systemd_unit_state{state=~"active|activating"} == 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: '{{ $labels.name }} keeps restarting on {{ $labels.server }}'
+      description: It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.
+      runbook_url: docs/runbooks/UnitRestarts.md
+  - alert: WorkerOut
+    expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
+      "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
+      "$1", "exported_server", "(.+)-[0-9]+")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: worker {{ $labels.exported_server }} gets no requests
+      description: It has failed its health checks for a minute; the other workers take its requests.
+      runbook_url: docs/runbooks/WorkerOut.md
+      steps: 'Look at:
+
+        - Run `journalctl -u ''colonnade-APP@N*'' -n 50` on the server. Of the two instances of a worker, `N` and `Nb`, one
+        runs.
+
+        - Does the `health` page need the database or another service? It should not.
+
+        - Are all workers of one server out? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`. An app
+        server is not ready while it alone cannot reach the primary, or misses its uploaded files.
+
+        Do:
+
+        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''`.
+
+        - If it started with a deploy: `colonnade rollback`.'
+  - alert: QueriesWait
+    expr: (sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
+      > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: queries to {{ $labels.database }} wait on {{ $labels.server }}
+      description: '{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.'
+      runbook_url: docs/runbooks/QueriesWait.md
+      steps: 'Look at:
+
+        - Does NoPrimary fire?
+
+        - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
+        it, and has no effect otherwise.
+
+        - Which queries are slow, and who waits for a lock? `colonnade top`. For those that run now, in `colonnade psql --admin`:
+        `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
+
+        Do:
+
+        - End the slow query: `SELECT pg_terminate_backend(pid)`.
+
+        - If there are many fast queries, use larger database servers. They get larger pools.'
 - name: database
   rules:
   - alert: TransactionOld
@@ -556,61 +622,6 @@ groups:
         Do:
 
         - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
-- name: app
-  rules:
-  - alert: WorkerOut
-    expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
-      "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
-      "$1", "exported_server", "(.+)-[0-9]+")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 1m
-    labels:
-      severity: warning
-      tier: app
-    annotations:
-      summary: worker {{ $labels.exported_server }} gets no requests
-      description: It has failed its health checks for a minute; the other workers take its requests.
-      runbook_url: docs/runbooks/WorkerOut.md
-      steps: 'Look at:
-
-        - Run `journalctl -u ''colonnade-APP@N*'' -n 50` on the server. Of the two instances of a worker, `N` and `Nb`, one
-        runs.
-
-        - Does the `health` page need the database or another service? It should not.
-
-        - Are all workers of one server out? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`. An app
-        server is not ready while it alone cannot reach the primary, or misses its uploaded files.
-
-        Do:
-
-        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''`.
-
-        - If it started with a deploy: `colonnade rollback`.'
-  - alert: QueriesWait
-    expr: (sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
-      > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 1m
-    labels:
-      severity: warning
-      tier: app
-    annotations:
-      summary: queries to {{ $labels.database }} wait on {{ $labels.server }}
-      description: '{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.'
-      runbook_url: docs/runbooks/QueriesWait.md
-      steps: 'Look at:
-
-        - Does NoPrimary fire?
-
-        - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
-        it, and has no effect otherwise.
-
-        - Which queries are slow, and who waits for a lock? `colonnade top`. For those that run now, in `colonnade psql --admin`:
-        `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
-
-        Do:
-
-        - End the slow query: `SELECT pg_terminate_backend(pid)`.
-
-        - If there are many fast queries, use larger database servers. They get larger pools.'
 - name: etcd
   rules:
   - alert: EtcdNoLeader
@@ -693,8 +704,11 @@ groups:
         - If it answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
   - alert: UnitDown
     expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
-      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)b([.]service)")), "name", "$1", "unit", "(.+)") == 0) unless
-      on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)") == 0
+      unless on (server, name) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)"),
+      "app", "$1", "name", "colonnade-([^-@]+)-.+@.+") and on (server, app) colonnade_app_paused == 1)) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning

@@ -1,0 +1,1670 @@
+# managed by colonnade: change colonnade.toml and apply, not this file
+groups:
+- name: recorded
+  rules:
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(colonnade-web@1[b-z]?|colonnade-web@2[b-z]?|colonnade-notes@1[b-z]?|colonnade-notes-count@1[b-z]?)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 1
+    labels:
+      tier: app
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(etcd)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 2
+    labels:
+      tier: etcd
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(haproxy)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 1
+    labels:
+      tier: balancer
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(nginx)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 1
+    labels:
+      tier: web
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(patroni)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 2
+    labels:
+      tier: database
+  - record: tier:spare:count
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(valkey-server@web|valkey-server@notes|valkey-sentinel)[.]service",server=~"a|b|c"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
+      or vector(0)) - 2
+    labels:
+      tier: cache
+  - record: site:serves:bool
+    expr: min(tier:spare:count{tier=~"app|etcd|balancer|web|database"}) >= bool 0
+  - record: site:event:timestamp
+    expr: topk by (kind) (50, max by (kind, subject, text, cause, at) (colonnade_event_timestamp_seconds or last_over_time(site:event:timestamp[30m]))
+      > time() - 2592000)
+- name: site
+  rules:
+  - alert: TierDown
+    expr: tier:spare:count < 0
+    for: 20s
+    labels:
+      severity: critical
+      tier: '{{ $labels.tier }}'
+    annotations:
+      summary: '{{ $labels.tier }}: too few are left to serve'
+      description: 'The {{ $labels.tier }} tier lacks {{ $value }} of the servers that it needs. {{ if query "site:serves:bool
+        == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
+        }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
+      runbook_url: docs/runbooks/TierDown.md
+      steps: 'Look at:
+
+        - Run `colonnade status`.
+
+        - For the database and etcd: did the servers crash, or are they partitioned? A majority must be connected.
+
+        Do:
+
+        - Bring back one server of that tier.
+
+        - If two database servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`:
+        see Disasters.
+
+        - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
+  - alert: TierAtMinimum
+    expr: (tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0) unless on () ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: '{{ $labels.tier }}'
+    annotations:
+      summary: '{{ $labels.tier }}: the next loss ends it'
+      description: 'The {{ $labels.tier }} tier serves and can lose no more servers. {{ if query "site:serves:bool == 1" }}The
+        site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier }}:
+        {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
+      runbook_url: docs/runbooks/TierAtMinimum.md
+      steps: 'Look at:
+
+        - `colonnade status` names the missing server.
+
+        - Usually ServerDown or UnitDown fires too and shows the cause.
+
+        Do:
+
+        - Bring back the missing server, or replace it. Until then the next failure is an outage, and `colonnade apply` refuses
+        to stop the tier''s other servers.'
+  - alert: ErrorBudgetBurns
+    expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1h])))
+      > 0.0144 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[5m])) /
+      sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[5m]))) > 0.0144 and sum(increase(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1h]))
+      > 10
+    for: 1m
+    labels:
+      severity: critical
+      tier: site
+      window: 1h
+    annotations:
+      summary: visitors get errors
+      description: '{{ $value | humanizePercentage }} of the requests of 1h were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 2 days.'
+      runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
+  - alert: ErrorBudgetBurns
+    expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h])))
+      > 0.006 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[30m])) /
+      sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[30m]))) > 0.006 and sum(increase(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h]))
+      > 10
+    for: 1m
+    labels:
+      severity: critical
+      tier: site
+      window: 6h
+    annotations:
+      summary: visitors get errors
+      description: '{{ $value | humanizePercentage }} of the requests of 6h were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 5 days.'
+      runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
+  - alert: LatencyBudgetBurns
+    expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1h])) / sum(rate(colonnade_request_duration_seconds_count[1h])))
+      > 0.144 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[5m])) / sum(rate(colonnade_request_duration_seconds_count[5m])))
+      > 0.144 and sum(increase(colonnade_request_duration_seconds_count[1h])) - sum(increase(colonnade_request_duration_seconds_bucket{le="1"}[1h]))
+      > 10
+    for: 1m
+    labels:
+      severity: critical
+      tier: site
+      window: 1h
+    annotations:
+      summary: visitors wait
+      description: '{{ $value | humanizePercentage }} of the answers of 1h began later than 1s; the objective is that 99%
+        do not.'
+      runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages and queries are slow? `colonnade top --since 1h`
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
+  - alert: LatencyBudgetBurns
+    expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
+      > 0.06 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[30m])) / sum(rate(colonnade_request_duration_seconds_count[30m])))
+      > 0.06 and sum(increase(colonnade_request_duration_seconds_count[6h])) - sum(increase(colonnade_request_duration_seconds_bucket{le="1"}[6h]))
+      > 10
+    for: 1m
+    labels:
+      severity: critical
+      tier: site
+      window: 6h
+    annotations:
+      summary: visitors wait
+      description: '{{ $value | humanizePercentage }} of the answers of 6h began later than 1s; the objective is that 99%
+        do not.'
+      runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages and queries are slow? `colonnade top --since 1h`
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
+- name: monitor
+  rules:
+  - alert: AlertsNotSent
+    expr: sum by (server, integration) (rate(alertmanager_notifications_failed_total[5m])) > 0
+    for: 2m
+    labels:
+      severity: critical
+      tier: monitor
+    annotations:
+      summary: '{{ $labels.server }} cannot send by {{ $labels.integration }}'
+      description: The receiver refuses or does not answer. Where there is another receiver, this reached you by that one.
+      runbook_url: docs/runbooks/AlertsNotSent.md
+      steps: 'Look at:
+
+        - Run `journalctl -u prometheus-alertmanager -n 20` on the monitor. It shows the receiver''s response.
+
+        Do:
+
+        - If a password or URL is wrong: `colonnade secrets set NAME`, then `colonnade apply`.
+
+        - If a secret URL has another port than 443, add the port to `egress` in `[firewall]`.'
+  - alert: AlertmanagersApart
+    expr: (alertmanager_cluster_members < 3) unless on () ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: monitor
+    annotations:
+      summary: the Alertmanager of {{ $labels.server }} cannot reach its peers
+      description: 'It counts {{ $value }} of 3: alerts may come twice.'
+      runbook_url: docs/runbooks/AlertmanagersApart.md
+      steps: 'Look at:
+
+        - Run `journalctl -u prometheus-alertmanager -n 20` on both.
+
+        - Is TCP port 9094 open between them?
+
+        Do:
+
+        - Repair the network between the monitors.
+
+        - If one does not rejoin: `systemctl restart prometheus-alertmanager`.'
+  - alert: Watchdog
+    expr: vector(1)
+    for: 0s
+    labels:
+      severity: info
+      tier: monitor
+    annotations:
+      summary: monitoring is running
+      description: Always fires. If an external service stops receiving it, the site is no longer monitored.
+      runbook_url: docs/runbooks/Watchdog.md
+      steps: 'Look at:
+
+        - The dashboard shows it under *info*.
+
+        Do:
+
+        - Nothing, while it fires.
+
+        - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
+- name: app
+  rules:
+  - alert: UnitRestarts
+    expr: (increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[15m]) > 3 and increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[4m])
+      > 0 and on (server, name) node_systemd_unit_state{state=~"active|activating"} == 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: '{{ $labels.name }} keeps restarting on {{ $labels.server }}'
+      description: It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.
+      runbook_url: docs/runbooks/UnitRestarts.md
+  - alert: JobFailed
+    expr: (max by (app, name) (colonnade_job_failure_timestamp_seconds{name=~"colonnade-notes-tidy"}) > max by (app, name)
+      (colonnade_job_success_timestamp_seconds{name=~"colonnade-notes-tidy"})) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 0s
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: the job {{ $labels.name }} has failed
+      description: Its last run ended with an error, or was lost with its server, at {{ $value | humanizeTimestamp }}.
+      runbook_url: docs/runbooks/JobFailed.md
+  - alert: JobMissed
+    expr: (max by (app, name) (colonnade_job_due_timestamp_seconds{name=~"colonnade-notes-tidy"}) < time() - 300) unless on
+      (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 0s
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: the job {{ $labels.name }} has not run
+      description: It was due at {{ $value | humanizeTimestamp }}, and no server has started it.
+      runbook_url: docs/runbooks/JobMissed.md
+  - alert: WorkerOut
+    expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
+      "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
+      "$1", "exported_server", "(.+)-[0-9]+")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: worker {{ $labels.exported_server }} gets no requests
+      description: It has failed its health checks for a minute; the other workers take its requests.
+      runbook_url: docs/runbooks/WorkerOut.md
+      steps: 'Look at:
+
+        - Run `journalctl -u ''colonnade-APP@N*'' -n 50` on the server. Of the two instances of a worker, `N` and `Nb`, one
+        runs.
+
+        - Does the `health` page need the database or another service? It should not.
+
+        - Are all workers of one server out? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`. An app
+        server is not ready while it alone cannot reach the primary, or misses its uploaded files.
+
+        Do:
+
+        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''`.
+
+        - If it started with a deploy: `colonnade rollback`.'
+  - alert: QueriesWait
+    expr: (sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
+      > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: queries to {{ $labels.database }} wait on {{ $labels.server }}
+      description: '{{ $value }} clients wait for a connection: the pool is exhausted or paused, or there is no primary.'
+      runbook_url: docs/runbooks/QueriesWait.md
+      steps: 'Look at:
+
+        - Does NoPrimary fire?
+
+        - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
+        it, and has no effect otherwise.
+
+        - Which queries are slow, and who waits for a lock? `colonnade top`. For those that run now, in `colonnade psql --admin`:
+        `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
+
+        Do:
+
+        - End the slow query: `SELECT pg_terminate_backend(pid)`.
+
+        - If there are many fast queries, use larger database servers. They get larger pools.'
+- name: database
+  rules:
+  - alert: TransactionOld
+    expr: (max by (server, datname) (pg_stat_activity_max_tx_duration{backend_type="client backend"}) > 3600) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: a transaction in {{ $labels.datname }} on {{ $labels.server }} has been open for over an hour
+      description: It began {{ $value | humanizeDuration }} ago. Vacuum cannot remove the rows that it may still read.
+      runbook_url: docs/runbooks/TransactionOld.md
+      steps: 'Look at:
+
+        - Which session is it? On the alert''s server, in `runuser -u postgres psql`: `SELECT pid, usename, application_name,
+        state, now() - xact_start, query FROM pg_stat_activity WHERE xact_start < now() - interval ''1 hour'';`
+
+        Do:
+
+        - If it is a report, a migration or an export that you want, let it finish.
+
+        - Otherwise end it there: `SELECT pg_terminate_backend(PID);`. Its changes are rolled back.
+
+        - If its state is `idle in transaction`, a program has forgotten to commit. To end such sessions automatically, set
+        `idle_in_transaction_session_timeout` in `[postgres] settings`.'
+  - alert: PreparedTransactionOld
+    expr: (max by (datname) (pg_prepared_xacts_oldest_seconds) > 3600) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: a prepared transaction in {{ $labels.datname }} has waited for over an hour
+      description: It was prepared {{ $value | humanizeDuration }} ago. It keeps its locks, and vacuum removes no newer row.
+      runbook_url: docs/runbooks/PreparedTransactionOld.md
+      steps: 'Look at:
+
+        - In `colonnade psql --admin`: `SELECT gid, prepared, owner, database FROM pg_prepared_xacts;`
+
+        - Have the other systems that took part in this transaction committed it? Ask the program that coordinates them.
+
+        Do:
+
+        - Connect to that database: `colonnade psql --app DATABASE`.
+
+        - Decide as the other systems did: `COMMIT PREPARED ''GID'';` or `ROLLBACK PREPARED ''GID'';`.'
+  - alert: NoPrimary
+    expr: (sum(patroni_primary) or vector(0)) == 0
+    for: 45s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database has no primary
+      description: 'No reachable PostgreSQL is primary: nothing can be written.'
+      runbook_url: docs/runbooks/NoPrimary.md
+      steps: 'Look at:
+
+        - Run `colonnade status`: it names the servers that do not answer.
+
+        - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
+
+        - Run `journalctl -u patroni -n 50`. The usual reason is that Patroni cannot reach etcd: see EtcdNoLeader.
+
+        Do:
+
+        - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
+
+        - Then start the server that was primary last.
+
+        - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
+
+        - If all are back and none leads, run `colonnade recover`. It says what may be lost, and asks.
+
+        - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
+  - alert: TwoPrimaries
+    expr: sum(patroni_primary) > 1
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: '{{ $value }} PostgreSQL servers claim to be primary'
+      description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
+      runbook_url: docs/runbooks/TwoPrimaries.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
+
+        Do:
+
+        - Run `systemctl restart patroni` on the other one. It returns as a replica.
+
+        - Do not write to it.'
+  - alert: PrimaryChanged
+    expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
+    for: 0s
+    labels:
+      severity: info
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} became the primary'
+      description: '{{ $labels.server }} has taken over within five minutes: a failover or a switchover.'
+      runbook_url: docs/runbooks/PrimaryChanged.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml history`.
+
+        Do:
+
+        - Nothing, if you know the reason. Otherwise read `journalctl -u patroni` on the former primary.'
+  - alert: FailsafeMode
+    expr: max(patroni_failsafe_mode_is_active) == 1
+    for: 30s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database runs without etcd
+      description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
+      runbook_url: docs/runbooks/FailsafeMode.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the state of etcd.
+
+        - Run `journalctl -u etcd -n 50` on the etcd members.
+
+        Do:
+
+        - Bring back a majority of etcd. Do not restart a database server before that.'
+  - alert: NoSynchronousStandby
+    expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
+    for: 30s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: no replica confirms writes
+      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
+      runbook_url: docs/runbooks/NoSynchronousStandby.md
+      steps: 'Look at:
+
+        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
+
+        Do:
+
+        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: WritesHang
+    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: commits wait for a replica
+      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
+      runbook_url: docs/runbooks/WritesHang.md
+      steps: 'Look at:
+
+        - Run `colonnade status`. It tries a commit, and says which replicas receive WAL.
+
+        - Is a bulk write, an index build or an import running? Commits wait until one replica has received it.
+
+        Do:
+
+        - If a bulk write is the cause, wait, or cancel it.
+
+        - If no replica receives WAL, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: ReplicaNotStreaming
+    expr: (patroni_replica == 1 and on (server) patroni_postgres_streaming == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} does not follow the primary'
+      description: 'Its PostgreSQL has not streamed for two minutes: it falls behind and cannot take over.'
+      runbook_url: docs/runbooks/ReplicaNotStreaming.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the progress of a copy.
+
+        - Run `journalctl -u colonnade-heal -u patroni -n 50` on the replica.
+
+        Do:
+
+        - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
+
+        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `/etc/colonnade/patroni/copy-anew`
+        on the replica.
+
+        - If it keeps its data because the primary is corrupt, follow DatabaseCorrupt first.'
+  - alert: ReplicationLag
+    expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
+      unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} lags behind the primary'
+      description: 'It has {{ $value | humanize1024 }}B yet to replay: reads go elsewhere, and a failover takes longer.'
+      runbook_url: docs/runbooks/ReplicationLag.md
+      steps: 'Look at:
+
+        - Is its disk or processor slower than the primary''s?
+
+        - Does a long query delay it? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start, query
+        FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
+
+        Do:
+
+        - End that query, or wait for it.
+
+        - If a bulk load causes the lag, slow it down or let it finish.'
+  - alert: DatabaseCorrupt
+    expr: colonnade_postgres_corrupt == 1
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database on {{ $labels.server }} is corrupt
+      description: The file {{ $labels.file }} has a page with a wrong checksum. Queries and backups that read it fail.
+      runbook_url: docs/runbooks/DatabaseCorrupt.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which servers are corrupt, in which files, and which server is the primary.
+
+        - Run `/etc/colonnade/patroni/corruption check` on each other database server. It reads the whole database.
+
+        - Run `journalctl -k -p warning` on the server. If its disk fails, replace the server instead of repairing it.
+
+        Do:
+
+        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. It verifies the primary, asks, and copies
+        it.
+
+        - The primary is corrupt: run `colonnade drain SERVER`, which makes a healthy replica the primary. Then run `/etc/colonnade/patroni/copy-anew`
+        on the server, and `colonnade undrain SERVER`.
+
+        - No server is healthy, or the site has only one: run `colonnade restore --to TIME` with the present time. It rebuilds
+        the page from a good backup and the archive. Commits after that time are lost, so stop writes first.'
+  - alert: AppConnectionsFull
+    expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 92 or sum by (server, usename) (pg_stat_activity_count{usename="notes"})
+      / 92) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}'
+      description: '{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].'
+      runbook_url: docs/runbooks/AppConnectionsFull.md
+      steps: 'Look at:
+
+        - `colonnade check` prints the limit.
+
+        - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
+        2, 3;`
+
+        Do:
+
+        - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
+
+        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
+  - alert: BackupsPruned
+    expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"a|b"}) < 86400) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: '{{ $labels.server }} deletes backups for lack of room'
+      description: The database cannot go back as far as `days` says. It last deleted some {{ $value | humanizeDuration }}
+        ago.
+      runbook_url: docs/runbooks/BackupsPruned.md
+      steps: 'Look at:
+
+        - How far back can the database still go? `colonnade backup list`
+
+        - What takes the room? See DiskLow.
+
+        Do:
+
+        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free room
+        as the database has data.
+
+        - If a shorter time is enough for you, lower `days`.'
+  - alert: ArchiveGap
+    expr: (max by (server) (time() - colonnade_backup_gap_timestamp_seconds{server=~"a|b"} < 3600 and on () max(time() - colonnade_backup_gap_timestamp_seconds{server=~"a|b"})
+      < 3600 or min_over_time(colonnade_backup_gap{server=~"a|b"}[1h]) == 1)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: WAL is missing in the archive on {{ $labels.server }}
+      description: From there the database cannot be restored to a time between the gap and the next good backup.
+      runbook_url: docs/runbooks/ArchiveGap.md
+      steps: 'Look at:
+
+        - Is there a backup after the gap? `colonnade backup list` says since when the database can go back to any second.
+
+        - Why was WAL dropped? `colonnade logs -u patroni`, lines with `archive-push`. Usually the storage was away for long.
+
+        Do:
+
+        - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
+- name: etcd
+  rules:
+  - alert: EtcdNoLeader
+    expr: etcd_server_has_leader == 0
+    for: 20s
+    labels:
+      severity: critical
+      tier: etcd
+    annotations:
+      summary: etcd on {{ $labels.server }} has no leader
+      description: It cannot reach a majority of the members, so no primary can be elected through it.
+      runbook_url: docs/runbooks/EtcdNoLeader.md
+      steps: 'Look at:
+
+        - Run `journalctl -u etcd -n 30` on a member.
+
+        - Which members run? `colonnade status`
+
+        Do:
+
+        - Bring back enough members for a majority: two of three.
+
+        - If the majority is lost for good, run `colonnade recover`: see Disasters.'
+- name: server
+  rules:
+  - alert: ServerDown
+    expr: up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0
+    for: 20s
+    keep_firing_for: 1m
+    labels:
+      severity: critical
+      tier: server
+    annotations:
+      summary: '{{ $labels.server }} is lost'
+      description: '{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. {{ if query "site:serves:bool
+        == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
+        }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
+      runbook_url: docs/runbooks/ServerDown.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which tier cannot lose another server.
+
+        - Look at the server''s console at your provider: is it on, and what did it print last?
+
+        Do:
+
+        - If it is a load balancer and the site has no `vip`, remove its DNS records until it is back. `colonnade check` prints
+        them. Some programs wait for minutes before they try the next address.
+
+        - Power it on, or repair its network. It rejoins by itself.
+
+        - If it is lost for good, keep it off and rent a new one. Accept its host key, also in the spec''s `known_hosts`,
+        and add the operators'' SSH keys. Put it into `colonnade.toml` in the old one''s place, under a new name unless it
+        has the old address. Run `colonnade apply`, correct the DNS records, and commit. No deploy is needed.
+
+        - If it was the site''s only server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
+        in a bucket.
+
+        - Stop no other server of a tier whose `can lose` is 0.'
+  - alert: TargetDown
+    expr: (up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: '{{ $labels.component }} on {{ $labels.server }} exports no metrics'
+      description: '{{ $labels.job }} at {{ $labels.instance }} has not answered for a minute: it is down, hung, or unreachable.'
+      runbook_url: docs/runbooks/TargetDown.md
+      steps: 'Look at:
+
+        - `colonnade status`: is the daemon healthy?
+
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+
+        Do:
+
+        - Restart it: `systemctl restart UNIT`.
+
+        - If it answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
+  - alert: UnitDown
+    expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
+      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)") == 0
+      unless on (server, name) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)"),
+      "app", "$1", "name", "colonnade-([^-@]+)-.+@.+") and on (server, app) colonnade_app_paused == 1)) unless on (server)
+      ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: '{{ $labels.name }} does not run on {{ $labels.server }}'
+      description: systemd on {{ $labels.server }} has not had {{ $labels.name }} active for a minute.
+      runbook_url: docs/runbooks/UnitDown.md
+      steps: 'Look at:
+
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+
+        - Did one of its files change? `colonnade plan`
+
+        Do:
+
+        - Run `colonnade apply`. It starts all units that should run.
+
+        - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.'
+  - alert: DiskFull
+    expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.05
+    for: 1m
+    labels:
+      severity: critical
+      tier: server
+    annotations:
+      summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} is full
+      description: '{{ $value | humanizePercentage }} of it is left; databases stop when nothing is.'
+      runbook_url: docs/runbooks/DiskFull.md
+      steps: 'Look at:
+
+        - What is large? `du -xh --max-depth=3 / | sort -h | tail`, with the disk''s path in place of `/`
+
+        - Which tables are large? `colonnade psql -- -c "SELECT relid::regclass, pg_size_pretty(pg_total_relation_size(relid))
+        FROM pg_stat_user_tables ORDER BY pg_total_relation_size(relid) DESC LIMIT 10"`
+
+        - How large are the logs? `journalctl --disk-usage`, and on web servers `du -h /var/log/colonnade-nginx`
+
+        - Does the primary keep WAL for a missing replica? See SlotKeepsWal.
+
+        Do:
+
+        - Free some space: `journalctl --vacuum-size=100M`, `apt-get clean`, your own old files.
+
+        - Never delete files below `/var/lib/postgresql`.
+
+        - If writes hang or PostgreSQL is down, run `colonnade db make-room`. It deletes one of two ballast files on each
+        database server, waits until a commit succeeds, and lists the largest tables.
+
+        - Then empty a table that you can do without, at once: `colonnade psql -- -c "TRUNCATE events"`. `DROP TABLE` and
+        `DROP INDEX` work too. `DELETE` and `VACUUM FULL` need more room than they free.
+
+        - If the app has filled the room meanwhile, use the second file, in one line: `colonnade db make-room && colonnade
+        psql -- -c "TRUNCATE events"`
+
+        - If a replica stays down because it cannot replay as far as that commit, copy it anew: see ReplicaNotStreaming.
+
+        - Stop what has filled the table, or give the servers larger disks. The ballast files return by themselves once a
+        tenth of the disk stays free beside them.'
+  - alert: ClockSkew
+    expr: (abs(node_time_seconds - timestamp(node_time_seconds)) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: the clock of {{ $labels.server }} is wrong
+      description: It differs by {{ $value | humanizeDuration }} from its monitor's; leases and certificates depend on it.
+      runbook_url: docs/runbooks/ClockSkew.md
+      steps: 'Look at:
+
+        - Run `chronyc tracking` and `chronyc sources` on the server.
+
+        Do:
+
+        - Run `systemctl restart chrony`, then `chronyc makestep`.
+
+        - If no time source answers, allow UDP port 123, or set `ntp` in `[base]` to servers that you can reach.'
+- name: web
+  rules:
+  - alert: WebServerOut
+    expr: (label_replace(max by (exported_server) (haproxy_server_status{job="haproxy/metrics",proxy="web",state="DOWN"})
+      == 1, "server", "$1", "exported_server", "(.+)")) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: web
+    annotations:
+      summary: the balancers send nothing to {{ $labels.server }}
+      description: '{{ $labels.server }} has failed its health checks for a minute; the other web servers take its requests.'
+      runbook_url: docs/runbooks/WebServerOut.md
+      steps: 'Look at:
+
+        - Run `colonnade status`, then `systemctl status nginx` and `journalctl -u nginx -n 50` on the server.
+
+        - `journalctl -u haproxy` on a load balancer names the step of the check that failed. Step 1 is the TCP connection.
+        Step 4 is the answer: it also fails when TLS does.
+
+        - `colonnade trace URL` shows each hop of a request.
+
+        Do:
+
+        - Run `systemctl restart nginx` on the server. `nginx -t` shows errors in its configuration.'
+- name: balancer
+  rules:
+  - alert: AddressHeldTwice
+    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}))
+      > 1
+    for: 20s
+    labels:
+      severity: critical
+      tier: balancer
+    annotations:
+      summary: '{{ $labels.address }} is held by {{ $value }} balancers'
+      description: 'The balancers cannot reach each other, so each has claimed the address: visitors reach either.'
+      runbook_url: docs/runbooks/AddressHeldTwice.md
+      steps: 'Look at:
+
+        - `colonnade status` names both load balancers.
+
+        - Run `journalctl -u keepalived -n 20` on both.
+
+        - Does your provider''s firewall allow IP protocol 112 between them?
+
+        Do:
+
+        - Repair the network between them. One of them then gives the address up at once.
+
+        - If that takes long, run `systemctl stop keepalived` on the one with fewer clients. Start it again afterwards.'
+  - alert: AddressUnheld
+    expr: absent(node_network_address_info{address="203.0.113.40"})
+    for: 20s
+    labels:
+      severity: critical
+      tier: balancer
+      address: 203.0.113.40
+    annotations:
+      summary: no balancer holds 203.0.113.40
+      description: 'No balancer that answers has 203.0.113.40: visitors who use it reach nothing.'
+      runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
+        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or the network between them. The addresses return within 2 s.
+
+        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, point the DNS records to the other virtual address only.'
+  - alert: AddressUnheld
+    expr: absent(node_network_address_info{address="203.0.113.41"})
+    for: 20s
+    labels:
+      severity: critical
+      tier: balancer
+      address: 203.0.113.41
+    annotations:
+      summary: no balancer holds 203.0.113.41
+      description: 'No balancer that answers has 203.0.113.41: visitors who use it reach nothing.'
+      runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
+        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or the network between them. The addresses return within 2 s.
+
+        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
+        on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, point the DNS records to the other virtual address only.'
+  - alert: AddressMoved
+    expr: (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}) unless
+      count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"} offset 5m))
+      and on (address) count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}
+      offset 5m)
+    for: 0s
+    labels:
+      severity: info
+      tier: balancer
+    annotations:
+      summary: '{{ $labels.address }} moved to {{ $labels.server }}'
+      description: '{{ $labels.server }} has taken {{ $labels.address }} over from another balancer within five minutes.'
+      runbook_url: docs/runbooks/AddressMoved.md
+      steps: 'Look at:
+
+        - Did the former load balancer crash, or did its HAProxy restart? With two addresses, the address moves back by itself.
+
+        Do:
+
+        - Nothing.'
+- name: cache
+  rules:
+  - alert: NoCachePrimary
+    expr: (sum by (app) (redis_instance_info{role="master"}) or label_replace(vector(0), "app", "web", "", "") or label_replace(vector(0),
+      "app", "notes", "", "")) == 0
+    for: 30s
+    labels:
+      severity: critical
+      tier: cache
+    annotations:
+      summary: the cache of {{ $labels.app }} has no primary
+      description: 'No reachable Valkey is primary: sessions cannot be written.'
+      runbook_url: docs/runbooks/NoCachePrimary.md
+      steps: 'Look at:
+
+        - Which server do the Sentinels name? Run `/etc/colonnade/valkey/ask-sentinel SENTINEL PRIMARY APP` on a cache server.
+
+        - How many Sentinels run? Two of three are needed.
+
+        Do:
+
+        - Bring back a majority of the cache servers. The Sentinels then promote one of them within seconds.
+
+        - If they are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
+  - alert: TwoCachePrimaries
+    expr: (sum by (app) (redis_instance_info{role="master"}) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 1m
+    labels:
+      severity: warning
+      tier: cache
+    annotations:
+      summary: '{{ $value }} Valkey servers of {{ $labels.app }} claim to be primary'
+      description: The endpoints use the one that has replicas; what is written to the other is lost.
+      runbook_url: docs/runbooks/TwoCachePrimaries.md
+      steps: 'Look at:
+
+        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both.
+
+        Do:
+
+        - Run `systemctl restart valkey-server@APP` on the one without replicas. It then asks the Sentinels for the primary.'
+  - alert: CachePrimaryChanged
+    expr: redis_instance_info{role="master"} and on (server, app) redis_instance_info{role="slave"} offset 5m
+    for: 0s
+    labels:
+      severity: info
+      tier: cache
+    annotations:
+      summary: '{{ $labels.server }} became the cache''s primary of {{ $labels.app }}'
+      description: '{{ $labels.server }} has taken over within five minutes.'
+      runbook_url: docs/runbooks/CachePrimaryChanged.md
+      steps: 'Look at:
+
+        - Did the former primary crash or restart?
+
+        Do:
+
+        - Nothing.'
+  - alert: CacheReplicaAlone
+    expr: (redis_master_link_up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: cache
+    annotations:
+      summary: Valkey of {{ $labels.app }} on {{ $labels.server }} does not follow its primary
+      description: 'Its link has been down for two minutes: its data is becoming stale.'
+      runbook_url: docs/runbooks/CacheReplicaAlone.md
+      steps: 'Look at:
+
+        - Which primary does it use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica.
+
+        Do:
+
+        - Run `systemctl restart valkey-server@APP` on the replica. It then asks the Sentinels for the primary.'
+- name: slow
+  interval: 1m
+  rules:
+  - alert: WraparoundNear
+    expr: max by (datname) ({__name__=~"pg_database_wraparound_age_dat(frozenxid|minmxid)_seconds"}) > 500000000
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the database {{ $labels.datname }} is running out of transaction IDs
+      description: '{{ $value | humanize }} IDs are in use. At 2.1G PostgreSQL refuses all writes.'
+      runbook_url: docs/runbooks/WraparoundNear.md
+      steps: 'Look at:
+
+        - Run `colonnade doctor`. It names the transaction or replication slot that holds vacuum back, and estimates the days
+        left.
+
+        - Is a vacuum running? In `colonnade psql --admin`: `SELECT datname, relid, phase FROM pg_stat_progress_vacuum;`
+
+        Do:
+
+        - End what holds vacuum back: see TransactionOld, PreparedTransactionOld and SlotKeepsWal.
+
+        - Then, on the primary: `runuser -u postgres -- vacuumdb --all --freeze`. Reads and writes go on meanwhile.'
+  - alert: WraparoundNear
+    expr: max by (datname) ({__name__=~"pg_database_wraparound_age_dat(frozenxid|minmxid)_seconds"}) > 1000000000
+    for: 4m
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database {{ $labels.datname }} is running out of transaction IDs
+      description: '{{ $value | humanize }} IDs are in use. At 2.1G PostgreSQL refuses all writes.'
+      runbook_url: docs/runbooks/WraparoundNear.md
+      steps: 'Look at:
+
+        - Run `colonnade doctor`. It names the transaction or replication slot that holds vacuum back, and estimates the days
+        left.
+
+        - Is a vacuum running? In `colonnade psql --admin`: `SELECT datname, relid, phase FROM pg_stat_progress_vacuum;`
+
+        Do:
+
+        - End what holds vacuum back: see TransactionOld, PreparedTransactionOld and SlotKeepsWal.
+
+        - Then, on the primary: `runuser -u postgres -- vacuumdb --all --freeze`. Reads and writes go on meanwhile.'
+  - alert: EtcdDiskSlow
+    expr: histogram_quantile(0.99, sum by (server, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.1
+    for: 9m
+    labels:
+      severity: warning
+      tier: etcd
+    annotations:
+      summary: the disk of {{ $labels.server }} is slow for etcd
+      description: One write in a hundred takes more than {{ $value | humanizeDuration }}; leaders change for no reason.
+      runbook_url: docs/runbooks/EtcdDiskSlow.md
+      steps: 'Look at:
+
+        - What else writes to that disk? Run `apt-get install iotop`, then `iotop -o`.
+
+        Do:
+
+        - Move the other program to another disk.
+
+        - Or give etcd its own servers in `[servers.etcd]`.'
+  - alert: EtcdFull
+    expr: etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
+    for: 4m
+    labels:
+      severity: warning
+      tier: etcd
+    annotations:
+      summary: etcd on {{ $labels.server }} is nearly full
+      description: '{{ $value | humanizePercentage }} of its quota is used; past it, it refuses to write.'
+      runbook_url: docs/runbooks/EtcdFull.md
+      steps: 'Look at:
+
+        - Which keys? On a member, with its address: `/etc/colonnade/etcd/ask https://ADDRESS:2379 get / --prefix --keys-only
+        | cut -d/ -f2-3 | sort | uniq -c`
+
+        Do:
+
+        - Stop the program. Then run the same script with `compact REVISION`, and with `defrag`.'
+  - alert: DiskLow
+    expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.25
+    for: 29m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} is three quarters full
+      description: '{{ $value | humanizePercentage }} of it is left.'
+      runbook_url: docs/runbooks/DiskLow.md
+      steps: 'Look at:
+
+        - What is large? `du -xh --max-depth=3 / | sort -h | tail`, with the disk''s path in place of `/`
+
+        - On a database server, which tables are large? DiskFull has the query.
+
+        Do:
+
+        - Delete what you do not need, or give the server a larger disk.
+
+        - If `/var/lib/pgbackrest` is large, name a `bucket` in `[backups]`, or lower `days`.'
+  - alert: DiskFills
+    expr: predict_linear(node_filesystem_avail_bytes{mountpoint!~"/boot.*"}[6h], 86400) < 0 and node_filesystem_avail_bytes{mountpoint!~"/boot.*"}
+      / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.4
+    for: 29m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} will be full within a day
+      description: At the pace of the last six hours it lacks {{ $value | humanize1024 }}B in a day.
+      runbook_url: docs/runbooks/DiskFills.md
+      steps: 'Look at:
+
+        - What grows? Run `du -xh --max-depth=3 /var | sort -h | tail` now and in ten minutes.
+
+        Do:
+
+        - Follow DiskFull. You have more time.'
+  - alert: MemoryShort
+    expr: node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.05
+    for: 4m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: '{{ $labels.server }} has little memory left'
+      description: '{{ $value | humanizePercentage }} of its memory is free or could be freed; the kernel kills a daemon when
+        nothing is.'
+      runbook_url: docs/runbooks/MemoryShort.md
+      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Has a worker run out of memory in the
+        last day? `colonnade status`\n- Has the kernel killed a process? `journalctl -k | grep -i oom`\nDo:\n- If it is the
+        app, set fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that
+        size.\n- If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server in the
+        spec.\n- Otherwise use a larger server."
+  - alert: ProcessorBusy
+    expr: avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[5m])) < 0.05
+    for: 14m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: the processors of {{ $labels.server }} are busy
+      description: '{{ $value | humanizePercentage }} of their time was idle in the last minutes: work waits for its turn.'
+      runbook_url: docs/runbooks/ProcessorBusy.md
+      steps: 'Look at:
+
+        - Which process? Run `top` on the server.
+
+        - Does the site have more requests than usual, or does each request need more time?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it is the app, add an app server: `colonnade scale app --add NAME=ADDRESS`.'
+  - alert: ConnectionTableFull
+    expr: node_nf_conntrack_entries / node_nf_conntrack_entries_limit > 0.8
+    for: 4m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: '{{ $labels.server }} is near its connection tracking limit'
+      description: '{{ $value | humanizePercentage }} of the kernel''s table is in use; once it is full, new connections are
+        dropped.'
+      runbook_url: docs/runbooks/ConnectionTableFull.md
+      steps: 'Look at:
+
+        - Compare `cat /proc/sys/net/netfilter/nf_conntrack_count /proc/sys/net/netfilter/nf_conntrack_max`.
+
+        - Which clients have most connections? `ss -Htn | awk ''{print $5}'' | sed ''s/:[0-9]*$//'' | sort | uniq -c | sort
+        -n | tail`
+
+        Do:
+
+        - If one client has most of them, lower `rate` and `connections` in `[balance]`.
+
+        - If the traffic is legitimate, raise `net.netfilter.nf_conntrack_max` or add a load balancer.'
+  - alert: PatchOverdue
+    expr: bottomk(1, colonnade_patched_timestamp_seconds) < time() - 1814400
+    for: 59m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: '{{ $labels.server }} lacks updates'
+      description: No `colonnade patch` has succeeded there since {{ $value | humanizeTimestamp }}.
+      runbook_url: docs/runbooks/PatchOverdue.md
+      steps: 'Look at:
+
+        - Does cron or CI still run it? The last run''s output says what stopped it.
+
+        - `colonnade patch --dry-run` lists what is missing, and what is in the way.
+
+        Do:
+
+        - Remove the cause, then run `colonnade patch`. It goes on where it stopped. See Updates.'
+  - alert: BalancerFull
+    expr: haproxy_frontend_current_sessions{proxy="https"} / haproxy_frontend_limit_sessions{proxy="https"} > 0.8
+    for: 4m
+    labels:
+      severity: warning
+      tier: balancer
+    annotations:
+      summary: '{{ $labels.server }} is near its connection limit'
+      description: '{{ $value | humanizePercentage }} of the connections that it may have are in use.'
+      runbook_url: docs/runbooks/BalancerFull.md
+      steps: 'Look at:
+
+        - Which clients have most connections? `echo ''show table per_address'' | socat stdio /run/haproxy/admin.sock | sort
+        -t= -k6 -n | tail`
+
+        - Which packets does the firewall drop? `nft list chain inet colonnade limit_80`
+
+        Do:
+
+        - If one address has most of them, lower `rate` and `connections` in `[balance]`.
+
+        - If the traffic is legitimate, add a load balancer and a virtual address.'
+  - alert: SlotKeepsWal
+    expr: max by (server, slot_name) (pg_replication_slots_pg_wal_lsn_diff) > 1610612736
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the primary keeps much WAL for {{ $labels.slot_name }}
+      description: '{{ $value | humanize1024 }}B wait for it; at twice that the replica needs the archive or a new copy.'
+      runbook_url: docs/runbooks/SlotKeepsWal.md
+      steps: 'Look at:
+
+        - Which replica? The replication slot has the name of its server.
+
+        Do:
+
+        - Bring back the replica, or remove it: `colonnade scale --remove SERVER`.'
+  - alert: FailoverPaused
+    expr: max(patroni_is_paused) == 1
+    for: 9m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: Patroni is paused
+      description: 'Automatic failover is off: a lost primary is not replaced.'
+      runbook_url: docs/runbooks/FailoverPaused.md
+      steps: 'Look at:
+
+        - Who paused it? `journalctl -u patroni | grep -i pause`
+
+        Do:
+
+        - Run `patronictl -c /etc/patroni/config.yml resume SITE`.'
+  - alert: RestartPending
+    expr: patroni_pending_restart == 1
+    for: 14m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: PostgreSQL on {{ $labels.server }} waits for a restart
+      description: A changed setting requires a restart, which has been pending for 15 minutes.
+      runbook_url: docs/runbooks/RestartPending.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`.
+
+        Do:
+
+        - Run `colonnade apply`. It restarts the replicas, and then the primary after a switchover.
+
+        - If the setting was changed by hand, take one server at a time, replicas first: `colonnade drain SERVER`, `patronictl
+        -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
+  - alert: DatabaseConnectionsFull
+    expr: sum by (server) (pg_stat_activity_count) / 200 > 0.8
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: PostgreSQL on {{ $labels.server }} is near its connection limit
+      description: '{{ $value | humanizePercentage }} of 200 connections are in use.'
+      runbook_url: docs/runbooks/DatabaseConnectionsFull.md
+      steps: "Look at:\n- In `colonnade psql --admin`: `SELECT usename, state, count(*) FROM pg_stat_activity GROUP BY 1,
+        2 ORDER BY 3 DESC;`\nDo:\n- End sessions that are idle in a transaction: `SELECT pg_terminate_backend(pid) \u2026`.\n-
+        With more memory on the database servers, the next `colonnade apply` raises the limit."
+  - alert: BackupStorageDown
+    expr: max by (server) (colonnade_backup_storage_up{server=~"a|b"}) == 0
+    for: 14m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the storage of the backups on {{ $labels.server }} does not answer
+      description: While no storage answers, new commits wait on the primary, 3.2 GB at most. The database can be restored
+        to any moment until {{ with query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . |
+        first | value | humanizeTimestamp }}{{ end }}.
+      runbook_url: docs/runbooks/BackupStorageDown.md
+      steps: 'Look at:
+
+        - What does pgBackRest say? `colonnade backup list`.
+
+        - Are the bucket''s keys still valid, and is the bucket full?
+
+        Do:
+
+        - Renew the keys: `colonnade secrets set NAME`, then `colonnade apply`.
+
+        - Make room in the bucket, or lower `days` in `[backups]`.'
+  - alert: BackupOverdue
+    expr: time() - max by (server) (colonnade_backup_newest_timestamp_seconds{server=~"a|b"}) > 50 * 3600
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: there is no new backup on {{ $labels.server }}
+      description: The last one is {{ $value | humanizeDuration }} old; one is made each day.
+      runbook_url: docs/runbooks/BackupOverdue.md
+      steps: 'Look at:
+
+        - Why did the last one fail? On the first two database servers: `journalctl -u colonnade-backup -n 20`.
+
+        - Is there room on the disk? A server needs room for another copy of the database.
+
+        Do:
+
+        - Remove the cause as BackupFailed says, then make a backup: `colonnade backup now`.'
+  - alert: BackupFailed
+    expr: max by (server) (colonnade_backup_failed{server=~"a|b"}) == 1
+    for: 9m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the last backup on {{ $labels.server }} failed
+      description: It had no room, could not write to the storage, or found a corrupt page on every member.
+      runbook_url: docs/runbooks/BackupFailed.md
+      steps: 'Look at:
+
+        - Why did it fail? `colonnade logs -u colonnade-backup`
+
+        - Are backups marked as corrupt? `colonnade backup list`
+
+        Do:
+
+        - If there is no room, free some or give the server a larger disk, or name a `bucket` in `[backups]`.
+
+        - If the bucket refuses writes, check its quota and the rights of its key.
+
+        - If a page is corrupt, repair the server that the list names: see DatabaseCorrupt.
+
+        - Corrupt backups expire only after a good full one. If they take the room for that, delete them on the server that
+        keeps them. `colonnade backup list -o json` has their labels: `runuser -u postgres -- pgbackrest --config=/etc/colonnade/backups/pgbackrest.conf
+        --stanza=colonnade expire --set=LABEL`
+
+        - Then make a backup: `colonnade backup now`'
+  - alert: ArchiveBehind
+    expr: time() - max by (server) (colonnade_backup_archived_timestamp_seconds{server=~"a|b"}) > 1200
+    for: 9m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: the last commits are not archived on {{ $labels.server }}
+      description: Nothing of the last {{ $value | humanizeDuration }} can be restored from there.
+      runbook_url: docs/runbooks/ArchiveBehind.md
+      steps: 'Look at:
+
+        - Does the storage answer? `colonnade backup list`. A bucket that is full or read-only still answers.
+
+        - What does pgBackRest say on the primary? `colonnade logs -u patroni`, lines with `archive-push`.
+
+        Do:
+
+        - Bring the storage back: the bucket and its keys, or the database server that keeps the backups.
+
+        - Afterwards there is nothing to repair. WAL that waited is archived. If some was dropped, a new backup begins within
+        five minutes.'
+  - alert: RecoveryGrows
+    expr: colonnade_backup_recovery_seconds > 600 and colonnade_backup_recovery_seconds > 2 * min_over_time(colonnade_backup_recovery_seconds[14d])
+    for: 4m
+    labels:
+      severity: warning
+      tier: database
+    annotations:
+      summary: restoring the database takes twice as long as two weeks ago
+      description: The last test of a backup took {{ $value | humanizeDuration }} until the database answered.
+      runbook_url: docs/runbooks/RecoveryGrows.md
+      steps: 'Look at:
+
+        - Has the database grown? `colonnade backup list` shows the sizes.
+
+        - Was the server busy during the test? Repeat it: `colonnade backup verify`.
+
+        Do:
+
+        - Delete or move data that the app does not need, or use servers with faster disks.
+
+        - If the time is acceptable, do nothing: the alert ends after two weeks.'
+  - alert: BackupNotRestorable
+    expr: min(colonnade_backup_verified) == 0
+    for: 4m
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: a backup could not be restored
+      description: A server restores the newest backup each week and checks it. The last time it failed.
+      runbook_url: docs/runbooks/BackupNotRestorable.md
+      steps: 'Look at:
+
+        - Why did it fail? On that server: `journalctl -u colonnade-backup-verification -n 40`.
+
+        - Was there only too little room on the disk for the copy?
+
+        - Does it say that WAL is missing? Then no backup leads to the present, and a new one is needed.
+
+        Do:
+
+        - Make a new full backup, and check it: `colonnade backup now --full`, then `colonnade backup verify`. Without `--full`
+        the new backup may build on the damaged one.
+
+        - If it fails again, save the database at once: `colonnade db export FILE`.'
+  - alert: RulesFail
+    expr: increase(prometheus_rule_evaluation_failures_total[4m]) > 0
+    for: 4m
+    labels:
+      severity: warning
+      tier: monitor
+    annotations:
+      summary: a rule on {{ $labels.server }} cannot be computed
+      description: '{{ $value | humanize }} evaluations of {{ $labels.rule_group }} failed within four minutes.'
+      runbook_url: docs/runbooks/RulesFail.md
+      steps: 'Look at:
+
+        - Run `journalctl -u prometheus -n 20` on the monitor. It names the rule and the reason.
+
+        Do:
+
+        - If an exporter was upgraded, report a bug with that line.
+
+        - If you added rules to `/etc/prometheus/rules`, correct them.'
+  - alert: ReleaseMismatch
+    expr: count by (app) (count by (app, release) (colonnade_release_info)) > 1
+    for: 14m
+    labels:
+      severity: warning
+      tier: app
+    annotations:
+      summary: '{{ $labels.app }} runs in {{ $value }} releases'
+      description: 'The servers have run different releases for 15 minutes: a deploy ended half-way.'
+      runbook_url: docs/runbooks/ReleaseMismatch.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the release of each server.
+
+        Do:
+
+        - Run `colonnade deploy` again. It continues the interrupted deploy.'
+  - alert: ErrorBudgetBurns
+    expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1d])))
+      > 0.003 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[2h])) /
+      sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[2h]))) > 0.003 and sum(increase(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1d]))
+      > 10
+    for: 0m
+    labels:
+      severity: warning
+      tier: site
+      window: 1d
+    annotations:
+      summary: visitors get errors
+      description: '{{ $value | humanizePercentage }} of the requests of 1d were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 10 days.'
+      runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
+  - alert: ErrorBudgetBurns
+    expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[3d])))
+      > 0.001 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) /
+      sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h]))) > 0.001 and sum(increase(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d]))
+      > 10
+    for: 0m
+    labels:
+      severity: warning
+      tier: site
+      window: 3d
+    annotations:
+      summary: visitors get errors
+      description: '{{ $value | humanizePercentage }} of the requests of 3d were answered 5xx; the objective is 99.9% availability.
+        At this rate a month''s error budget is used up in 30 days.'
+      runbook_url: docs/runbooks/ErrorBudgetBurns.md
+      steps: 'Look at:
+
+        - When did it start? Compare with deploys and failovers on the dashboard.
+
+        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If it affects one server: `colonnade drain SERVER`.
+
+        - If it affects all servers, follow the other alerts that fire.'
+  - alert: LatencyBudgetBurns
+    expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1d])) / sum(rate(colonnade_request_duration_seconds_count[1d])))
+      > 0.03 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[2h])) / sum(rate(colonnade_request_duration_seconds_count[2h])))
+      > 0.03 and sum(increase(colonnade_request_duration_seconds_count[1d])) - sum(increase(colonnade_request_duration_seconds_bucket{le="1"}[1d]))
+      > 10
+    for: 0m
+    labels:
+      severity: warning
+      tier: site
+      window: 1d
+    annotations:
+      summary: visitors wait
+      description: '{{ $value | humanizePercentage }} of the answers of 1d began later than 1s; the objective is that 99%
+        do not.'
+      runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages and queries are slow? `colonnade top --since 1h`
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
+  - alert: LatencyBudgetBurns
+    expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[3d])) / sum(rate(colonnade_request_duration_seconds_count[3d])))
+      > 0.01 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
+      > 0.01 and sum(increase(colonnade_request_duration_seconds_count[3d])) - sum(increase(colonnade_request_duration_seconds_bucket{le="1"}[3d]))
+      > 10
+    for: 0m
+    labels:
+      severity: warning
+      tier: site
+      window: 3d
+    annotations:
+      summary: visitors wait
+      description: '{{ $value | humanizePercentage }} of the answers of 3d began later than 1s; the objective is that 99%
+        do not.'
+      runbook_url: docs/runbooks/LatencyBudgetBurns.md
+      steps: 'Look at:
+
+        - Which pages and queries are slow? `colonnade top --since 1h`
+
+        - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
+
+        Do:
+
+        - If it started with a deploy: `colonnade rollback`.
+
+        - If the site has more traffic than before, add app servers.'
+  - alert: CertificateEnds
+    expr: colonnade_certificate_end_timestamp_seconds - time() < 7776000
+    for: 4m
+    labels:
+      severity: warning
+      tier: server
+    annotations:
+      summary: a certificate of {{ $labels.server }} ends soon
+      description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
+      runbook_url: docs/runbooks/CertificateEnds.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the days that are left.
+
+        Do:
+
+        - Run `colonnade secrets rotate ca`. The site serves meanwhile.'
+  - alert: CertificateEnds
+    expr: colonnade_certificate_end_timestamp_seconds - time() < 1209600
+    for: 4m
+    labels:
+      severity: critical
+      tier: server
+    annotations:
+      summary: a certificate of {{ $labels.server }} ends soon
+      description: The certificate of {{ $labels.daemon }} expires in {{ $value | humanizeDuration }}.
+      runbook_url: docs/runbooks/CertificateEnds.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the days that are left.
+
+        Do:
+
+        - Run `colonnade secrets rotate ca`. The site serves meanwhile.'
+  - alert: CacheFull
+    expr: redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+    for: 9m
+    labels:
+      severity: warning
+      tier: cache
+    annotations:
+      summary: Valkey of {{ $labels.app }} on {{ $labels.server }} is nearly full
+      description: '{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.'
+      runbook_url: docs/runbooks/CacheFull.md
+      steps: 'Look at:
+
+        - Run `/etc/colonnade/valkey/ask APP INFO memory`.
+
+        Do:
+
+        - If the servers have free memory, raise `max_memory` in `[apps.APP.cache]`, or in `[cache]` for all apps.
+
+        - Otherwise store less: shorter sessions, or smaller values.'
