@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.shared.generations import active, either
+from colonnade.components.shared.generations import PROCESSES, active, either
 from colonnade.design.monitored_units import units_of
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
@@ -47,6 +48,9 @@ def _alive(layout: Layout, component: Component) -> str:
     """How many servers have every unit of the component running, as systemd on them says."""
     members = [server for server in layout.site.servers if component.on(server)]
     units = {unit: None for server in members for unit in units_of(layout, component, server)}
+    if component.name == "app":
+        # Pages are served without the apps' processes.
+        units = {unit: None for unit in units if not re.fullmatch(PROCESSES, unit)}
     names, servers = "|".join(map(either, units)), "|".join(server.name for server in members)
     state = active(f',name=~"({names})[.]service",server=~"{servers}"')
     return f"(sum(min by (server) ({state})) or vector(0))"

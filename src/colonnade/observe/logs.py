@@ -94,6 +94,8 @@ def journal_reader(units: Iterable[str]) -> str:
     """journalctl on one server. It ends by itself when nothing reads its output."""
     # Without --all, a message of more than 4 kB is null.
     words = ["journalctl", "--quiet", "--no-pager", "--output=json", "--all", f"--output-fields={FIELDS}"]
+    # Each app has a journal of its own.
+    words.append("--namespace=*")
     return shlex.join([*words, *(f"--unit={unit}" for unit in units)])
 
 

@@ -95,7 +95,8 @@ def errors_during(period: Period, entries: Iterable[Entry], path: str) -> list[E
 
 def search(request: str, since: float) -> str:
     """Returns the command that prints every entry with the ID, whichever unit wrote it."""
-    return f"journalctl --quiet --no-pager -o json --all --output-fields={FIELDS} --since=@{since:.6f} -g {request}"
+    options = f"--quiet --no-pager -o json --all --namespace='*' --output-fields={FIELDS}"
+    return f"journalctl {options} --since=@{since:.6f} -g {request}"
 
 
 def _periods_of(lines: Sequence[Line]) -> Iterator[Period]:

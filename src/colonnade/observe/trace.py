@@ -122,7 +122,7 @@ async def records(site: Site, fleet: Fleet, request_id: str, since: float) -> li
 
 def search(server: Server, request_id: str, since: float) -> str:
     """Prints the server's log lines with the id. A balancer has most of its own in memory, not in the journal."""
-    journal = f"journalctl --since=@{since:.0f} -o cat --no-pager -g {request_id}"
+    journal = f"journalctl --since=@{since:.0f} --namespace='*' -o cat --no-pager -g {request_id}"
     if not server.has(Role.LB):
         return journal
     return f'sh -c "{journal}; {RECENT} | grep -F {request_id}"'

@@ -24,11 +24,11 @@ from colonnade.components.shared.generations import PLAIN
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
-from colonnade.onhost import collect, layers, migrate, release, workers
+from colonnade.onhost import app_settings, app_units, collect, in_use, layers, migrate, release
 from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.operations.deploy import health_gate as gate
-from colonnade.operations.deploy import server_steps
+from colonnade.operations.deploy import process_gate, server_steps
 from colonnade.remote import agent, waiting
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -141,13 +141,17 @@ class FakeRemote:
         self.world.step(f"{self.server.name}: {call.func.__name__}")
         said: list[Any] = []
         with self.world.patch.context() as patch:
+            patch.setattr(app_settings, "APPLIED", str(self.machine.folder / "applied"))
+            patch.setattr(app_units, "UNITS", str(self.machine.folder / "units"))
+            patch.setattr(in_use, "PROCESSES", str(self.machine.folder / "proc"))
             patch.setattr(survey, "ROOT", str(self.machine.folder))
             patch.setattr(host, "reply", said.append)
-            for module in (host, workers, migrate, collect, survey):
+            for module in [
+                m for name, m in sys.modules.items() if name.startswith("colonnade.onhost.") and "run" in vars(m)
+            ]:
                 patch.setattr(module, "run", self.machine.systemd)
             patch.setattr(survey, "LOCK", str(self.machine.folder / "lock"))
             patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
-            patch.setattr(survey, "text", self._text)
             patch.setattr(migrate, "reports", lambda unit: self.machine.reports)
             patch.setattr(survey, "PYTHON", self.machine.python)
             patch.setattr(survey, "MACHINE", "x86_64")
@@ -160,10 +164,6 @@ class FakeRemote:
                 patch.setattr(layers, "free_bytes", lambda folder: 1 << 20)
             host.answer(call)
         return json.dumps(said[-1]).encode()
-
-    def _text(self, path: str, opener: object = None) -> str:
-        found = Path(path.replace("/run/", f"{self.machine.folder}/"))
-        return found.read_text().strip() if found.exists() else ""
 
 
 @dataclass
@@ -185,8 +185,8 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     machines = {}
     for server in servers:
         machines[server.name] = Machine(server, folder / server.name)
-        for made_by_apply in ("releases", "workers"):
-            (folder / server.name / "web" / made_by_apply).mkdir(parents=True)
+        for made_by_apply in ("web/releases", "web/workers", "applied/web.units", "units"):
+            (folder / server.name / made_by_apply).mkdir(parents=True)
     world = World(machines, patch)
     _replace_drains(world, patch)
 
@@ -200,6 +200,9 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     clock = count(step=0.05).__next__
     patch.setattr(gate, "monotonic", clock)
     patch.setattr(waiting, "monotonic", clock)
+    patch.setattr(process_gate, "monotonic", clock)
+    patch.setattr(process_gate, "LOOK_EVERY", 0)
+    patch.setattr(waiting, "SAY_EVERY", 3600)
     patch.setattr(gate, "BETWEEN", 0)
     patch.setattr(gate, "SOON", 0)
     return world
@@ -224,9 +227,14 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
     async def without_operator_drains(fleet: Fleet, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
         return tuple(drains)
 
+    async def wait_until_idle(fleet: Fleet, drains: tuple[Drain, ...], within: float) -> bool:
+        made.log += [f"{worker}: idle" for worker in workers_of(drains)]
+        return True
+
     fakes: list[Callable[..., Awaitable[Any]]] = [
         drain_servers,
         undrain_servers,
+        wait_until_idle,
         without_operator_drains,
     ]
     for fake in fakes:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -24,6 +25,7 @@ class Machine:
     asked: int = 0
     """Of a release that tires: each of its two workers answers once."""
     migrations: int = 0
+    migrated_with: list[str] = field(default_factory=list)
     failures: list[list[dict[str, Any]]] = field(default_factory=list)
     """What the guard reports of each of the next migrations, which fail."""
     reports: list[dict[str, Any]] = field(default_factory=list)
@@ -36,6 +38,10 @@ class Machine:
     """Clients hold connections to its old workers."""
     full: bool = False
     python: str = "3.13"
+    busy: bool = False
+    """Processes that are asked to stop have a task to finish."""
+    queued: set[str] = field(default_factory=set)
+    """Units that start when a unit of their After= has stopped."""
 
     @property
     def root(self) -> Path:
@@ -50,13 +56,17 @@ class Machine:
             self._end(command)
         elif command[0] == "systemd-run" and any("--unit=colonnade-collect-" in word for word in command):
             self._collect(command)
-        elif command[0] == "systemd-run":
+        elif command[0] == "systemd-run" and any("--unit=colonnade-migrate-" in word for word in command):
             self._migrate(command)
+        elif command[0] == "systemd-run":
+            pass
+        elif verb == "reset-failed":
+            for unit in set(words) & set(self.units):
+                self.units[unit][1] = 0
         elif verb == "show" and words[1] == "Id,Result":
             printed = f"Result={self.result}\n"
         elif verb == "show":
-            blocks = [self.units.get(unit, ["inactive", 0]) for unit in words[2:]]
-            printed = "\n".join(f"NRestarts={restarts}\nActiveState={state}\n" for state, restarts in blocks)
+            printed = "\n".join(map(self._show, words[2:]))
         elif verb == "is-active":
             printed = self.units.get(words[0], ["inactive"])[0]
         elif verb in ("stop", "start"):
@@ -67,32 +77,67 @@ class Machine:
             self.killed += words[1:]
         return subprocess.CompletedProcess(command, code, printed)
 
+    def _show(self, unit: str) -> str:
+        state = self.units.get(unit, ["inactive", 0])
+        # It exits again between any two looks.
+        state[1] += state[0] == "activating"
+        return f"NRestarts={state[1]}\nActiveState={state[0]}\nJob={'1' if unit in self.queued else ''}\n"
+
     def _stop(self, unit: str) -> None:
-        self.units[unit] = ["inactive", 0]
+        is_busy = self.busy and re.match(r"colonnade-web-.*@", unit) and self.state(unit) in ("active", "deactivating")
+        self.units[unit] = ["deactivating" if is_busy else "inactive", 0]
+        self.queued.discard(unit)
+
+    def finish_tasks(self) -> None:
+        self.busy = False
+        for unit in [unit for unit in self.units if self.state(unit) == "deactivating"]:
+            self._stop(unit)
+        for unit in list(self.queued):
+            self._start(unit)
+
+    def state(self, unit: str) -> str:
+        return self.units.get(unit, ["inactive"])[0]
+
+    def unit_file(self, unit: str) -> str:
+        """Its own file, or else its template with the instance's name."""
+        own, template = (self.folder / "units" / name for name in (unit, re.sub(r"@.*\.", "@.", unit)))
+        text = own.read_text() if own.exists() else template.read_text()
+        return text.replace("%i", unit.partition("@")[2].partition(".")[0]).replace("/srv/colonnade", str(self.folder))
+
+    def runs_with(self, unit: str) -> str:
+        """The variables that the unit gets at its next start."""
+        paths = re.findall(r"(?m)^EnvironmentFile=(/.*)", self.unit_file(unit))
+        return "".join(
+            Path(path.replace("/etc/colonnade/apps", f"{self.folder}/applied")).read_text() for path in paths
+        )
 
     def _start(self, unit: str) -> None:
-        if self.units.get(unit, [""])[0] == "active":
+        text = self.unit_file(unit)
+        conditions = re.findall(r"(?m)^ConditionPathExists=(!?)(/.*)", text)
+        if self.state(unit) == "active" or any(Path(path).exists() == bool(no) for no, path in conditions):
             return
-        own = f"workers/{unit.partition('@')[2].removesuffix('.service')}"
-        if unit.startswith("colonnade-web@") and not (self.root / own).exists():
-            # The unit's ConditionPathExists.
-            self.units[unit] = ["inactive", 0]
+        self.queued.add(unit)
+        if any(self.state(other) == "deactivating" for other in re.findall(r"(?m)^After=(.*)", text)):
             return
-        self.starts.append(self.text(f"{own}/release.env").partition("=")[2].partition("\n")[0])
-        crashes = any((self.root / own / path).exists() for path in ("app/crash", "root/app/crash"))
-        self.units[unit] = ["activating", 9] if crashes else ["active", 0]
-        home = self.folder / unit.replace("@", "-").removesuffix(".service")
-        home.mkdir(exist_ok=True)
-        (home / ".release").write_text(self.starts[-1] + "\n")
+        self.queued.remove(unit)
+        self.units[unit] = ["active", 0]
+        if not (match := re.search(r"(?m)^EnvironmentFile=-(.*)/release.env", text)):
+            return
+        release, is_worker = Path(match[1]), unit.startswith("colonnade-web@")
+        if is_worker:
+            self.starts.append(release.resolve().name)
+        flaws = ("app/crash", "root/app/crash") if is_worker else ("app/process-crashes",)
+        if any((release / flaw).exists() for flaw in flaws) or "CRASH=" in self.runs_with(unit):
+            self.units[unit] = ["activating", 9 if is_worker else 0]
 
     def _end(self, command: list[str]) -> None:
         """What end-workers does, at once; not at all while there are streams."""
-        self.ended.append(command[-2])
-        if not self.streams:
-            for name in command[-2:]:
-                self._stop(f"colonnade-web@{name}.service")
-                for path in (name, f"{name}.retired"):
-                    (self.root / "workers" / path).unlink()
+        names = command[command.index("no-code") + 1 :]
+        self.ended.append(names[0])
+        for name in () if self.streams else names:
+            self._stop(f"colonnade-web@{name}.service")
+            for path in (name, f"{name}.settings", f"{name}.retired"):
+                (self.root / "workers" / path).unlink(missing_ok=True)
 
     def generation(self, name: str) -> str:
         """The release that a worker serves, when it does."""
@@ -120,6 +165,7 @@ class Machine:
         log = Path(properties["StandardOutput"].removeprefix("append:"))
         here = log.parent / "app"
         self.migrations += 1
+        self.migrated_with = [word for word in command if "EnvironmentFile=" in word]
         log.write_text((here / "says").read_text() if (here / "says").exists() else "done\n")
         self.reports = self.failures.pop(0) if self.failures else []
         if (here / "ignores-errors").exists() or not ((here / "migrate-fails").exists() or self.reports):

@@ -146,7 +146,7 @@ def test_the_whole_fleet_goes_back_when_a_later_server_fails(bench: Bench) -> No
 
     def start(unit: str) -> None:
         started(unit)
-        if machine.current() == bad:
+        if bad in machine.unit_file(unit):
             machine.units[unit] = ["activating", 5]
 
     bench.world.patch.setattr(machine, "_start", start)

@@ -10,6 +10,7 @@ from colonnade.operations.deploy.fleet_state import (
     Generation,
     Intent,
     ServerAppState,
+    Slot,
     Worker,
     irreversible_since,
     last_live,
@@ -19,18 +20,19 @@ from colonnade.operations.deploy.fleet_state import (
 NOTHING: dict[str, Any] = {}
 
 
-RESTS = Generation("", False, {"colonnade-web@1b.service": Worker("inactive", 0, "")})
+RESTS = Slot(Generation(""), False, {})
+OLD, NEW = Generation("old"), Generation("new")
 
 
-def serving(started: str, linked: str = "", state: str = "active", retired: bool = False) -> Generation:
-    return Generation(linked or started, retired, {"colonnade-web@1.service": Worker(state, 0, started)})
+def serving(release: str, state: str = "active", retired: bool = False) -> Slot:
+    return Slot(Generation(release), retired, {"colonnade-web@1.service": Worker(state, 0, release)})
 
 
 def standing(name: str, current: str, started: str, **changes: Any) -> ServerAppState:
     role = Role.APP if name.startswith("app") else Role.WEB
     fields: dict[str, Any] = {
         "releases": {"old": {"revision": "v1"}, "new": {"revision": "v2"}},
-        "generations": (serving(started), RESTS) if role is Role.APP else (),
+        "slots": (serving(started), RESTS) if role is Role.APP else (),
         "processes": {},
         "intent": None,
         "history": (),
@@ -46,23 +48,22 @@ def line(release: str, result: str = "live", irreversible: bool = False) -> dict
 
 
 def test_a_worker_that_was_not_restarted_does_not_run_the_release() -> None:
-    assert standing("app1", "new", "new").runs("new")
-    assert not standing("app1", "new", "old").runs("new")
-    assert not standing("app1", "old", "old").runs("new")
+    assert standing("app1", "new", "new").runs(NEW)
+    assert not standing("app1", "new", "old").runs(NEW)
+    assert not standing("app1", "old", "old").runs(NEW)
     failed = (serving("new", state="activating"), RESTS)
-    assert not standing("app1", "new", "new", generations=failed).runs("new")
-    assert not standing("app1", "new", "new", generations=(serving("old", "new"), RESTS)).runs("new")
+    assert not standing("app1", "new", "new", slots=failed).runs(NEW)
 
 
 def test_a_release_runs_once_the_one_before_gets_no_more_requests() -> None:
     new = serving("new")
-    assert not standing("app1", "new", "", generations=(serving("old"), new)).runs("new")
-    assert standing("app1", "new", "", generations=(serving("old", retired=True), new)).runs("new")
+    assert not standing("app1", "new", "", slots=(serving("old"), new)).runs(NEW)
+    assert standing("app1", "new", "", slots=(serving("old", retired=True), new)).runs(NEW)
 
 
 def test_which_workers_get_the_next_release() -> None:
-    def chosen(release: str, *generations: Generation) -> int:
-        return standing("app1", "old", "", generations=generations).generation_for(release, "old")
+    def chosen(release: str, *slots: Slot) -> int:
+        return standing("app1", "old", "", slots=slots).slot_for(Generation(release), OLD)
 
     old, new, ends = serving("old"), serving("new"), serving("old", retired=True)
     assert chosen("new", old, RESTS) == 1
@@ -80,7 +81,7 @@ def test_live_is_what_most_have_or_what_an_unfinished_deploy_began_with() -> Non
     intent = Intent("new", "old", "me", "2026-01-01T00:00:00Z")
     half = AppState((standing("app1", "new", "new", intent=intent), standing("app2", "new", "old")))
     assert half.live == "old"
-    assert [state.server.name for state in half.remaining("new")] == ["app2"]
+    assert [state.server.name for state in half.remaining(half.generations("new"))] == ["app2"]
     assert AppState((standing("app1", "", ""),)).live == ""
 
 

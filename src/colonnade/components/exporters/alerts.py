@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS
 from colonnade.components.shared.disks import DISKS, FREE
-from colonnade.components.shared.generations import active
+from colonnade.components.shared.generations import PROCESSES, active
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 
@@ -26,7 +26,10 @@ def alerts(layout: Layout) -> Iterable[Rule]:
 
 
 def _there() -> Iterable[Rule]:
-    processes = f'label_replace({active()}, "app", "$1", "name", "colonnade-([^-@]+)-.+@.+")'
+    processes = f'label_replace({active()}, "app", "$1", "name", "{PROCESSES}")'
+    paused = f"{processes} and on (server, app) colonnade_app_paused == 1"
+    # A process that must not overlap with its predecessor waits for it, up to a day.
+    waiting = active(f',name=~"{PROCESSES}"', "deactivating")
     yield AlertRule(
         "ServerDown",
         'up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0',
@@ -49,7 +52,7 @@ def _there() -> Iterable[Rule]:
     )
     yield AlertRule(
         "UnitDown",
-        f"{active()} == 0 unless on (server, name) ({processes} and on (server, app) colonnade_app_paused == 1)",
+        f"{active()} == 0 unless on (server, name) ({paused} or {waiting} == 1)",
         WARNING,
         "server",
         "{{ $labels.name }} does not run on {{ $labels.server }}",

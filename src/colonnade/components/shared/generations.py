@@ -7,6 +7,8 @@ from functools import cache
 
 SUFFIXES = ("", "b")
 """Of an instance's name, by generation."""
+PROCESSES = "colonnade-([^-@]+)-.+@[0-9]+[b-z]?[.]service"
+"""A regular expression for the units of all processes. Its group is the app."""
 PLAIN = ".http"
 """After the name of a worker without TLS: what HAProxy remembers of a server includes that."""
 
@@ -36,9 +38,8 @@ def either(unit: str) -> str:
     return re.sub(r"(@\d+)$", r"\1[b-z]?", unit.removesuffix(".service"))
 
 
-def active(selector: str = "") -> str:
+def active(selector: str = "", state: str = "active") -> str:
     """PromQL: whether each unit is active, by server and name. Of a worker's instances one is enough."""
-    state = f'node_systemd_unit_state{{state="active"{selector}}}'
-    named = f'label_replace({state}, "unit", "$1", "name", "(.+)")'
+    named = f'label_replace(node_systemd_unit_state{{state="{state}"{selector}}}, "unit", "$1", "name", "(.+)")'
     joined = f'label_replace({named}, "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")'
     return f'label_replace(max by (server, unit) ({joined}), "name", "$1", "unit", "(.+)")'

@@ -1,0 +1,1 @@
+"""Every change to a running app, on a site of one server."""
