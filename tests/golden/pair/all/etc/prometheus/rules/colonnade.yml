@@ -3,7 +3,7 @@ groups:
 - name: recorded
   rules:
   - record: tier:spare:count
-    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(colonnade-web@1[b-z]?|colonnade-web@2[b-z]?|colonnade-notes@1[b-z]?|colonnade-notes-count@1[b-z]?)[.]service",server=~"a|b|c"},
+    expr: (sum(min by (server) (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"(colonnade-web@1[b-z]?|colonnade-web@2[b-z]?|colonnade-notes@1[b-z]?)[.]service",server=~"a|b|c"},
       "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")))
       or vector(0)) - 1
     labels:
@@ -275,6 +275,19 @@ groups:
       summary: '{{ $labels.name }} keeps restarting on {{ $labels.server }}'
       description: It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.
       runbook_url: docs/runbooks/UnitRestarts.md
+      steps: 'Look at:
+
+        - Its last lines before each exit: `colonnade logs --unit UNIT`
+
+        - Did it run out of memory? `colonnade status` says so.
+
+        Do:
+
+        - If the last deploy brought the fault: `colonnade rollback`
+
+        - If one task in the queue crashes it, remove that task.
+
+        - If the process is meant to exit after some work, set `settle = 0` for it, and run `colonnade apply`.'
   - alert: JobFailed
     expr: (max by (app, name) (colonnade_job_failure_timestamp_seconds{name=~"colonnade-notes-tidy"}) > max by (app, name)
       (colonnade_job_success_timestamp_seconds{name=~"colonnade-notes-tidy"})) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -286,6 +299,15 @@ groups:
       summary: the job {{ $labels.name }} has failed
       description: Its last run ended with an error, or was lost with its server, at {{ $value | humanizeTimestamp }}.
       runbook_url: docs/runbooks/JobFailed.md
+      steps: 'Look at:
+
+        - The job''s output: `colonnade logs --unit UNIT`
+
+        Do:
+
+        - Repair the job, and deploy.
+
+        - To run the job before its next time: `colonnade run-once JOB`'
   - alert: JobMissed
     expr: (max by (app, name) (colonnade_job_due_timestamp_seconds{name=~"colonnade-notes-tidy"}) < time() - 300) unless on
       (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -297,6 +319,19 @@ groups:
       summary: the job {{ $labels.name }} has not run
       description: It was due at {{ $value | humanizeTimestamp }}, and no server has started it.
       runbook_url: docs/runbooks/JobMissed.md
+      steps: 'Look at:
+
+        - `colonnade status` names a timer that does not run, and a database without a primary.
+
+        - What did the servers say at that time? `colonnade logs --unit UNIT`
+
+        - Was the database restored since? It then lacks the later runs too.
+
+        Do:
+
+        - If a timer was stopped by hand: `colonnade restart`
+
+        - To run the job now: `colonnade run-once JOB`'
   - alert: WorkerOut
     expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
       "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
@@ -311,7 +346,7 @@ groups:
       runbook_url: docs/runbooks/WorkerOut.md
       steps: 'Look at:
 
-        - Run `journalctl -u ''colonnade-APP@N*'' -n 50` on the server. Of the two instances of a worker, `N` and `Nb`, one
+        - Run `colonnade logs --unit ''colonnade-APP@N*'' --on SERVER`. Of the two instances of a worker, `N` and `Nb`, one
         runs.
 
         - Does the `health` page need the database or another service? It should not.
@@ -750,8 +785,10 @@ groups:
       "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)") == 0
       unless on (server, name) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"},
       "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)"),
-      "app", "$1", "name", "colonnade-([^-@]+)-.+@.+") and on (server, app) colonnade_app_paused == 1)) unless on (server)
-      ALERTS{alertname="ServerDown",alertstate="firing"}
+      "app", "$1", "name", "colonnade-([^-@]+)-.+@[0-9]+[b-z]?[.]service") and on (server, app) colonnade_app_paused == 1
+      or label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="deactivating",name=~"colonnade-([^-@]+)-.+@[0-9]+[b-z]?[.]service"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")
+      == 1)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
@@ -762,7 +799,7 @@ groups:
       runbook_url: docs/runbooks/UnitDown.md
       steps: 'Look at:
 
-        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+        - Run `colonnade logs --unit UNIT`, and `systemctl status UNIT` on the server.
 
         - Did one of its files change? `colonnade plan`
 
