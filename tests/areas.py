@@ -137,6 +137,13 @@ AREAS = {
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/dumps/copy_data"),
+    "generations": Area(
+        _in("lab/generations", "settings background"),
+        "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
+        "operations/deploy/process_gate onhost/app_ onhost/background onhost/generations onhost/in_use onhost/pausing "
+        "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
+        "components/app/settings",
+    ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
         "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",

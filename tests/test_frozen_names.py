@@ -19,6 +19,7 @@ from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost import events, lock, manifest, release_state, ssh_keys
 from colonnade.onhost.document_versions import MIGRATIONS
+from colonnade.onhost.workers import SUFFIXES, worker_units
 from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
@@ -33,8 +34,6 @@ UNITS = {
         colonnade-etcd-metrics.service colonnade-backup-server.service colonnade-uploaded-files.service
         prometheus-nginx-exporter.service prometheus-node-exporter.service prometheus-pgbouncer-exporter.service
         prometheus-postgres-exporter.service prometheus-redis-exporter.service""",
-    "A deploy starts and ends workers by these names; workers of a release from before would run on.": """
-        colonnade-web@1.service colonnade-web@1b.service colonnade-web@2.service colonnade-web@2b.service""",
     "The old unit unmounts the folder of uploaded files while the app works with the new one's.": """
         colonnade-uploads-web.service""",
     "Both would act: move an address, order a certificate, back up or end a drain, each against the other.": """
@@ -44,7 +43,8 @@ UNITS = {
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
         colonnade-corruption.service colonnade-ballast.timer
-        colonnade-statements.timer colonnade-events.service colonnade-cache-guard@web.service""",
+        colonnade-statements.timer colonnade-events.service colonnade-cache-guard@web.service
+        colonnade-scheduled-job-metrics@web.timer""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",
 }
@@ -138,6 +138,14 @@ def test_units_keep_their_names() -> None:
     """A new unit belongs into the list as well."""
     names = {unit.name for server in site().servers.values() for _, unit in server.all(Unit)}
     assert names == {name for group in UNITS.values() for name in group.split()}
+
+
+def test_workers_keep_their_names() -> None:
+    """A deploy starts and ends workers by these names; workers of a release from before would run on."""
+    assert worker_units("web", [f"1{suffix}" for suffix in SUFFIXES]) == [
+        "colonnade-web@1.service",
+        "colonnade-web@1b.service",
+    ]
 
 
 @pytest.mark.parametrize(("path", "line", "why"), LINES)

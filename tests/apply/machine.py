@@ -16,6 +16,7 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.plan import Change
 from colonnade.model.resources import Unit
 from colonnade.model.site import Server
+from colonnade.onhost.app_settings import name_from, paths_of
 from tests.sites import FACTS
 
 KINDS = ("files", "directories", "programs", "units", "tasks", "packages", "users")
@@ -45,9 +46,11 @@ class Machine:
     servers: tuple[Server, ...] = ()
     """The site as it remembers it."""
     releases: dict[str, str] = field(default_factory=dict)
+    indexes: dict[str, str] = field(default_factory=dict)
+    apps: dict[str, Any] = field(default_factory=dict)
     markers: frozenset[str] = frozenset()
     conditions_met: bool = True
-    """Whether conditional units start: the first release is there."""
+    """Whether conditional units start."""
 
     def copy(self) -> Machine:
         return replace(
@@ -59,6 +62,7 @@ class Machine:
             users=set(self.users),
             manifest=json.loads(json.dumps(self.manifest)),
             releases=dict(self.releases),
+            apps=dict(self.apps),
         )
 
     def actual(self) -> Actual:
@@ -76,6 +80,7 @@ class Machine:
             servers=self.servers,
             markers=self.markers,
             releases=dict(self.releases),
+            apps=dict(self.apps),
         )
 
     def perform(self, change: Change) -> None:
@@ -95,7 +100,13 @@ class Machine:
         return self.files.get(path, GONE)[0]
 
     def _remember(self, step: Mapping[str, Any]) -> None:
-        answer = {"servers": step["servers"], "manifest": self.manifest, "releases": {}, "facts": asdict(FACTS)}
+        answer = {
+            "servers": step["servers"],
+            "manifest": self.manifest,
+            "releases": {},
+            "apps": {},
+            "facts": asdict(FACTS),
+        }
         empty: dict[str, Any] = {"files": {}, "directories": {}, "units": {}, "packages": [], "users": [], "ports": {}}
         self.servers = from_answer({**answer, **empty}).servers
 
@@ -105,6 +116,14 @@ class Machine:
     def _ship(self, step: Mapping[str, Any]) -> None:
         if not step["more_follows"]:
             self.releases[step["app"]] = step["release"]
+
+    def _generation(self, step: Mapping[str, Any]) -> None:
+        index = json.loads(self.indexes[f"/etc/colonnade/apps/{step['app']}.json"])
+        settings = name_from(map(self._hash, paths_of(step["app"], index)))
+        self.apps[step["app"]] = {"settings": settings, "is_whole": True}
+
+    def _stop_app(self, step: Mapping[str, Any]) -> None:
+        del self.apps[step["app"]]
 
     def _ship_marks(self, step: Mapping[str, Any]) -> None:
         assert step["paths"]
@@ -139,6 +158,8 @@ class Machine:
             digest = hashlib.sha256(file["content"].encode()).hexdigest()
             self.files[file["path"]] = (digest, file["owner"], file["group"], file["mode"])
             self._note("files", file["path"], step)
+            if file["path"].endswith(".json"):
+                self.indexes = {**self.indexes, file["path"]: file["content"]}
 
     def _program(self, step: Mapping[str, Any]) -> None:
         self._note("programs", step["path"], step, sha256=step["sha256"])

@@ -121,18 +121,19 @@ def test_connections_that_cannot_be_closed_are_an_error(servers):
 
 def test_the_workers_of_the_last_release_end_before_their_server_is_undrained(servers):
     plan = Plan((("app",),), (Change("app1", "app", "restart", "colonnade-web@1.service", stops=True),))
-    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress).run()) == {}
+    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress, None).run()) == {}
     assert servers.events[-4:] == ["idle?", "closed?", "steps", "undrain"]
 
 
 def test_an_apply_undrains_what_it_has_restarted(servers):
     plan = Plan((("nginx",),), (Change("web1", "nginx", "restart", "nginx.service", stops=True),))
-    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress).run()) == {}
+    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress, None).run()) == {}
     assert servers.events == ["may it stop?", "drain", "may it stop?", "idle?", "steps", "undrain"]
 
 
 def removal_of(name):
     running = machines(DESIGN)
+    running["app2"].releases = {"web": "a" * 12}
     carry_out(make_plan(DESIGN, read(running)), running)
     target = design_of(without(SITE, name))
     (removal,) = plan_removals(DESIGN, target, read(running))
@@ -141,7 +142,7 @@ def removal_of(name):
 
 def test_a_removal_closes_open_connections_before_the_workers_stop(servers):
     target, removal = removal_of("app2")
-    asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress)._remove(removal))
+    asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress, None)._remove(removal))
     assert servers.events == ["may it stop?", "drain", "may it stop?", "close", "idle?", "closed?", "steps"]
 
 
@@ -153,11 +154,13 @@ def test_a_removed_server_is_undrained_once_the_others_have_forgotten_it(servers
     monkeypatch.setattr(decommission, "undrain_servers", servers.noting("undrain"))
     monkeypatch.setattr(Decommission, "_execute", servers.noting("apply", {}))
     monkeypatch.setattr(Decommission, "_remove", servers.noting("remove"))
-    assert asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress).run(actual)) == {}
+    assert (
+        asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress, None).run(actual)) == {}
+    )
     assert servers.events == ["apply", "remove", "read", "apply", "undrain", "steps", "apply"]
 
 
 def test_a_resumed_removal_restarts_no_worker():
     _, removal = removal_of("app2")
-    rest = tuple(change for change in removal.stops if change.target != "colonnade-web@1.service")
+    rest = tuple(change for change in removal.stops if change.target != "web")
     assert (stopped_apps(SITE, removal), stopped_apps(SITE, replace(removal, stops=rest))) == (SITE.apps, ())

@@ -9,7 +9,7 @@ import pytest
 from colonnade.apply.plan import make_plan
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.model.design import Design, ServerDesign
-from colonnade.model.plan import PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
+from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role
 from tests.apply.world import applied, carry_out, machines, read
@@ -53,34 +53,10 @@ def test_servers_that_did_not_answer_are_left_alone() -> None:
     assert {change.server for change in make_plan(design, actual).changes} == actual.keys()
 
 
-def test_workers_rest_until_there_is_a_release() -> None:
-    """A condition that is not met is no reason to start them at each apply."""
-    design = designed("guestbook")
-    world = machines(design)
-    for machine in world.values():
-        machine.conditions_met = False
-    carry_out(make_plan(design, read(world)), world)
-    assert world["app1"].units["colonnade-web@1.service"].active == "inactive"
-    assert make_plan(design, read(world)).changes == ()
-
-
-def test_a_restart_of_workers_that_rest_stops_nothing() -> None:
-    """Of the two instances of a worker one always does."""
-    world = machines(designed("guestbook"))
-    for machine in world.values():
-        machine.conditions_met = False
-    carry_out(make_plan(designed("guestbook"), read(world)), world)
-    site = example("guestbook")
-    other = design_of(replace(site, apps=(replace(site.apps[0], env=(("COLOUR", "red"),)),)))
-    restarts = [change for change in make_plan(other, read(world)).changes if "colonnade-web@" in change.target]
-    assert len(restarts) == 8
-    assert {(change.stops, change.effect) for change in restarts} == {(False, "none, it is not running")}
-
-
 def test_what_prepares_comes_before_everything_else() -> None:
     plan = make_plan(designed("trio"), read(machines(designed("trio"))))
     assert plan.phases[0] == (PREPARE,)
-    assert plan.phases[1:] == ((PROGRAMS,), (RELEASE,), *designed("trio").order, (RETIRE,))
+    assert plan.phases[1:] == ((PROGRAMS,), (RELEASE,), *designed("trio").order, (GENERATION,), (RETIRE,))
     prepared = [change.step["op"] for change in plan.of((PREPARE,))["a"]]
     # An early file first, so that the package finds it; groups before the users that join them.
     assert prepared[:3] == ["remember", "files", "install"]

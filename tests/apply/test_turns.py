@@ -64,7 +64,7 @@ def test_databases_that_must_restart_let_a_new_replica_in_before_it_starts(monke
 
     monkeypatch.setattr(Execution, "_apply", perform)
     monkeypatch.setattr(Execution, "_in_turn", perform)
-    asyncio.run(Execution(design, make_plan(design, read(world)), None, None).run())
+    asyncio.run(Execution(design, make_plan(design, read(world)), None, None, None).run())
     # After an interruption, the next apply would still restart it.
     pending = ["restart"]
     assert done == [("a", "reload", pending), ("b", "start", pending), ("c", "start", pending), ("a", "restart", [])]

@@ -19,7 +19,7 @@ from colonnade.components.app.programs import run_job
 from colonnade.model.app import App, Job, Process
 from colonnade.model.design import ServerDesign
 from colonnade.model.probe import Output, Status
-from colonnade.model.resources import File, Unit
+from colonnade.model.resources import File
 from colonnade.spec import load
 from colonnade.spec.clock_changes import replacement_times
 from tests.components.test_app_commands import words_of_systemd
@@ -44,28 +44,18 @@ def text(path: str) -> str:
     return next(file.content for _, file in server().all(File) if file.path.endswith(f"/{path}"))
 
 
-def test_every_instance_is_a_unit_that_waits_for_a_release() -> None:
-    units = {unit.name: unit for _, unit in server().all(Unit) if unit.name.startswith("colonnade-shop-")}
-    assert [*process_units(APP), "colonnade-shop-nightly.timer"] == list(units)
+def test_each_instance_of_a_process_has_a_name() -> None:
     assert process_units(APP) == (
         "colonnade-shop-queue@1.service",
         "colonnade-shop-queue@2.service",
         "colonnade-shop-mail@1.service",
     )
-    assert all(units[name].conditional for name in process_units(APP))
-
-
-def test_a_changed_variable_restarts_a_process() -> None:
-    unit = next(unit for _, unit in server().all(Unit) if unit.name == "colonnade-shop-queue@1.service")
-    assert "/etc/colonnade/apps/shop.env" in unit.restart_on
 
 
 def test_a_process_is_confined_as_a_worker_is() -> None:
     def rest(path: str) -> set[str]:
-        own = ("Description=", "ExecStart=", "RuntimeDirectory=", "Environment=", "EnvironmentFile=/etc")
-        # A worker keeps its release; a process has the live one.
-        lines = text(path).replace("/workers/%i", "/current").splitlines()
-        return {line for line in lines if not line.startswith((*own, "ConditionPathExists=!", "# Its place"))}
+        own = ("Description=", "ExecStart=", "Environment=", "EnvironmentFile=/etc")
+        return {line for line in text(path).splitlines() if not line.startswith(own)}
 
     assert rest("colonnade-shop-queue@.service") == rest("colonnade-shop@.service")
     assert "EnvironmentFile=/etc/colonnade/apps/shop.env" in text("colonnade-shop-queue@.service")
@@ -106,7 +96,7 @@ def test_by_its_timer_and_by_hand_a_job_is_one_command() -> None:
     ],
 )
 def test_a_process_that_does_not_stay_up_is_told_of(seen: str, status: Status) -> None:
-    assert read_process(Output(0, seen))[0] is status
+    assert read_process(10, Output(0, seen))[0] is status
 
 
 @pytest.mark.parametrize(
@@ -162,7 +152,7 @@ def test_the_timer_of_a_job_in_the_skipped_hour_also_fires_at_its_end(tmp_path) 
         f'name = "shop"\ndomain = "shop.example.com"\n{RENTED}\n[apps.web]\npath = "."\ncommand = "x"\n{job}\n'
     )
     design = design_of(load(tmp_path / "colonnade.toml").site)
-    timer = file_of(design, "s1", "/etc/systemd/system/colonnade-web-tidy.timer")
+    timer = file_of(design, "s1", "/etc/colonnade/apps/web.units/colonnade-web-tidy.timer")
     assert "OnCalendar=Sun *-03-25,26,27,28,29,30,31 03:00 Europe/Vienna\n" in timer
 
 

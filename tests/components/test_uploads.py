@@ -31,7 +31,9 @@ def test_no_password_is_needed_to_mount() -> None:
 
 
 def test_the_app_may_write_above_the_mount_and_starts_after_it() -> None:
-    unit = file_of(design_of(with_uploads(example("trio"))), "a", "/etc/systemd/system/colonnade-web@.service")
+    unit = file_of(
+        design_of(with_uploads(example("trio"))), "a", "/etc/colonnade/apps/web.units/colonnade-web@.service"
+    )
     assert "ReadWritePaths=/srv/colonnade/web/uploads\n" in unit
     assert "pgbouncer.service colonnade-uploads-web.service\n" in unit
 

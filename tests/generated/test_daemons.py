@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
 
 CANDIDATES = 100
 EXCLUSIVE = {("forward.metrics.password", "forward.metrics.token"), ("forward.metrics.token", "forward.metrics.user")}
-OWN_SERVICE = re.compile(r"/etc/systemd/system/[^/]+\.service")
+OWN_SERVICE = re.compile(r"/etc/(systemd/system|colonnade/apps/\w+\.units)/[^/]+\.service")
 
 
 def pairs(keys):

@@ -64,7 +64,7 @@ def units_have_their_files(design):
         named = {path for _, unit in server.all(Unit) for path in (*unit.restart_on, *unit.reload_on)}
         named |= {path for _, task in server.all(Task) for path in task.on}
         for _, file in server.all(File):
-            if file.path.startswith("/etc/systemd/system/"):
+            if file.path.startswith("/etc/systemd/system/") or ".units/" in file.path:
                 named |= set(re.findall(r"(?<![-\w])/etc/colonnade/[\w./@-]*[\w](?![\w./@-]*%)", file.content))
         for _, unit in server.all(Unit):
             if unit.name.startswith("colonnade-") and unit.running:

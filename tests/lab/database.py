@@ -31,7 +31,7 @@ def rows(name: str, megabytes: int) -> str:
 
 
 def journal(site: LabSite, server: str, unit: str, since: float) -> str:
-    return on(site, server, f"journalctl -q -u {unit} -o short-unix --since=@{since:.0f}")
+    return on(site, server, f"journalctl --namespace='*' -q -u {unit} -o short-unix --since=@{since:.0f}")
 
 
 def limit_wal(site: LabSite, server: str, rule: str = "drop") -> None:

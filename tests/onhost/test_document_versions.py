@@ -72,7 +72,7 @@ def test_a_newer_manifest_is_read_by_commands_that_change_nothing(
 
 def test_new_fields_and_roles_of_servers_are_ignored() -> None:
     answer: dict[str, Any] = {"facts": {"memory": 1, "cpus": 1, "disk": 5}, "releases": {}, "manifest": {}}
-    answer |= {"files": {}, "directories": {}, "units": {}, "packages": [], "users": [], "ports": {}}
+    answer |= {"apps": {}, "files": {}, "directories": {}, "units": {}, "packages": [], "users": [], "ports": {}}
     (server,) = from_answer({**answer, "servers": [{**SERVER, "roles": ["db", "queue"], "rack": 7}]}).servers
     assert (server.name, set(server.roles)) == ("a", {Role.DB})
 

@@ -135,7 +135,7 @@ def without_repeats(server: Server, parts: Iterable[Part]) -> tuple[Part, ...]:
 def _claimed_name(resource: Resource) -> str | None:
     """Return the name that no other resource may have. The plan merges packages, users and folders itself."""
     match resource:
-        case File() if template := re.fullmatch(r"/etc/colonnade/apps/\w+\.units/(.+)", resource.path):
+        case File() if template := re.fullmatch(r"/etc/colonnade/apps/[^/]+\.units/(.+)", resource.path):
             # A generation writes its units from these.
             return f"the file /etc/systemd/system/{template[1]}"
         case File() | Program():

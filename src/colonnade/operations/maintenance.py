@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Iterable, Sequence
 from typing import Literal
 
@@ -18,7 +19,7 @@ from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import waiting_for
+from colonnade.remote.waiting import Wait, waiting_for
 
 
 async def maintenance(
@@ -42,6 +43,7 @@ async def maintenance(
 
 async def _pause(all_servers: Sequence[AppServers], log: Log) -> None:
     """Waits until no process or job runs. Each has its `drain` seconds to finish."""
+    wait = Wait(math.inf, LOOK_EVERY)
     async with waiting_for(log, "pause", "processes and jobs to end") as waiting:
         while running := [
             f"{unit} on {server}"
@@ -50,7 +52,7 @@ async def _pause(all_servers: Sequence[AppServers], log: Log) -> None:
             for unit in units
         ]:
             waiting.what = f"{', '.join(running)} to end"
-            await asyncio.sleep(LOOK_EVERY)
+            await wait.pause()
 
 
 async def _resume(servers: AppServers) -> list[ProcessGate]:

@@ -115,6 +115,6 @@ def test_a_request_that_crashes_a_worker_is_tried_on_one_more_at_most(
     mark, since = uuid4().hex, time.time()
     assert ask(guestbook, Request(method, orders={"crash": mark})).status == 502
     guestbook.await_verdict()
-    command = f"journalctl -q -u 'colonnade-web@*' --since=@{since - 1:.0f}"
+    command = f"journalctl --namespace='*' -q -u 'colonnade-web@*' --since=@{since - 1:.0f}"
     journals = "".join(on(guestbook, server.name, command) for server in guestbook.session.site.with_role(Role.APP))
     assert journals.count(f"crashing for {mark}") == crashes

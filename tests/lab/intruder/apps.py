@@ -23,7 +23,7 @@ print('GOT IN', psycopg.connect(url, connect_timeout=5).execute('SELECT current_
     ),
     Attempt("who deployed the other app", f"cat {NOTES}/history.jsonl", DENIED),
     Attempt("the other app's variables", "cat /etc/colonnade/apps/notes.env", DENIED),
-    Attempt("what the other app's worker writes", "cat /run/colonnade-notes-1/.release", DENIED),
+    Attempt("the other app's live settings", "cat /srv/colonnade/notes/settings/current/notes.env", DENIED),
     Attempt(
         "how the other app is started", "systemctl show -P ExecStart colonnade-notes@1 2>&1", r"not permitted|denied"
     ),

@@ -93,7 +93,7 @@ def test_a_rollback_starts_old_workers_that_have_ended_since_it_looked(
     def step(what: str) -> None:
         if what == "app2: start_release" and machine.streams:
             machine.streams = False
-            machine.systemd(["systemd-run", "--unit=colonnade-end-web-1.service", "1", "2"])
+            machine.systemd(["systemd-run", "--unit=colonnade-end-web-1.service", "no-code", "1", "2"])
 
     monkeypatch.setattr(bench.world, "step", step)
     assert bench.rollback() == good

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import collect, release, release_state
+from colonnade.onhost import collect, release
 from colonnade.onhost.shared import Failed
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
@@ -74,10 +73,3 @@ def test_collect_copies_nothing_from_outside(name: str, tmp_path: Path, outside:
     with pytest.raises(Failed, match="leads outside the release"):
         collect.begin("unit", str(tmp_path), "r", {"static": "static"}, 60)
     assert not [*(tmp_path / "collect").rglob("secret.py")]
-
-
-def test_a_workers_note_is_not_read_through_a_link_or_a_pipe(tmp_path: Path, outside: Path) -> None:
-    (tmp_path / "link").symlink_to(outside / "secret.py")
-    os.mkfifo(tmp_path / "pipe")
-    for name in ("link", "pipe"):
-        assert release_state.started_with(str(tmp_path / name), "colonnade-web@1.service") == ""

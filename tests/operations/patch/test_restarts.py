@@ -6,7 +6,13 @@ import pytest
 
 from colonnade.model.probe import Reading, Status
 from colonnade.operations.patch.health import worse_readings
-from colonnade.operations.patch.restarts import packages_of_units, restart_changes, units_to_restart, upgrade_changes
+from colonnade.operations.patch.restarts import (
+    outdated_apps,
+    packages_of_units,
+    restart_changes,
+    units_to_restart,
+    upgrade_changes,
+)
 from colonnade.operations.patch.server_updates import ServerUpdates, Update
 from tests.sites import designed
 
@@ -40,9 +46,19 @@ def test_what_would_end_sessions_or_the_network_waits_for_a_reboot() -> None:
 
 def test_units_restart_in_the_order_in_which_they_start() -> None:
     design = designed("guestbook").servers["lb1"]
-    changes = restart_changes(design, ["cron.service", "keepalived.service", "haproxy.service"])
+    changes = restart_changes(
+        designed("guestbook").layout.site,
+        design,
+        ["colonnade-web@1b.service", "cron.service", "keepalived.service", "haproxy.service"],
+    )
     assert [change.target for change in changes] == ["haproxy.service", "keepalived.service", "cron.service"]
     assert changes[0].step["ready"]
+
+
+def test_an_app_whose_worker_or_process_runs_old_files_gets_a_generation() -> None:
+    site = designed("pair").layout.site
+    assert [app.name for app in outdated_apps(site, ["colonnade-notes-count@1c.service", "nginx.service"])] == ["notes"]
+    assert [app.name for app in outdated_apps(site, ["colonnade-web@2b.service"])] == ["web"]
 
 
 def test_a_program_in_python_is_known_by_its_package() -> None:

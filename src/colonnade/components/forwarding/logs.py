@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Iterator
+from hashlib import sha256
 
 from colonnade.components.forwarding.options import ForwardOptions, LogsTable
 from colonnade.components.nginx.api import ACCESS_LOG
+from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.rendering import render
 from colonnade.model.design import Note
 from colonnade.model.layout import Layout
@@ -53,7 +55,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     own_ca = [File(CA, logs.ca)] if logs.ca else []
     yield from own_ca
     yield File(CONFIG, text, group=USER, mode=0o640, secret=bool(token), check="rsyslogd -N1 -f {path}")
-    yield File(UNIT_FILE, render("forwarding", UNIT_FILE, config=CONFIG, user=USER, state=STATE, access_log=access_log))
+    namespaces = [journal_of(app) for app in layout.site.apps if server.has(Role.APP)]
+    journals = {name: sha256(name.encode()).hexdigest()[:32] for name in namespaces}
+    paths = {"config": CONFIG, "state": STATE, "access_log": access_log}
+    yield File(UNIT_FILE, render("forwarding", UNIT_FILE, user=USER, journals=journals, **paths))
     # Debian's own would copy the journal to /var/log, without a limit.
     yield Unit("rsyslog.service", running=False)
     watched = (UNIT_FILE, CONFIG, *(file.path for file in own_ca))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
+import math
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -13,6 +13,7 @@ from colonnade.model.site import Server
 from colonnade.operations.deploy.fleet_state import Worker
 from colonnade.operations.deploy.health_gate import Unhealthy
 from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.remote.waiting import Wait
 
 # One exit may be a database that is out for a moment.
 RESTARTS = 2
@@ -87,6 +88,7 @@ class ProcessGate:
     async def wait_until_settled(self) -> None:
         """Waits until each process has stayed up for its `settle` seconds. Raises ProcessFailed."""
         await self.look()
+        wait = Wait(math.inf, LOOK_EVERY)
         while self.watch.unsettled(monotonic()):
-            await asyncio.sleep(LOOK_EVERY)
+            await wait.pause()
             await self.look()

@@ -1,0 +1,74 @@
+"""Which apps a plan gives a new generation, and which it stops or takes over."""
+
+from dataclasses import replace
+
+import pytest
+
+from colonnade.apply.plan import make_plan
+from colonnade.model.app import Process
+from colonnade.model.plan import GENERATION
+from tests.apply.world import applied, carry_out, in_order, read
+from tests.sites import design_of, example
+
+SITE = example("pair")
+WEB, NOTES = SITE.apps
+
+
+@pytest.fixture
+def world():
+    world, design = applied("pair")
+    for machine in world.values():
+        machine.releases = {"web": "a" * 12, "notes": "b" * 12}
+    carry_out(make_plan(design, read(world)), world)
+    assert make_plan(design, read(world)).changes == ()
+    return world
+
+
+def plan_for(world, *apps):
+    return make_plan(design_of(replace(SITE, apps=apps)), read(world))
+
+
+def generations(plan):
+    return {(change.server, change.target) for change in plan.changes if change.component == GENERATION}
+
+
+@pytest.mark.parametrize(
+    "changes", [{"env": (("A", "1"),)}, {"memory": "1G"}, {"workers": 3}, {"processes": (Process("mail", "x"),)}]
+)
+def test_changed_settings_stop_nothing_and_give_their_own_app_a_generation(world, changes):
+    plan = plan_for(world, replace(WEB, **changes), NOTES)
+    assert generations(plan) == {("a", "web"), ("b", "web")}
+    assert not plan.fresh and not [change for change in plan.changes if change.component == "app" and change.stops]
+
+
+def test_the_generation_is_planned_until_it_has_taken_over(world):
+    apps = (replace(WEB, env=(("A", "1"),)), NOTES)
+    plan = plan_for(world, *apps)
+    carry_out(plan, world, steps=len(plan.changes) - 1)
+    assert [(change.server, change.component) for change in plan_for(world, *apps).changes] == [("b", GENERATION)]
+
+
+def test_no_generation_is_planned_before_the_first_release():
+    assert generations(plan_for(applied("pair")[0], replace(WEB, env=(("A", "1"),)), NOTES)) == set()
+
+
+def test_settings_of_another_runtime_wait_for_their_release(world):
+    actual = {name: replace(a, facts=replace(a.facts, runtimes={"web": "image"})) for name, a in read(world).items()}
+    design = design_of(replace(SITE, apps=(replace(WEB, env=(("A", "1"),)), NOTES)))
+    assert generations(make_plan(design, actual)) == set()
+
+
+def test_a_removed_app_stops_before_its_files_go(world):
+    steps = [change.step for change in in_order(plan_for(world, WEB)) if change.server == "a"]
+    assert steps.index({"op": "stop-app", "app": "notes", "forget": True}) < [s["op"] for s in steps].index("remove")
+
+
+def test_units_that_an_older_colonnade_has_started_are_handed_over_and_not_stopped(world):
+    entry, job = {"component": "app", "running": True, "stamps": []}, "/etc/systemd/system/colonnade-notes-tidy.timer"
+    units = ("colonnade-notes@1.service", "colonnade-notes-count@1.service", "colonnade-notes-tidy.timer")
+    world["a"].manifest["units"] |= dict.fromkeys(units, entry)
+    world["a"].manifest["files"] |= dict.fromkeys((job, "/etc/systemd/system/colonnade-notes@.service"), entry)
+    assert [(change.action, change.target) for change in in_order(plan_for(world, WEB, NOTES))] == [
+        ("adopt", "units of notes"),
+        ("remove", "/etc/systemd/system/colonnade-notes@.service"),
+    ]
