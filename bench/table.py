@@ -13,6 +13,7 @@ from bench import (
     backup,
     bad_releases,
     bulk,
+    changes,
     consistent_reads,
     dashboard_page,
     deploy,
@@ -75,6 +76,7 @@ PARTS: dict[str, Part] = {
     "uploads": uploads.uploaded,
     "bulk": bulk.failover_with_data,
     "reads": consistent_reads.compared,
+    "changes": changes.measured,
     "pgbench": pgbench.compared,
     "sockets": sockets.held,
 }

@@ -47,12 +47,12 @@ def compared(site: Site) -> Iterator[Row]:
         if bundle is None:
             yield skipped(TARGET, f"add an app with the path of {image.name} and no image")
             continue
-        in_image, as_bundle = asyncio.run(_medians(site, (image, bundle)))
+        in_image, as_bundle = asyncio.run(medians(site, (image, bundle)))
         remark = f"{in_image:.2f} s to {as_bundle:.2f} s, medians of {STARTS}"
         yield at_most(TARGET, in_image / as_bundle, 1, "times", remark=remark)
 
 
-async def _medians(site: Site, apps: tuple[App, ...]) -> list[float]:
+async def medians(site: Site, apps: tuple[App, ...]) -> list[float]:
     server = next(server for server in site.servers if server.has(Role.APP))
     async with connect(server, site.access) as remote:
         rounds = [[await _start(remote, site, app) for app in apps] for _ in range(STARTS)]

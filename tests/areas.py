@@ -259,7 +259,8 @@ AREAS = {
     ),
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
-        "lab/upgrade", "apply/older_sites onhost/document_versions onhost/manifest model/document_versions"
+        "lab/upgrade",
+        "apply/older_sites onhost/document_versions onhost/manifest onhost/older_apps model/document_versions",
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),

@@ -8,6 +8,7 @@ import subprocess
 from dataclasses import replace
 from grp import getgrgid
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -132,6 +133,7 @@ def test_a_server_with_two_roles_gets_both_parts_of_a_release_after_an_interrupt
             asyncio.run(execute.copy_app_state(fleet_of(design), change.server, change.step, change.target))
 
     monkeypatch.setattr(execute, "copy_release", copy)
+    monkeypatch.setattr(execute, "copy_state_files", AsyncMock())
     monkeypatch.setattr(execute, "make_current", set_current)
     apply_first(1)
     assert (copied, machines["c"].releases) == (["static"], {})

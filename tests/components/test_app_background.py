@@ -13,9 +13,12 @@ from typing import Any
 import pytest
 
 from colonnade.components.app.background import process_units
+from colonnade.components.app.bounds import read_bounds
 from colonnade.components.app.jobs import run_now
 from colonnade.components.app.probes import read_job, read_process
 from colonnade.components.app.programs import run_job
+from colonnade.components.app.sandbox import apart
+from colonnade.components.app.settings import differences, fingerprints
 from colonnade.model.app import App, Job, Process
 from colonnade.model.design import ServerDesign
 from colonnade.model.probe import Output, Status
@@ -200,3 +203,32 @@ def test_the_commands_status_is_the_jobs(monkeypatch: pytest.MonkeyPatch) -> Non
     assert run_job.run("t1", ("/bin/sh", "-c", "exit 3")) == 3
     assert lines == [{"token": "t1", "status": 3}]
     assert run_job.run("t1", ("/bin/sh", "-c", "kill -9 $$")) == 137
+
+
+def test_an_app_that_spools_to_the_disk_keeps_its_folder_there() -> None:
+    spools = replace(APP, env=(("TMPDIR", "/var/tmp"),))
+    assert "TemporaryFileSystem=/var/tmp:mode=1777,size=25%" in apart(APP, "release")
+    assert [line for line in apart(spools, "release") if "/var/tmp" in line or "Tmp" in line] == ["PrivateTmp=true"]
+    assert "TemporaryFileSystem=/var/tmp:mode=1777,size=2G" in apart(replace(spools, tmp_size="2G"), "release")
+
+
+@pytest.mark.parametrize(
+    ("seen", "status", "words"),
+    [
+        ("tmpfs 90 100 1048576 /proc/7/root/tmp\next2/ext3 0 100 4096 /proc/7/root/var/tmp", Status.OK, "within"),
+        ("tmpfs 2 100 1048576 /proc/7/root/dev/shm", Status.DEGRADED, "/dev/shm is full at 100 MB"),
+        ("journal 9000.5 400\njournal 9900.5 500\nnow 10000", Status.OK, "less than an hour"),
+        ("journal 1000.5 400\njournal 9900.5 500\nnow 10000", Status.OK, "within"),
+    ],
+)
+def test_an_app_at_a_bound_is_named(seen: str, status: Status, words: str) -> None:
+    result = read_bounds(APP, 1 << 20, Output(0, seen))
+    assert result[0] is status and words in result[1]
+
+
+def test_settings_that_differ_are_named_and_a_deploy_key_compares_secrets_by_name() -> None:
+    live = replace(APP, env=(("A", "1"), ("B", "1")), secrets=("TOKEN",))
+    spec = replace(live, env=(("A", "2"), ("C", "1")), jobs=())
+    names = ["variable C (new)", "variable A (changed)", "variable B (removed)", "job nightly (removed)"]
+    assert differences(fingerprints(spec, None), fingerprints(live, str.lower)) == names
+    assert differences(fingerprints(live, str.upper), fingerprints(live, str.lower)) == ["secret TOKEN (changed)"]

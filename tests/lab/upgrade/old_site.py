@@ -23,6 +23,13 @@ command = "python3 -m http.server $PORT"
 host = "files.example.com"
 workers = 1
 """
+BACKGROUND = """
+[apps.web.processes]
+queue = { command = "sleep infinity", count = 2 }
+
+[apps.web.jobs]
+tick = { command = "echo ticks", at = "*:*:0/20" }
+"""
 
 
 @contextmanager
@@ -38,6 +45,7 @@ def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
         (site.spec.parent / "files").mkdir()
         (site.spec.parent / "files/index.html").write_text("second app\n")
         site.spec.write_text(site.spec.read_text() + SECOND_APP)
+    site.spec.write_text(site.spec.read_text() + BACKGROUND)
     # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
     twin = copied("trio", folder / "twin", examples=folder / "site")
     twin.spec.write_text(site.spec.read_text())

@@ -5,17 +5,20 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 from pathlib import Path
+from time import time
 
 import pytest
 
 from tests.lab.backups.queries import ask
 from tests.lab.curl import asked
+from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
 from tests.lab.upgrade.old_site import has_command, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
+from tests.lab.waiting import until
 from tests.promises.releases import RELEASES
 from tests.promises.test_reading_commands import shared_files
 
@@ -33,10 +36,11 @@ NOW = "SELECT clock_timestamp()"
 @pytest.mark.parametrize("commit", RELEASES, ids=lambda commit: commit[:7])
 def test_the_site_of_a_release_is_taken_over_under_load(commit: str, tmp_path: Path) -> None:
     with old_site(commit, tmp_path) as old:
-        take_over(old, RESETS.get(commit, 0))
+        take_over(old, commit)
 
 
-def take_over(old: LabSite, resets: float) -> None:
+def take_over(old: LabSite, commit: str) -> None:
+    resets = RESETS.get(commit, 0)
     site, session = replace(old, command=COMMAND), new_session()
     has_uploads, has_backups = has_command(old, "uploads"), has_command(old, "backup")
     # First: b61844d cannot read the lab's state files once this version has.
@@ -53,7 +57,11 @@ def take_over(old: LabSite, resets: float) -> None:
         backups = backup_list(old)
 
     read_without_changes(site)
+    if commit == RELEASES[-1]:
+        # Before the first apply, as a pipeline does that has upgraded colonnade alone.
+        deploy_and_roll_back(site)
     apply_under_load(site, resets)
+    processes_and_jobs_go_on(site)
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
     # A name and its value.
@@ -120,6 +128,16 @@ def apply_under_load(site: LabSite, resets: float) -> None:
     assert visits.count(None) <= FAILED_VISITS * len(visits)
     site.await_verdict()
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
+
+
+def processes_and_jobs_go_on(site: LabSite) -> None:
+    since = time()
+    for server in ("a", "b", "c"):
+        units = on(site, server, "systemctl list-units --plain --no-legend --state=active 'colonnade-web-queue@*'")
+        assert [line.split()[0] for line in units.splitlines()] == [f"colonnade-web-queue@{n}b.service" for n in "12"]
+        assert on(site, server, "pgrep -c -u app-web -x sleep") == "2\n"
+    runs = f"SELECT count(*) FROM colonnade.runs WHERE status = 0 AND point > to_timestamp({since})"
+    until(lambda: ask(site, runs, "--app", "web") != "0", "the job runs no more", 60)
 
 
 def deploy_and_roll_back(site: LabSite) -> None:

@@ -21,7 +21,7 @@ PATH = "/usr/local/bin:/usr/bin:/bin"
 # What apps on one server would share otherwise: memory, and systemd's word on who runs which command.
 ISOLATED = ("PrivateIPC=true", "InaccessiblePaths=-/run/dbus -/run/systemd/transient")
 HOME = "/run/colonnade-home"
-TEMPORARY = ("/tmp", "/var/tmp", "/dev/shm", HOME)  # noqa: S108 - each unit has its own
+TMP, VAR_TMP, SHARED_MEMORY = "/tmp", "/var/tmp", "/dev/shm"  # noqa: S108 - each unit has its own
 DEFAULT_TMP_SIZE = "25%"
 # Of the server, for each unit: one worker may be large while the others are small.
 DEFAULT_MEMORY = "80%"
@@ -37,13 +37,21 @@ def apart(app: App, release: str) -> tuple[str, ...]:
 
 
 def temporary_folders(app: App) -> tuple[str, ...]:
-    return tuple(dict.fromkeys((*TEMPORARY, *runtime_folders(app))))
+    """Returns the folders that have a bound."""
+    folders = (*(() if spools_to_disk(app) else (TMP, VAR_TMP)), SHARED_MEMORY, HOME, *runtime_folders(app))
+    return tuple(dict.fromkeys(folders))
+
+
+def spools_to_disk(app: App) -> bool:
+    """Returns whether the app asks for files that are too large for memory. Debian's disks have no quota for those."""
+    return app.tmp_size is None and any(value.startswith(VAR_TMP) for _, value in app.env)
 
 
 def _bounded(app: App) -> tuple[str, ...]:
     """Returns a file system for each temporary folder. With PrivateTmp all units would share the room of two."""
     options = f"mode=1777,size={app.tmp_size or DEFAULT_TMP_SIZE}"
-    return ("PrivateTmp=false", *(f"TemporaryFileSystem={path}:{options}" for path in temporary_folders(app)))
+    folders = (f"TemporaryFileSystem={path}:{options}" for path in temporary_folders(app))
+    return (f"PrivateTmp={'true' if spools_to_disk(app) else 'false'}", *folders)
 
 
 def writable(app: App) -> tuple[str, ...]:
