@@ -10,6 +10,7 @@ import pytest
 
 from colonnade.components.nginx.options import NginxOptions
 from colonnade.components.pgbackrest.options import BackupOptions
+from colonnade.components.uploads.api import uploads_unit
 from colonnade.components.uploads.probes import read_mount
 from colonnade.components.uploads.programs.format import environment
 from colonnade.model.app import Bucket, Executable, Uploads
@@ -35,7 +36,9 @@ def test_the_app_may_write_above_the_mount_and_starts_after_it() -> None:
         design_of(with_uploads(example("trio"))), "a", "/etc/colonnade/apps/web.units/colonnade-web@.service"
     )
     assert "ReadWritePaths=/srv/colonnade/web/uploads\n" in unit
-    assert "pgbouncer.service colonnade-uploads-web.service\n" in unit
+    assert "After=colonnade-services-of-app@web.target\n" in unit
+    target = file_of(design_of(example("trio")), "a", "/etc/systemd/system/colonnade-services-of-app@.target")
+    assert uploads_unit(example("trio").apps[0]) in target.replace("%i", "web")
 
 
 def test_only_app_servers_get_the_program() -> None:

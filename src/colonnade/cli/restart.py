@@ -26,7 +26,7 @@ def restart(
     environment: EnvironmentOption = None,
 ) -> None:
     """Restart the app without downtime. Builds nothing, runs no migration and changes no setting."""
-    session, started = open_session(file, environment), perf_counter()
+    session, started = open_session(file, environment, needs_code=False), perf_counter()
     lower_priority(session)
     apps = asyncio.run(operation.restart(session, selected_apps(session.site, app), process, reachable=reachable))
     names = ", ".join(restarted.spec_name for restarted in apps)

@@ -69,9 +69,11 @@ class Session:
         return design(self.site, self.vault, known_facts(self.loaded.state, {}))
 
 
-def load_session(file: Path, environment: str | None, operator: Operator = NO_OPERATOR) -> Session:
+def load_session(
+    file: Path, environment: str | None, operator: Operator = NO_OPERATOR, *, needs_code: bool = True
+) -> Session:
     """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
-    loaded = load(file, environment)
+    loaded = load(file, environment, needs_code=needs_code)
     if environment == LAB:
         save_lab_host_numbers(loaded.state, loaded.site)
     # A lab's secrets are not shared, and its machines need them before the first apply.

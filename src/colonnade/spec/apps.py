@@ -31,16 +31,17 @@ LARGEST_PAGE = 14_000
 """Bytes: HAProxy's buffer of 16 kB less the headers."""
 
 
-def problems(apps: Mapping[str, AppTable], folder: Path, domain: str) -> Iterator[Problem]:
+def problems(apps: Mapping[str, AppTable], folder: Path, domain: str, *, needs_code: bool = True) -> Iterator[Problem]:
     """Everything wrong with the applications of a spec in `folder`."""
     private = {name: app for name, app in apps.items() if app.private}
     urls = tuple(url_variable(known) for name, app in private.items() for known in (name, app.stored_as) if known)
     yield from app_names.problems(apps)
     for name, app in apps.items():
         keys = ("apps", name)
-        yield from images.problems(app, keys, folder)
+        has_code = needs_code or is_folder(resolve(app.path, folder))
+        yield from images.problems(app, keys, folder) if has_code else ()
         yield from _start(app, keys)
-        yield from _folders(app, keys, folder)
+        yield from _folders(app, keys, folder) if has_code else ()
         yield from _variables(app, keys, urls)
         yield from _pages(app, keys)
         yield from _background(app, keys)
@@ -156,10 +157,11 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
     converted = {"path", "stored_as", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
     tables = {"processes", "jobs", "database", "cache", "uploads", "drill"}
     plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
+    code = resolve(app.path, folder)
     return App(
         name=app.stored_as or name,
         renamed_to=None if app.stored_as in (None, name) else name,
-        path=resolve(app.path, folder),
+        path=code,
         image=_image(app) if images.in_image(app) else None,
         hosts=app.host,
         static_url=app.static_at,
@@ -176,7 +178,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,
         drill=Pages(**app.drill.model_dump()),
-        maintenance=read_text(resolve(app.path, folder) / app.maintenance) if app.maintenance else None,
+        maintenance=read_text(code / app.maintenance) if app.maintenance and is_folder(code) else None,
         position=position,
         **plain,
     )

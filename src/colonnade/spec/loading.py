@@ -81,9 +81,12 @@ class Loaded:
 NO_DRAFTS: Mapping[str, str] = {}
 
 
-def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] = NO_DRAFTS) -> Loaded:
+def load(
+    path: Path, environment: str | None = None, drafts: Mapping[str, str] = NO_DRAFTS, *, needs_code: bool = True
+) -> Loaded:
     """Reads a spec and its environment's overlay, and places every role. `drafts`: texts in place of files, by name.
 
+    Without `needs_code`, the apps' folders may be missing.
     Raises UserError with the position of the first problem, the others in its detail.
     """
     path = path.absolute()
@@ -93,7 +96,7 @@ def load(path: Path, environment: str | None = None, drafts: Mapping[str, str] =
         raise UserError(path.name, "the file is empty", hint)
     spec = validate(document)
     try:
-        site, notes, listed = _site(spec, document, path.parent)
+        site, notes, listed = _site(spec, document, path.parent, needs_code)
     except OSError as error:
         raise UserError(path.name, f"cannot look at {error.filename}: {error.strerror}", "correct that path") from None
     state = path.parent / ".colonnade" / (environment or PRODUCTION)
@@ -132,8 +135,8 @@ def _secrets_path(path: Path, environment: str | None, state: Path) -> Path:
 Listed = dict[str, tuple[str, ...]]
 
 
-def _site(spec: SpecTable, document: Document, folder: Path) -> tuple[Site, tuple[Note, ...], Listed]:
-    stated, server_entries = _servers(spec, document, folder)
+def _site(spec: SpecTable, document: Document, folder: Path, needs_code: bool) -> tuple[Site, tuple[Note, ...], Listed]:
+    stated, server_entries = _servers(spec, document, folder, needs_code)
     placed, notes = place_roles(stated, server_entries.listed)
     options = _options(spec, document, folder)
     fast = next(table.fast_failover for table in options if isinstance(table, PatroniOptions))
@@ -195,12 +198,13 @@ def _table(spec: SpecTable, kind: type[Options]) -> Options:
     return next(table for section in sections() if isinstance(table := getattr(spec, section), kind))
 
 
-def _servers(spec: SpecTable, document: Document, folder: Path) -> tuple[tuple[Server, ...], ServerEntries]:
+def _servers(
+    spec: SpecTable, document: Document, folder: Path, needs_code: bool
+) -> tuple[tuple[Server, ...], ServerEntries]:
     """The servers as the spec has them, once nothing in it is wrong."""
     server_entries = servers.server_entries(spec.servers, document.data["servers"])
-    fail_on(
-        [*server_checks.problems(server_entries), *apps.problems(spec.apps, folder, spec.domain)], document.positions
-    )
+    of_apps = apps.problems(spec.apps, folder, spec.domain, needs_code=needs_code)
+    fail_on([*server_checks.problems(server_entries), *of_apps], document.positions)
     stated = servers.build(server_entries)
     fail_on(addresses.problems(spec.vip or (), stated, _table(spec, MoverOptions).provider), document.positions)
     return stated, server_entries

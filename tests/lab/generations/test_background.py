@@ -49,6 +49,8 @@ def test_what_runs_keeps_its_packages_and_no_command_waits_for_it(shop):
         assert len(shop.units("colonnade-shop-queue@*")) == 1
         assert "begins" not in shop.log("colonnade-shop-alone@*", since)
         assert shop.site.status()["verdict"] == "serving"
+        # As in an apply.
+        shop.on_server("timeout 20 systemctl reload colonnade-endpoints pgbouncer")
     assert [command.communicate(timeout=60)[0] for command in commands] == ["idna 3.10\n"] * 2
     until(lambda: "begins" in shop.log("colonnade-shop-alone@*", since), "the successor has not started")
     assert re.findall(r"(?m)^alone \d+ (\w+)", shop.log("colonnade-shop-alone@*", since)) == ["ends", "begins"]

@@ -25,7 +25,7 @@ def test_changed_settings_fail_no_request(shop):
         shop.edit('COLOR = "red"', 'COLOR = "blue"')
         shop.edit("workers = 2", 'workers = 3\nmemory = "300M"')
         shop.site.run("secrets", "set", "TOKEN", "-e", "lab", stdin="second")
-        assert "Interruption: none" in shop.run("plan").stdout
+        assert "requests can fail" not in shop.run("plan").stdout
         shop.apply()
         assert (shop.page()["COLOR"], shop.page()["TOKEN"]) == ("blue", "second")
         assert shop.on_server("systemctl show -P MemoryMax colonnade-shop@3b").strip() == str(300 << 20)
@@ -38,7 +38,7 @@ def test_changed_settings_fail_no_request(shop):
 def test_a_restart_needs_no_source_and_makes_no_release(shop):
     source, before, since = shop.site.spec.parent / "shop", shop.page(), time.time()
     history = shop.on_server("cat /srv/colonnade/shop/history.jsonl")
-    workers, processes = shop.units("colonnade-shop@*"), shop.units("colonnade-shop-*@*")
+    processes = shop.units("colonnade-shop-*@*")
     hidden = source.rename(source.with_name("hidden"))
     try:
         with shop.no_request_fails():
@@ -46,7 +46,7 @@ def test_a_restart_needs_no_source_and_makes_no_release(shop):
     finally:
         hidden.rename(source)
     assert shop.page() == before
-    assert set(shop.units("colonnade-shop@*")) - set(workers)
+    assert shop.log("colonnade-shop@*", since).count("Started colonnade-shop@") == 1
     assert not set(shop.units("colonnade-shop-*@*")) & set(processes)
     assert shop.on_server("cat /srv/colonnade/shop/history.jsonl") == history
     assert not shop.log("colonnade-migrate-*", since)

@@ -136,7 +136,7 @@ def processes_and_jobs_go_on(site: LabSite) -> None:
         units = on(site, server, "systemctl list-units --plain --no-legend --state=active 'colonnade-web-queue@*'")
         assert [line.split()[0] for line in units.splitlines()] == [f"colonnade-web-queue@{n}b.service" for n in "12"]
         assert on(site, server, "pgrep -c -u app-web -x sleep") == "2\n"
-    runs = f"SELECT count(*) FROM colonnade.runs WHERE status = 0 AND point > to_timestamp({since})"
+    runs = f"SELECT count(*) FROM colonnade.runs WHERE status = 0 AND point > to_timestamp({since})"  # noqa: S608
     until(lambda: ask(site, runs, "--app", "web") != "0", "the job runs no more", 60)
 
 

@@ -29,8 +29,8 @@ will_connect = False
 """Whether the command of this run needs the site's servers. `main` sets it, so that no verb can forget the check."""
 
 
-def open_session(file: Path, environment: str | None) -> Session:
-    session = load_session(file, environment, terminal())
+def open_session(file: Path, environment: str | None, *, needs_code: bool = True) -> Session:
+    session = load_session(file, environment, terminal(), needs_code=needs_code)
     check_addresses(session.loaded)
     return session
 

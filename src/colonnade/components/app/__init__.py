@@ -12,7 +12,7 @@ from colonnade.components.app.ending import PROGRAM
 from colonnade.components.app.probes import probes
 from colonnade.components.app.sandbox import APPLIED, RELEASES, WORKERS, account, restrict_code, root
 from colonnade.components.app.settings import settings_files
-from colonnade.components.app.unit_file import TRANSLATE_PORT, templates_of
+from colonnade.components.app.unit_file import SERVICES, TRANSLATE_PORT, templates_of
 from colonnade.components.app.workers import instances, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -21,6 +21,7 @@ from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.release_folders import release_folders
+from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.container_image import SHELL_PACKAGE
@@ -68,6 +69,7 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield User("colonnade-app")
     yield Directory(APPLIED)
     yield Directory(RELEASES)
+    yield File(SERVICES, render("app", SERVICES))
     yield File(PROGRAM, program("app", "end_workers.py"), mode=0o755)
     yield File(RUN_UVICORN, program("app", "run_uvicorn.py"), mode=0o755)
     yield File(RUN_GUNICORN, program("app", "run_gunicorn.py"), mode=0o755)

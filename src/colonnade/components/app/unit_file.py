@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from colonnade.components.app.sandbox import APPLIED, HOME, PATH, apart, environment_path, overrides_path, root
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
-from colonnade.components.uploads.api import uploads_unit
 from colonnade.model.app import App
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"
+SERVICES = "/etc/systemd/system/colonnade-services-of-app@.target"
 TEMPLATE = "/etc/systemd/system/colonnade-app@.service"
 
 
@@ -54,5 +54,5 @@ def unit_file(app: App, program: Program) -> str:
         programs=PATH,
         translate_port=TRANSLATE_PORT,
         apart=apart(app, release),
-        uploads_unit=uploads_unit(app),
+        services=SERVICES.removeprefix("/etc/systemd/system/").replace("@", f"@{app.name}"),
     )
