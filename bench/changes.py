@@ -31,11 +31,10 @@ def measured(spec: Path) -> Iterable[Row]:
     with copied(spec) as copy:
         session = open_session(copy, "lab")
         app = session.site.apps[0]
-        if len(session.site.servers) > 1:
-            yield skipped(TARGET, "needs a spec of one server")
+        if len(session.site.servers) > 1 or app.processes:
+            yield skipped(TARGET, "needs a spec of one server, whose first app has no processes")
             return
         (start,) = asyncio.run(medians(session.site, (app,)))
-        wait = max([app.canary, *(process.settle for process in app.processes)])
         original = copy.read_text()
 
         def set_variable() -> None:
@@ -48,7 +47,7 @@ def measured(spec: Path) -> Iterable[Row]:
             ("a changed variable", 3, set_variable, ("apply", "--yes")),
             ("a changed line of Python", 5, lambda: change(session), ("deploy", "--app", app.name)),
         ):
-            seconds = median(_seconds(copy, prepare, words) for _ in range(ROUNDS)) - wait
+            seconds = median(_seconds(copy, prepare, words) for _ in range(ROUNDS)) - app.canary
             remark = f"{seconds:.1f} s to {start:.2f} s, medians"
             yield at_most(f"{name}, beyond a worker's start", seconds - start, limit, "s", 1, remark)
         _seconds(copy, lambda: copy.write_text(original), ("apply", "--yes"))

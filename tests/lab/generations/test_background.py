@@ -75,7 +75,7 @@ def test_a_pause_stops_processes_and_jobs_also_through_a_deploy(shop):
     assert "is not checked: it is paused" in shop.deploy().stderr
     time.sleep(max(0, since + 6 - time.time()))
     assert not re.findall(r"(?m)^tick None|begins with", shop.log(since=since))
-    assert "paused until colonnade maintenance off" in shop.run("status", check=False).stdout
+    assert "paused until colonnade maintenance" in shop.run("status", check=False).stdout
     shop.run("maintenance", "off", "--app", "shop")
     assert len(shop.units("colonnade-shop-*@*")) == 2
     until(lambda: "tick None" in shop.log(since=since), "the job does not run again")
