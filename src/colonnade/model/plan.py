@@ -109,7 +109,7 @@ class Plan:
     @property
     def fresh(self) -> bool:
         """Nothing of what changes has ever served."""
-        return all(change.first for change in self.changes)
+        return not self.last_apply and all(change.first for change in self.changes)
 
     def of(self, phase: tuple[str, ...]) -> dict[str, tuple[Change, ...]]:
         """Changes of one phase by server, in the order of the servers."""

@@ -22,8 +22,8 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
-from colonnade.model.revision import PATH as REVISION
 from colonnade.model.progress import Progress
+from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to, only_finished
 from colonnade.operations.backup.bucket import bucket_error

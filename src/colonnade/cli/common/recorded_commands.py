@@ -14,7 +14,7 @@ from colonnade.cli.common.verbs import GROUPS
 
 RECORDED = (
     *("apply", "scale", "drain", "undrain", "patch", "secrets rotate", "operators remove", "alerts test"),
-    *("deploy", "rollback", "exec", "run-once", "maintenance", "psql", "restore", "recover", "delete-data"),
+    *("deploy", "rollback", "restart", "exec", "run-once", "maintenance", "psql", "restore", "recover", "delete-data"),
     *("backup now", "backup verify", "backup sheet", "uploads import", "uploads export", "lab up", "drill run"),
     *("db import", "db follow", "db export", "db copy", "db start-jobs", "db make-room"),
 )

@@ -4,4 +4,12 @@ from colonnade.components.base import UNDRAIN, journal_bytes
 from colonnade.components.base.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
 from colonnade.components.base.operators import KEY_FILES
 
-__all__ = ["KEY_FILES", "UNDRAIN", "drain_script", "drained_by_operator", "journal_bytes", "leased_drain_script", "undrain_script"]
+__all__ = [
+    "KEY_FILES",
+    "UNDRAIN",
+    "drain_script",
+    "drained_by_operator",
+    "journal_bytes",
+    "leased_drain_script",
+    "undrain_script",
+]
