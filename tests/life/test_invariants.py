@@ -7,6 +7,7 @@ from tests.life.played import model_after
 
 SITE = model_after("1 backup", "2 restore to=0")
 ENDED, NOW = 100, 130
+STARTS = (("worker", 70), ("process", 90))
 # The restore has dropped the writes of period 3.
 ACKNOWLEDGED = {(app, kind): {"1-1", "3-2", "4-3", "5-4"} for app in ("web", "shop") for kind in ("rows", "files")}
 
@@ -22,7 +23,7 @@ def server(is_primary):
     contents = {app: {"rows": ["1-1", "5-4"], "migrations": [0], "runs": [program(app, "job", 110)]} for app in apps}
     return {
         "at": NOW,
-        "programs": [program(app, kind) for app in apps for kind in ("worker", "process")],
+        "programs": [program(app, kind, started) for app in apps for kind, started in STARTS],
         "database": {"is_primary": is_primary, "apps": contents},
         "files": {app: {"1-1": True, "4-3": True, "5-4": True} for app in apps},
         "alerts": [{"alertname": "Watchdog"}],
@@ -44,6 +45,7 @@ def broken(world):
         "started": invariants.started_workers(SITE, seen),
         "workers": invariants.programs(SITE, seen, "worker", ENDED),
         "processes": invariants.programs(SITE, seen, "process", ENDED),
+        "restarts": invariants.restarts(seen, {("shop", "worker"): False, ("shop", "process"): True}, 80),
         "keys": invariants.secret_keys(SITE, seen, {"web": (0, "web")}),
         "jobs": invariants.jobs(SITE, seen, ENDED),
         "migrations": invariants.migrations(SITE, seen, 1),
@@ -67,6 +69,8 @@ def test_a_healthy_site_breaks_no_invariant():
         ("b programs 1 variables TOKEN", "old", "processes"),
         ("b programs 1 started", NOW - 2, "processes"),
         ("b programs 2 served", ENDED - 1, "workers"),
+        ("b programs 2 started", 90, "restarts"),
+        ("b programs 3 started", 70, "restarts"),
         ("b programs 3 app", "blog", "processes"),
         ("c programs 0 key", "other", "keys"),
         ("a programs 0 database", "empty", "jobs migrations data"),
@@ -93,6 +97,15 @@ def test_a_fault_breaks_its_invariants(path, value, names):
         place = place[key]
     place[last] = value
     assert broken(world) == names
+
+
+def test_no_process_or_job_of_a_paused_app_runs():
+    site, seen = model_after("1 maintenance app=web state=on pause=True"), {"a": server(is_primary=True)}
+    assert list(invariants.programs(site, seen, "process", ENDED)) and list(invariants.jobs(site, seen, ENDED))
+    del seen["a"]["programs"][1], seen["a"]["database"]["apps"]["web"]["runs"][0]
+    assert not [*invariants.programs(site, seen, "process", ENDED), *invariants.jobs(site, seen, ENDED)]
+    seen["a"]["at"] = ENDED + 15
+    assert list(invariants.jobs(site, seen, ENDED)), "the job was not due yet"
 
 
 def test_the_loss_of_a_server_must_raise_an_alert():

@@ -72,7 +72,7 @@ def main() -> None:
             steps = [step for step in steps if step.number >= number]
             assert possible(steps, life.site) == steps, f"only these can happen: {possible(steps, life.site)}"
         live(life, takewhile(lambda _: monotonic() < deadline, islice(steps, options.steps)), origin)
-        print(f"passed: {len(life.steps)} steps; known faults: {sorted(set(life.known_faults))}")
+        print(f"passed: {len(life.steps)} steps")
 
 
 def print_shortened(file: Path, without: set[str], colonnade: str) -> None:

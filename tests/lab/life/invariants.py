@@ -31,7 +31,7 @@ def difference(site: Site, app: App, program: dict) -> str:
 def count(site: Site, app: App, kind: str) -> int:
     if kind == "worker":
         return app.workers
-    return 0 if "processes" in site.without else int(app.settings["processes.queue.count"])
+    return 0 if "processes" in site.without or app.is_paused else int(app.settings["processes.queue.count"])
 
 
 def started_workers(site: Site, seen: Seen) -> Iterator[str]:
@@ -62,6 +62,14 @@ def programs(site: Site, seen: Seen, kind: str, since: float) -> Iterator[str]:
                 yield f"{name} cannot use its database, cache or uploads: {program['error'] or 'no answer'}"
 
 
+def restarts(seen: Seen, expected: dict[tuple[str, str], bool], began: float) -> Iterator[str]:
+    for server, look in seen.items():
+        for program in look["programs"]:
+            is_new = program["started"] > began
+            if is_new != expected.get((program["app"], program["kind"]), is_new):
+                yield f"a {program['kind']} of {program['app']} on {server} has {'' if is_new else 'not '}restarted"
+
+
 def secret_keys(site: Site, seen: Seen, earlier: dict[str, tuple[int, str]]) -> Iterator[str]:
     """`earlier` has for each app the step that made its key, and the key that was seen then."""
     for app in site.running:
@@ -89,7 +97,10 @@ def content(seen: Seen, app: App) -> dict:
 def jobs(site: Site, seen: Seen, since: float) -> Iterator[str]:
     for app in site.running if "jobs" not in site.without else ():
         runs = [run for run in content(seen, app)["runs"] if run["kind"] == "job" and run["started"] > since]
-        if not runs:
+        if app.is_paused:
+            if runs or max(look["at"] for look in seen.values()) < since + JOB_SECONDS:
+                yield f"the job of {app.name} is paused, and has not stayed away for {JOB_SECONDS} s"
+        elif not runs:
             yield f"the job of {app.name} has not run, although it is due every {JOB_SECONDS} s"
         yield from (f"a job of {app.name} had {problem}" for run in runs if (problem := difference(site, app, run)))
 

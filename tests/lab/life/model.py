@@ -15,11 +15,13 @@ IMAGE = "shop"
 RECENT = 3
 APP_SETTINGS = {
     "memory": ('"512M"', '"768M"'),
+    "tmp_size": ('"64M"', '"96M"'),
     "timeout": ("30", "45"),
     "max_body": ('"20m"', '"1m"'),
     "drain": ("2", "4"),
     "health": ('"/ledger/health"', '"/ledger/alive"'),
     "processes.queue.count": ("1", "2"),
+    "processes.queue.overlap": ("true", "false"),
     "jobs.tick.limit": ("60", "90"),
     "database.pool": ('"transaction"', '"session"'),
     "database.connections": ("30", "40"),
@@ -87,6 +89,7 @@ class App:
     key: int = 0
     """The step that made its SECRET_KEY."""
     in_maintenance: bool = False
+    is_paused: bool = False
 
     @property
     def live(self) -> int:

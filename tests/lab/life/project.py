@@ -29,6 +29,9 @@ COMMON_KEYS = {
     "secrets": '["TOKEN"]',
     "secret_key_length": "64",
     "processes.queue.command": '"python3 ledger.py process"',
+    "processes.queue.drain": "5",
+    # Longer than a process with a flaw stays up.
+    "processes.queue.settle": "6",
     "jobs.tick.command": '"python3 ledger.py job"',
     "jobs.tick.at": f'"*:*:0/{JOB_SECONDS}"',
     "database.extensions": '["pg_trgm"]',

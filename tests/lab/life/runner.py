@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from time import sleep, time
 
-from tests.lab.life.known import KNOWN_FAULTS
 from tests.lab.life.load import Load
 from tests.lab.life.model import Site
 from tests.lab.life.observer import PATIENCE, Observer, Violation
@@ -50,8 +49,6 @@ class Life:
     load: Load = field(default_factory=Load)
     steps: list[Step] = field(default_factory=list)
     keys: dict[str, tuple[int, str]] = field(default_factory=dict)
-    known_faults: list[str] = field(default_factory=list)
-    """The names of the known faults that this life has met."""
     patience: float = PATIENCE
     notes: list[str] = field(default_factory=list)
     """What happened in the last step that breaks no invariant."""
@@ -66,23 +63,16 @@ class Life:
     def take(self, step: Step) -> None:
         """Raises Violation. The life can be resumed afterwards, once the site is as the model expects."""
         before, began, self.notes = self.site, time(), []
-        known = next((fault for fault in KNOWN_FAULTS if fault.shows_in(step)), None)
         self.steps.append(step)
         self.shell.append("life.steps", str(step))
         for file in ("life.sh", "life.log"):
             self.shell.append(file, f"\n# {step}")
         try:
             self._run_and_check(step)
-        except Violation as violation:
+        except Violation:
             self.site = step.result(before)
             self.site.moments.pop(step.number, None)
-            if not known or violation.invariants != {known.invariant}:
-                raise
-            self.known_faults.append(known.name)
-            self.notes.append(f"known fault: {known.name}")
-        else:
-            if known:
-                raise Violation({"known": [f"{known.name!r} did not show: if it is fixed, delete it in known.py"]})
+            raise
         finally:
             (self.shell.folder / SAVED).write_bytes(pickle.dumps(self))
             self.notes += [f"{count} requests to {app} failed" for app, count in self.load.failures.items()]
@@ -114,11 +104,11 @@ class Life:
             self.notes.append(f"commands {observer.ended - began:.0f} s")
             if step.awaits_workers:
                 observer.require(observer.started_workers, patience=0)
-            if not self.site.down:
+            if not (self.site.down or step.leaves_plan):
                 observer.require(observer.planned, patience=0 if step.awaits_workers else self.patience)
             # An interrupted command that fails is run anew.
             most_migrations = 2 if step.must_fail and step.interrupt else 1
-            running = partial(observer.running, self.keys, most_migrations)
+            running = partial(observer.running, self.keys, most_migrations, step.restarts())
             observer.require(running, observer.reported, observer.visited, observer.alerted, patience=self.patience)
         paused = time()
         observer.require(observer.stored, patience=30)

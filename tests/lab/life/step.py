@@ -40,6 +40,8 @@ class Step:
     """Whether all workers must run at the moment at which its commands end."""
     changes_machines: ClassVar[bool] = False
     """Whether other machines of the lab run afterwards."""
+    leaves_plan: ClassVar[bool] = False
+    """Whether the spec differs from the site until its `undoing`."""
     refusals: ClassVar[tuple[str, ...]] = ()
     """Parts of errors with which its command may refuse, and change nothing."""
 
@@ -70,6 +72,10 @@ class Step:
     def undoing(self, site: Site) -> Step | None:
         """Return the step that an operator takes next, because the site should not stay as it is after this step."""
         return None
+
+    def restarts(self) -> dict[tuple[str, str], bool]:
+        """Return, by app and kind of program, whether those programs must start anew or must keep running."""
+        return {}
 
     def expected_output(self, site: Site) -> str:
         """Return a regular expression that the standard output of its commands must match."""

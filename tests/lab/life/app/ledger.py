@@ -21,7 +21,7 @@ CREATE TABLE IF NOT EXISTS runs (kind text, at float8, identity json);
 CREATE TABLE IF NOT EXISTS migrations (number int);
 """
 # Seconds after which a program with a flaw fails.
-GOOD_START = 3
+GOOD_START = 2
 STARTED = time.time()
 
 

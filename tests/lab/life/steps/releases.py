@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from tests.lab.life.project import write_release
+from tests.lab.life.project import set_key, write_release
 from tests.lab.life.step import AppStep, Script
 
 FLAWS = ("worker", "migration", "process")
 """What fails in a bad release: see app/ledger.py."""
+
+
+def has_queue(site, app):
+    return "processes" not in site.without and not app.is_paused
 
 
 @dataclass(frozen=True)
@@ -44,6 +48,22 @@ class Deploy(AppStep):
 
 
 @dataclass(frozen=True)
+class DeployAndApply(AppStep):
+    """Deploys a new version together with a new value of a variable."""
+
+    name, commands, weight, seconds = "deploy-apply", ("deploy",), 2, 30
+
+    def script(self, site):
+        variable = set_key(site.apps[self.app], "env.COLOUR", f'"{self.number}"')
+        command = f"colonnade deploy {self.options(site)} --apply"
+        return Script(command, [variable, write_release(site, self.app, self.number)])
+
+    def change(self, site):
+        site.apps[self.app].variables["COLOUR"] = str(self.number)
+        site.deploy(self.app, self.number)
+
+
+@dataclass(frozen=True)
 class BadDeploy(AppStep):
     name, commands, weight, seconds = "bad-deploy", ("deploy",), 2, 12
     must_fail = True
@@ -51,8 +71,8 @@ class BadDeploy(AppStep):
 
     @classmethod
     def choices(cls, site, number):
-        flaws = [flaw for flaw in FLAWS if flaw != "process" or "processes" not in site.without]
-        return [{"app": app.name, "flaw": flaw} for app in site.running for flaw in flaws]
+        for app in site.running:
+            yield from ({"app": app.name, "flaw": flaw} for flaw in FLAWS if flaw != "process" or has_queue(site, app))
 
     def script(self, site):
         return Script(f"colonnade deploy {self.options(site)}", [write_release(site, self.app, self.number, self.flaw)])
@@ -91,6 +111,25 @@ class Rollback(AppStep):
     def change(self, site):
         app = site.apps[self.app]
         app.go_live(self.version, app.releases[self.version])
+
+
+@dataclass(frozen=True)
+class Restart(AppStep):
+    """Restarts a whole app, or only its process."""
+
+    name, commands, weight, seconds = "restart", ("restart",), 2, 20
+    process: str = ""
+
+    @classmethod
+    def choices(cls, site, number):
+        processes = [{"app": app.name, "process": "queue"} for app in site.running if has_queue(site, app)]
+        return [*super().choices(site, number), *processes]
+
+    def script(self, site):
+        return Script(f"colonnade restart {self.options(site)} {self.process}".strip())
+
+    def restarts(self):
+        return {(self.app, "worker"): not self.process, (self.app, "process"): True}
 
 
 @dataclass(frozen=True)
@@ -138,14 +177,16 @@ class RunJob(AppStep):
 class Maintenance(AppStep):
     name, commands, seconds = "maintenance", ("maintenance",), 2
     state: str
+    pause: bool = False
 
     @classmethod
     def choices(cls, site, number):
-        apps = [app for app in site.running if app.in_maintenance]
-        return [{"app": app.name, "state": "off" if apps else "on"} for app in apps or site.running]
+        off = [{"app": app.name, "state": "off"} for app in site.running if app.in_maintenance]
+        return off or [{"app": app.name, "state": "on", **how} for app in site.running for how in ({}, {"pause": True})]
 
     def script(self, site):
-        return Script(f"colonnade maintenance {self.state} {self.options(site)}")
+        return Script(f"colonnade maintenance {self.state} {self.options(site)}" + (" --pause" if self.pause else ""))
 
     def change(self, site):
         site.apps[self.app].in_maintenance = self.state == "on"
+        site.apps[self.app].is_paused = self.pause

@@ -54,12 +54,27 @@ class SetVariable(AppStep):
     def change(self, site):
         site.apps[self.app].variables[self.variable] = str(self.value)
 
-    @property
-    def is_slow(self):
-        return (self.variable, self.value) == ("BOOT_SECONDS", SLOW_BOOT)
+    def undoing(self, site):
+        is_slow = (self.variable, self.value) == ("BOOT_SECONDS", SLOW_BOOT)
+        return replace(self, number=self.number + 1, value=0, interrupt=0.0) if is_slow else None
+
+
+@dataclass(frozen=True)
+class BadValue(AppStep):
+    """Gives a variable a value with which the app's workers do not start."""
+
+    name, commands, weight, seconds = "bad-value", ("apply",), 1.5, 15
+    must_fail, leaves_plan = True, True
+
+    def script(self, site):
+        return Script(APPLY, [project.set_key(site.apps[self.app], "env.BOOT_SECONDS", '"never"')])
+
+    def restarts(self):
+        return {(self.app, "worker"): False}
 
     def undoing(self, site):
-        return replace(self, number=self.number + 1, value=0, interrupt=0.0) if self.is_slow else None
+        value = int(site.apps[self.app].variables["BOOT_SECONDS"])
+        return SetVariable(self.number + 1, self.app, "BOOT_SECONDS", value)
 
 
 @dataclass(frozen=True)
