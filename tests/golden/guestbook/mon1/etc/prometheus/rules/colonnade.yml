@@ -61,7 +61,8 @@ groups:
 
         - Run `colonnade status`.
 
-        - For the database and etcd: did the servers crash, or are they partitioned? A majority must be connected.
+        - For the database and etcd: did the servers crash, or are they partitioned? A majority of the servers must reach
+        each other.
 
         Do:
 
@@ -70,7 +71,8 @@ groups:
         - If two database servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`:
         see Disasters.
 
-        - Do not promote a second primary by hand. A minority stops on purpose, so that no write is lost.'
+        - Do not promote a second primary by hand. Servers without a majority refuse writes on purpose, so that no write is
+        lost.'
   - alert: TierAtMinimum
     expr: (tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0) unless on () ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -110,17 +112,17 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
-        - When did it start? Compare with deploys and failovers on the dashboard.
+        - When did the errors start? Compare with deploys and failovers on the dashboard.
 
-        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+        - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the errors started with a deploy: `colonnade rollback`.
 
-        - If it affects one server: `colonnade drain SERVER`.
+        - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If it affects all servers, follow the other alerts that fire.'
+        - If all servers return errors, follow the other alerts that fire.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h])))
       > 0.006 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[30m])) /
@@ -138,17 +140,17 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
-        - When did it start? Compare with deploys and failovers on the dashboard.
+        - When did the errors start? Compare with deploys and failovers on the dashboard.
 
-        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+        - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the errors started with a deploy: `colonnade rollback`.
 
-        - If it affects one server: `colonnade drain SERVER`.
+        - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If it affects all servers, follow the other alerts that fire.'
+        - If all servers return errors, follow the other alerts that fire.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1h])) / sum(rate(colonnade_request_duration_seconds_count[1h])))
       > 0.144 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[5m])) / sum(rate(colonnade_request_duration_seconds_count[5m])))
@@ -172,7 +174,7 @@ groups:
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the slow responses started with a deploy: `colonnade rollback`.
 
         - If the site has more traffic than before, add app servers.'
   - alert: LatencyBudgetBurns
@@ -198,7 +200,7 @@ groups:
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the slow responses started with a deploy: `colonnade rollback`.
 
         - If the site has more traffic than before, add app servers.'
 - name: monitor
@@ -238,7 +240,7 @@ groups:
 
         Do:
 
-        - Nothing, while it fires.
+        - Nothing, as long as this alert fires.
 
         - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
 - name: app
@@ -256,17 +258,17 @@ groups:
       runbook_url: docs/runbooks/UnitRestarts.md
       steps: 'Look at:
 
-        - Its last lines before each exit: `colonnade logs --unit UNIT`
+        - Read the unit''s last lines before each exit: `colonnade logs --unit UNIT`
 
-        - Did it run out of memory? `colonnade status` says so.
+        - Did the unit run out of memory? `colonnade status` says so.
 
         Do:
 
-        - If the last deploy brought the fault: `colonnade rollback`
+        - If the last deploy caused the exits: `colonnade rollback`
 
-        - If one task in the queue crashes it, remove that task.
+        - If one task in the queue crashes the process, remove that task.
 
-        - If the process is meant to exit after some work, set `settle = 0` for it, and run `colonnade apply`.'
+        - If the process is meant to exit after some work, set `settle = 0` for that process, and run `colonnade apply`.'
   - alert: WorkerOut
     expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
       "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
@@ -281,19 +283,21 @@ groups:
       runbook_url: docs/runbooks/WorkerOut.md
       steps: 'Look at:
 
-        - Run `colonnade logs --unit ''colonnade-APP@N*'' --on SERVER`. Of the two instances of a worker, `N` and `Nb`, one
-        runs.
+        - Run `colonnade logs --unit ''colonnade-APP@N*'' --on SERVER`. Worker `N` runs as the instance `N` or `Nb`, and each
+        deploy or restart switches between the two.
 
         - Does the `health` page need the database or another service? It should not.
 
-        - Are all workers of one server out? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`. An app
-        server is not ready while it alone cannot reach the primary, or misses its uploaded files.
+        - Are all workers of one server unhealthy? On a web server, run `journalctl -u colonnade-endpoints -g readiness-`.
+        An app server is not ready if it cannot reach the primary while other app servers can, or if its folder of uploads
+        is not mounted.
 
         Do:
 
-        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''`.
+        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''` on its server.
+        `colonnade restart` replaces all workers of the app without downtime.
 
-        - If it started with a deploy: `colonnade rollback`.'
+        - If the failures started with a deploy: `colonnade rollback`.'
   - alert: QueriesWait
     expr: (sum by (server, database) (pgbouncer_pools_client_waiting_connections) > 0 and (max by (server, database) (pgbouncer_pools_client_maxwait_seconds)
       > 1 or sum by (server, database) (pgbouncer_pools_server_active_connections) == 0)) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -310,10 +314,11 @@ groups:
         - Does NoPrimary fire?
 
         - Is PgBouncer paused? Then no query works on that server. `systemctl kill -s USR2 --kill-whom=main pgbouncer` resumes
-        it, and has no effect otherwise.
+        PgBouncer, and is harmless if PgBouncer is not paused.
 
-        - Which queries are slow, and who waits for a lock? `colonnade top`. For those that run now, in `colonnade psql --admin`:
-        `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT 5;`
+        - Which queries are slow, and who waits for a lock? `colonnade top`. For the queries that run now, in `colonnade psql
+        --admin`: `SELECT pid, now() - query_start, query FROM pg_stat_activity WHERE state = ''active'' ORDER BY 2 DESC LIMIT
+        5;`
 
         Do:
 
@@ -340,9 +345,9 @@ groups:
 
         Do:
 
-        - If it is a report, a migration or an export that you want, let it finish.
+        - If the transaction is a report, a migration or an export that you want, let it finish.
 
-        - Otherwise end it there: `SELECT pg_terminate_backend(PID);`. Its changes are rolled back.
+        - Otherwise end the session on that server: `SELECT pg_terminate_backend(PID);`. Its changes are rolled back.
 
         - If its state is `idle in transaction`, a program has forgotten to commit. To end such sessions automatically, set
         `idle_in_transaction_session_timeout` in `[postgres] settings`.'
@@ -387,13 +392,15 @@ groups:
 
         Do:
 
-        - First start the lost servers, until a majority of etcd runs. Without it there is no primary.
+        - First start the lost servers, until a majority of the etcd members runs. Without that majority, Patroni elects no
+        primary.
 
         - Then start the server that was primary last.
 
         - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
 
-        - If all are back and none leads, run `colonnade recover`. It says what may be lost, and asks.
+        - If all servers are back and there is still no primary, run `colonnade recover`. It says what may be lost, and asks
+        for confirmation.
 
         - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
   - alert: TwoPrimaries
@@ -412,9 +419,9 @@ groups:
 
         Do:
 
-        - Run `systemctl restart patroni` on the other one. It returns as a replica.
+        - Run `systemctl restart patroni` on the primary that is not the leader. That server returns as a replica.
 
-        - Do not write to it.'
+        - Do not write to that server meanwhile.'
   - alert: PrimaryChanged
     expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
     for: 0s
@@ -450,7 +457,7 @@ groups:
 
         Do:
 
-        - Bring back a majority of etcd. Do not restart a database server before that.'
+        - Bring back a majority of the etcd members. Do not restart a database server before that.'
   - alert: NoSynchronousStandby
     expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
     for: 30s
@@ -482,9 +489,10 @@ groups:
       runbook_url: docs/runbooks/WritesHang.md
       steps: 'Look at:
 
-        - Run `colonnade status`. It tries a commit, and says which replicas receive WAL.
+        - Run `colonnade status`. It tries a commit, and prints which replicas receive WAL.
 
-        - Is a bulk write, an index build or an import running? Commits wait until one replica has received it.
+        - Is a bulk write, an index build or an import running? Commits wait until one replica has received the WAL of that
+        work.
 
         Do:
 
@@ -511,12 +519,13 @@ groups:
 
         Do:
 
-        - If it fetches WAL from the archive, is being copied or waits for the other replica''s copy, wait.
+        - Wait if the replica is fetching WAL from the archive, is copying the primary, or is waiting until another replica
+        has copied the primary.
 
-        - Otherwise repair what the journal names, such as a full disk. To copy it anew, run `/etc/colonnade/patroni/copy-anew`
-        on the replica.
+        - Otherwise repair what the journal names, such as a full disk. To replace the replica''s data with a new copy of
+        the primary, run `/etc/colonnade/patroni/copy-anew` on the replica.
 
-        - If it keeps its data because the primary is corrupt, follow DatabaseCorrupt first.'
+        - If the copy is refused because the primary is corrupt, follow DatabaseCorrupt first.'
   - alert: ReplicationLag
     expr: (scalar(max(patroni_xlog_location)) - (patroni_xlog_replayed_location and on (server) patroni_replica == 1) > 16777216)
       unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -530,14 +539,14 @@ groups:
       runbook_url: docs/runbooks/ReplicationLag.md
       steps: 'Look at:
 
-        - Is its disk or processor slower than the primary''s?
+        - Is the replica''s disk or processor slower than the primary''s?
 
-        - Does a long query delay it? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start, query
-        FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
+        - Does a long query delay the replica? On the replica, in `runuser -u postgres psql`: `SELECT pid, now() - xact_start,
+        query FROM pg_stat_activity ORDER BY 2 DESC NULLS LAST LIMIT 5;`
 
         Do:
 
-        - End that query, or wait for it.
+        - End that query, or wait until it ends.
 
         - If a bulk load causes the lag, slow it down or let it finish.'
   - alert: DatabaseCorrupt
@@ -556,18 +565,20 @@ groups:
 
         - Run `/etc/colonnade/patroni/corruption check` on each other database server. It reads the whole database.
 
-        - Run `journalctl -k -p warning` on the server. If its disk fails, replace the server instead of repairing it.
+        - Run `journalctl -k -p warning` on the server. If the kernel reports disk errors, replace the server instead of repairing
+        the database.
 
         Do:
 
-        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. It verifies the primary, asks, and copies
-        it.
+        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. The program verifies the primary, asks
+        for confirmation, and replaces the replica''s data with a copy of the primary.
 
         - The primary is corrupt: run `colonnade drain SERVER`, which makes a healthy replica the primary. Then run `/etc/colonnade/patroni/copy-anew`
         on the server, and `colonnade undrain SERVER`.
 
-        - No server is healthy, or the site has only one: run `colonnade restore --to TIME` with the present time. It rebuilds
-        the page from a good backup and the archive. Commits after that time are lost, so stop writes first.'
+        - No server is healthy, or the site has only one database server: run `colonnade restore --to TIME` with the present
+        time. The restore rebuilds the page from a good backup and the archive. Commits after that time are lost, so stop
+        writes first.'
   - alert: AppConnectionsFull
     expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 185) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -589,7 +600,7 @@ groups:
 
         - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
 
-        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. PostgreSQL may restart for it.'
+        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. The change can restart PostgreSQL.'
   - alert: BackupsPruned
     expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"db1|db2"}) < 86400) unless on (server)
       ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -604,13 +615,13 @@ groups:
       runbook_url: docs/runbooks/BackupsPruned.md
       steps: 'Look at:
 
-        - How far back can the database still go? `colonnade backup list`
+        - How far back can you still restore? `colonnade backup list`
 
-        - What takes the room? See DiskLow.
+        - What fills the disk? See DiskLow.
 
         Do:
 
-        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free room
+        - Give the server a larger disk, or name a `bucket` in `[backups]`. A backup on the server needs as much free space
         as the database has data.
 
         - If a shorter time is enough for you, lower `days`.'
@@ -628,13 +639,14 @@ groups:
       runbook_url: docs/runbooks/ArchiveGap.md
       steps: 'Look at:
 
-        - Is there a backup after the gap? `colonnade backup list` says since when the database can go back to any second.
+        - Is there a backup after the gap? `colonnade backup list` prints the earliest time to which you can restore.
 
-        - Why was WAL dropped? `colonnade logs -u patroni`, lines with `archive-push`. Usually the storage was away for long.
+        - Why was WAL dropped? Usually the storage was unreachable for a long time. See `colonnade logs -u patroni --grep
+        archive-push --since 1d`.
 
         Do:
 
-        - If no new backup has come, make one: `colonnade backup now`. If that fails, see BackupFailed.'
+        - If there is no new backup, run `colonnade backup now`. If that fails, see BackupFailed.'
 - name: etcd
   rules:
   - alert: EtcdNoLeader
@@ -681,19 +693,20 @@ groups:
 
         Do:
 
-        - If it is a load balancer and the site has no `vip`, remove its DNS records until it is back. `colonnade check` prints
-        them. Some programs wait for minutes before they try the next address.
+        - If the server is a load balancer and the site has no `vip`, remove the server''s DNS records until it is back. `colonnade
+        check` prints the records. Some clients wait for minutes before they try the next address.
 
-        - Power it on, or repair its network. It rejoins by itself.
+        - Power the server on, or repair its network. The server rejoins by itself.
 
-        - If it is lost for good, keep it off and rent a new one. Accept its host key, also in the spec''s `known_hosts`,
-        and add the operators'' SSH keys. Put it into `colonnade.toml` in the old one''s place, under a new name unless it
-        has the old address. Run `colonnade apply`, correct the DNS records, and commit. No deploy is needed.
+        - If the server is lost for good, keep it off and replace it. Rent a new server with your SSH key, and accept its
+        host key, also in the spec''s `known_hosts`. In `colonnade.toml`, replace the old server with the new server. Use
+        a new name, unless the address is the same. Run `colonnade apply`, correct the DNS records, and commit. No deploy
+        is needed.
 
-        - If it was the site''s only server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
+        - If the site had only this server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
         in a bucket.
 
-        - Stop no other server of a tier whose `can lose` is 0.'
+        - Do not stop another server of a tier that can lose no more servers.'
   - alert: TargetDown
     expr: (up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -712,9 +725,9 @@ groups:
 
         Do:
 
-        - Restart it: `systemctl restart UNIT`.
+        - Restart the daemon: `systemctl restart UNIT`.
 
-        - If it answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
+        - If the daemon answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
   - alert: UnitDown
     expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
       "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)") == 0
@@ -740,7 +753,8 @@ groups:
 
         Do:
 
-        - Run `colonnade apply`. It starts all units that should run.
+        - Run `colonnade apply`. It starts all units that should run. For a worker or a process of an app, `colonnade restart`
+        does that too.
 
         - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.'
   - alert: DiskFull
@@ -770,19 +784,21 @@ groups:
 
         - Never delete files below `/var/lib/postgresql`.
 
-        - If writes hang or PostgreSQL is down, run `colonnade db make-room`. It deletes one of two ballast files on each
-        database server, waits until a commit succeeds, and lists the largest tables.
+        - If writes hang or PostgreSQL is down, run `colonnade db make-room`. Each database server has two ballast files,
+        which only hold space in reserve. The command deletes one ballast file on each server, waits until a commit succeeds,
+        and lists the largest tables.
 
-        - Then empty a table that you can do without, at once: `colonnade psql -- -c "TRUNCATE events"`. `DROP TABLE` and
-        `DROP INDEX` work too. `DELETE` and `VACUUM FULL` need more room than they free.
+        - Immediately afterwards, empty a table that you can do without: `colonnade psql -- -c "TRUNCATE events"`. `DROP TABLE`
+        and `DROP INDEX` work too. `DELETE` and `VACUUM FULL` need more space than they free.
 
-        - If the app has filled the room meanwhile, use the second file, in one line: `colonnade db make-room && colonnade
-        psql -- -c "TRUNCATE events"`
+        - If the app has filled the freed space meanwhile, delete the second ballast file and empty the table in one line:
+        `colonnade db make-room && colonnade psql -- -c "TRUNCATE events"`
 
-        - If a replica stays down because it cannot replay as far as that commit, copy it anew: see ReplicaNotStreaming.
+        - If a replica stays down because it cannot replay as far as that commit, give the replica a new copy of the primary:
+        see ReplicaNotStreaming.
 
-        - Stop what has filled the table, or give the servers larger disks. The ballast files return by themselves once a
-        tenth of the disk stays free beside them.'
+        - Stop what has filled the table, or give the servers larger disks. The servers create the ballast files again when
+        that leaves a tenth of the disk free.'
   - alert: ClockSkew
     expr: (abs(node_time_seconds - timestamp(node_time_seconds)) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
@@ -820,7 +836,7 @@ groups:
         - Run `colonnade status`, then `systemctl status nginx` and `journalctl -u nginx -n 50` on the server.
 
         - `journalctl -u haproxy` on a load balancer names the step of the check that failed. Step 1 is the TCP connection.
-        Step 4 is the answer: it also fails when TLS does.
+        Step 4 is the HTTP response, and also fails if the TLS handshake fails.
 
         - `colonnade trace URL` shows each hop of a request.
 
@@ -844,15 +860,16 @@ groups:
 
         - `colonnade status` names both load balancers.
 
-        - Run `journalctl -u keepalived -n 20` on both.
+        - Run `journalctl -u keepalived -n 20` on both load balancers.
 
         - Does your provider''s firewall allow IP protocol 112 between them?
 
         Do:
 
-        - Repair the network between them. One of them then gives the address up at once.
+        - Repair the network between them. One load balancer then gives the address up at once.
 
-        - If that takes long, run `systemctl stop keepalived` on the one with fewer clients. Start it again afterwards.'
+        - If that takes long, run `systemctl stop keepalived` on the load balancer with fewer clients. Start keepalived again
+        afterwards.'
   - alert: AddressUnheld
     expr: absent(node_network_address_info{address="203.0.113.10"})
     for: 20s
@@ -871,21 +888,22 @@ groups:
         - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
         HAProxy does not answer.
 
-        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
-        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
+        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
+        even if it is the last server.
 
         Do:
 
         - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
 
-        - Bring back one other server, or the network between them. The addresses return within 2 s.
+        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
 
-        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
 
-        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
-        on the last server. The next `colonnade apply` reverts this.
+        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
+        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
 
-        - Meanwhile, point the DNS records to the other virtual address only.'
+        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
   - alert: AddressUnheld
     expr: absent(node_network_address_info{address="203.0.113.11"})
     for: 20s
@@ -904,21 +922,22 @@ groups:
         - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
         HAProxy does not answer.
 
-        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that it reaches no other load balancer
-        and no web server. If they do not answer its pings either, it gives its addresses up, even if it is the last server.
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
+        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
+        even if it is the last server.
 
         Do:
 
         - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
 
-        - Bring back one other server, or the network between them. The addresses return within 2 s.
+        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
 
-        - If the others are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
 
-        - If they will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n'' >/etc/keepalived/haproxy-alive`
-        on the last server. The next `colonnade apply` reverts this.
+        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
+        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
 
-        - Meanwhile, point the DNS records to the other virtual address only.'
+        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
   - alert: AddressMoved
     expr: (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"}) unless
       count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"} offset 5m))
@@ -959,9 +978,9 @@ groups:
 
         Do:
 
-        - Bring back a majority of the cache servers. The Sentinels then promote one of them within seconds.
+        - Bring back a majority of the cache servers. The Sentinels then promote a replica within seconds.
 
-        - If they are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
+        - If the servers are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
     expr: (sum by (app) (redis_instance_info{role="master"}) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -974,11 +993,12 @@ groups:
       runbook_url: docs/runbooks/TwoCachePrimaries.md
       steps: 'Look at:
 
-        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both.
+        - Run `/etc/colonnade/valkey/ask APP INFO replication` on both servers.
 
         Do:
 
-        - Run `systemctl restart valkey-server@APP` on the one without replicas. It then asks the Sentinels for the primary.'
+        - Run `systemctl restart valkey-server@APP` on the server without replicas. Valkey then asks the Sentinels for the
+        primary.'
   - alert: CachePrimaryChanged
     expr: redis_instance_info{role="master"} and on (server, app) redis_instance_info{role="slave"} offset 5m
     for: 0s
@@ -1008,11 +1028,11 @@ groups:
       runbook_url: docs/runbooks/CacheReplicaAlone.md
       steps: 'Look at:
 
-        - Which primary does it use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica.
+        - Which primary does the replica use? Run `/etc/colonnade/valkey/ask APP INFO replication` on the replica.
 
         Do:
 
-        - Run `systemctl restart valkey-server@APP` on the replica. It then asks the Sentinels for the primary.'
+        - Run `systemctl restart valkey-server@APP` on the replica. Valkey then asks the Sentinels for the primary.'
 - name: slow
   interval: 1m
   rules:
@@ -1091,12 +1111,13 @@ groups:
       runbook_url: docs/runbooks/EtcdFull.md
       steps: 'Look at:
 
-        - Which keys? On a member, with its address: `/etc/colonnade/etcd/ask https://ADDRESS:2379 get / --prefix --keys-only
-        | cut -d/ -f2-3 | sort | uniq -c`
+        - Which keys fill etcd? Run this on an etcd member, with the address of that member: `/etc/colonnade/etcd/ask https://ADDRESS:2379
+        get / --prefix --keys-only | cut -d/ -f2-3 | sort | uniq -c`
 
         Do:
 
-        - Stop the program. Then run the same script with `compact REVISION`, and with `defrag`.'
+        - Stop the program that writes these keys. Then run `/etc/colonnade/etcd/ask https://ADDRESS:2379` with the arguments
+        `compact REVISION`, and again with `defrag`.'
   - alert: DiskLow
     expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.25
     for: 29m
@@ -1135,7 +1156,7 @@ groups:
 
         Do:
 
-        - Follow DiskFull. You have more time.'
+        - Follow DiskFull. Nothing has failed yet.'
   - alert: MemoryShort
     expr: node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.05
     for: 4m
@@ -1147,11 +1168,12 @@ groups:
       description: '{{ $value | humanizePercentage }} of its memory is free or could be freed; the kernel kills a daemon when
         nothing is.'
       runbook_url: docs/runbooks/MemoryShort.md
-      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Has a worker run out of memory in the
-        last day? `colonnade status`\n- Has the kernel killed a process? `journalctl -k | grep -i oom`\nDo:\n- If it is the
-        app, set fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that
-        size.\n- If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server in the
-        spec.\n- Otherwise use a larger server."
+      steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Are an app's temporary files large? They
+        are in memory too. `colonnade restart` deletes them.\n- Has a worker run out of memory in the last day? `colonnade
+        status`\n- Has the kernel killed a process? `journalctl -k | grep -i oom`\nDo:\n- If the app uses the memory, set
+        fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that size.\n-
+        If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server in the spec.\n-
+        Otherwise use a larger server."
   - alert: ProcessorBusy
     expr: avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[5m])) < 0.05
     for: 14m
@@ -1170,9 +1192,9 @@ groups:
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the load started with a deploy: `colonnade rollback`.
 
-        - If it is the app, add an app server: `colonnade scale app --add NAME=ADDRESS`.'
+        - If the app uses the processors, add an app server: `colonnade scale app --add NAME=ADDRESS`.'
   - alert: ConnectionTableFull
     expr: node_nf_conntrack_entries / node_nf_conntrack_entries_limit > 0.8
     for: 4m
@@ -1193,7 +1215,7 @@ groups:
 
         Do:
 
-        - If one client has most of them, lower `rate` and `connections` in `[balance]`.
+        - If one client has most of the connections, lower `rate` and `connections` in `[balance]`.
 
         - If the traffic is legitimate, raise `net.netfilter.nf_conntrack_max` or add a load balancer.'
   - alert: PatchOverdue
@@ -1208,13 +1230,13 @@ groups:
       runbook_url: docs/runbooks/PatchOverdue.md
       steps: 'Look at:
 
-        - Does cron or CI still run it? The last run''s output says what stopped it.
+        - Does cron or CI still run `colonnade patch`? The output of the last run has the error.
 
-        - `colonnade patch --dry-run` lists what is missing, and what is in the way.
+        - `colonnade patch --dry-run` lists the missing updates, and anything that would stop the run.
 
         Do:
 
-        - Remove the cause, then run `colonnade patch`. It goes on where it stopped. See Updates.'
+        - Remove the cause, then run `colonnade patch`. It continues where it stopped. See Updates.'
   - alert: BalancerFull
     expr: haproxy_frontend_current_sessions{proxy="https"} / haproxy_frontend_limit_sessions{proxy="https"} > 0.8
     for: 4m
@@ -1234,7 +1256,7 @@ groups:
 
         Do:
 
-        - If one address has most of them, lower `rate` and `connections` in `[balance]`.
+        - If one address has most of the connections, lower `rate` and `connections` in `[balance]`.
 
         - If the traffic is legitimate, add a load balancer and a virtual address.'
   - alert: SlotKeepsWal
@@ -1289,7 +1311,7 @@ groups:
 
         - Run `colonnade apply`. It restarts the replicas, and then the primary after a switchover.
 
-        - If the setting was changed by hand, take one server at a time, replicas first: `colonnade drain SERVER`, `patronictl
+        - If the setting was changed by hand, restart one server at a time, replicas first: `colonnade drain SERVER`, `patronictl
         -c /etc/patroni/config.yml restart SITE SERVER`, `colonnade undrain SERVER`.'
   - alert: DatabaseConnectionsFull
     expr: sum by (server) (pg_stat_activity_count) / 200 > 0.8
@@ -1303,7 +1325,7 @@ groups:
       runbook_url: docs/runbooks/DatabaseConnectionsFull.md
       steps: "Look at:\n- In `colonnade psql --admin`: `SELECT usename, state, count(*) FROM pg_stat_activity GROUP BY 1,
         2 ORDER BY 3 DESC;`\nDo:\n- End sessions that are idle in a transaction: `SELECT pg_terminate_backend(pid) \u2026`.\n-
-        With more memory on the database servers, the next `colonnade apply` raises the limit."
+        Or give the database servers more memory. The next `colonnade apply` then raises the limit."
   - alert: BackupStorageDown
     expr: max by (server) (colonnade_backup_storage_up{server=~"db1|db2"}) == 0
     for: 14m
@@ -1318,15 +1340,15 @@ groups:
       runbook_url: docs/runbooks/BackupStorageDown.md
       steps: 'Look at:
 
-        - What does pgBackRest say? `colonnade backup list`.
+        - Run `colonnade backup list`. It prints pgBackRest''s error.
 
         - Are the bucket''s keys still valid, and is the bucket full?
 
         Do:
 
-        - Renew the keys: `colonnade secrets set NAME`, then `colonnade apply`.
+        - If the keys are invalid, renew them: `colonnade secrets set NAME`, then `colonnade apply`.
 
-        - Make room in the bucket, or lower `days` in `[backups]`.'
+        - If the bucket is full, free some space, or lower `days` in `[backups]`.'
   - alert: BackupOverdue
     expr: time() - max by (server) (colonnade_backup_newest_timestamp_seconds{server=~"db1|db2"}) > 50 * 3600
     for: 4m
@@ -1339,9 +1361,9 @@ groups:
       runbook_url: docs/runbooks/BackupOverdue.md
       steps: 'Look at:
 
-        - Why did the last one fail? On the first two database servers: `journalctl -u colonnade-backup -n 20`.
+        - Why did the last backup fail? On the first two database servers: `journalctl -u colonnade-backup -n 20`.
 
-        - Is there room on the disk? A server needs room for another copy of the database.
+        - Is the disk full? A server needs free space for another copy of the database.
 
         Do:
 
@@ -1358,21 +1380,21 @@ groups:
       runbook_url: docs/runbooks/BackupFailed.md
       steps: 'Look at:
 
-        - Why did it fail? `colonnade logs -u colonnade-backup`
+        - Why did the backup fail? `colonnade logs -u colonnade-backup`
 
         - Are backups marked as corrupt? `colonnade backup list`
 
         Do:
 
-        - If there is no room, free some or give the server a larger disk, or name a `bucket` in `[backups]`.
+        - If the disk is full, free some space, give the server a larger disk, or name a `bucket` in `[backups]`.
 
-        - If the bucket refuses writes, check its quota and the rights of its key.
+        - If the bucket refuses writes, check its quota and the permissions of its key.
 
-        - If a page is corrupt, repair the server that the list names: see DatabaseCorrupt.
+        - If a page is corrupt, repair the server that `backup list` names: see DatabaseCorrupt.
 
-        - Corrupt backups expire only after a good full one. If they take the room for that, delete them on the server that
-        keeps them. `colonnade backup list -o json` has their labels: `runuser -u postgres -- pgbackrest --config=/etc/colonnade/backups/pgbackrest.conf
-        --stanza=colonnade expire --set=LABEL`
+        - Corrupt backups expire only after a good full backup. If they leave no space for that backup, delete them. Take
+        each label from `colonnade backup list -o json`, and run this on the server that keeps the backup: `runuser -u postgres
+        -- pgbackrest --config=/etc/colonnade/backups/pgbackrest.conf --stanza=colonnade expire --set=LABEL`
 
         - Then make a backup: `colonnade backup now`'
   - alert: ArchiveBehind
@@ -1389,14 +1411,14 @@ groups:
 
         - Does the storage answer? `colonnade backup list`. A bucket that is full or read-only still answers.
 
-        - What does pgBackRest say on the primary? `colonnade logs -u patroni`, lines with `archive-push`.
+        - What has pgBackRest logged on the primary? `colonnade logs -u patroni --grep archive-push`
 
         Do:
 
-        - Bring the storage back: the bucket and its keys, or the database server that keeps the backups.
+        - Repair the bucket or its keys, or bring back the database server that keeps the backups.
 
-        - Afterwards there is nothing to repair. WAL that waited is archived. If some was dropped, a new backup begins within
-        five minutes.'
+        - The site then catches up by itself. The primary archives the waiting WAL. If WAL was dropped, a new backup begins
+        within five minutes.'
   - alert: RecoveryGrows
     expr: colonnade_backup_recovery_seconds > 600 and colonnade_backup_recovery_seconds > 2 * min_over_time(colonnade_backup_recovery_seconds[14d])
     for: 4m
@@ -1411,7 +1433,7 @@ groups:
 
         - Has the database grown? `colonnade backup list` shows the sizes.
 
-        - Was the server busy during the test? Repeat it: `colonnade backup verify`.
+        - Was the server busy during the test? Repeat the test: `colonnade backup verify`.
 
         Do:
 
@@ -1430,18 +1452,18 @@ groups:
       runbook_url: docs/runbooks/BackupNotRestorable.md
       steps: 'Look at:
 
-        - Why did it fail? On that server: `journalctl -u colonnade-backup-verification -n 40`.
+        - Why did the test fail? On that server: `journalctl -u colonnade-backup-verification -n 40`.
 
-        - Was there only too little room on the disk for the copy?
+        - Was the disk too small for a second copy of the database?
 
-        - Does it say that WAL is missing? Then no backup leads to the present, and a new one is needed.
+        - Does the journal say that WAL is missing? Then no backup can restore the latest commits, and you need a new backup.
 
         Do:
 
         - Make a new full backup, and check it: `colonnade backup now --full`, then `colonnade backup verify`. Without `--full`
-        the new backup may build on the damaged one.
+        the new backup may build on the damaged backup.
 
-        - If it fails again, save the database at once: `colonnade db export FILE`.'
+        - If the test fails again, export the database at once: `colonnade db export FILE`.'
   - alert: RulesFail
     expr: increase(prometheus_rule_evaluation_failures_total[4m]) > 0
     for: 4m
@@ -1495,17 +1517,17 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
-        - When did it start? Compare with deploys and failovers on the dashboard.
+        - When did the errors start? Compare with deploys and failovers on the dashboard.
 
-        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+        - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the errors started with a deploy: `colonnade rollback`.
 
-        - If it affects one server: `colonnade drain SERVER`.
+        - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If it affects all servers, follow the other alerts that fire.'
+        - If all servers return errors, follow the other alerts that fire.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[3d])))
       > 0.001 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) /
@@ -1523,17 +1545,17 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
-        - When did it start? Compare with deploys and failovers on the dashboard.
+        - When did the errors start? Compare with deploys and failovers on the dashboard.
 
-        - Which tier? `colonnade logs --role web` shows the status and time of each request.
+        - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the errors started with a deploy: `colonnade rollback`.
 
-        - If it affects one server: `colonnade drain SERVER`.
+        - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If it affects all servers, follow the other alerts that fire.'
+        - If all servers return errors, follow the other alerts that fire.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1d])) / sum(rate(colonnade_request_duration_seconds_count[1d])))
       > 0.03 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[2h])) / sum(rate(colonnade_request_duration_seconds_count[2h])))
@@ -1557,7 +1579,7 @@ groups:
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the slow responses started with a deploy: `colonnade rollback`.
 
         - If the site has more traffic than before, add app servers.'
   - alert: LatencyBudgetBurns
@@ -1583,7 +1605,7 @@ groups:
 
         Do:
 
-        - If it started with a deploy: `colonnade rollback`.
+        - If the slow responses started with a deploy: `colonnade rollback`.
 
         - If the site has more traffic than before, add app servers.'
   - alert: CertificateEnds
@@ -1632,7 +1654,7 @@ groups:
       runbook_url: docs/runbooks/CacheFull.md
       steps: 'Look at:
 
-        - Run `/etc/colonnade/valkey/ask APP INFO memory`.
+        - Run `/etc/colonnade/valkey/ask APP INFO memory` on a cache server.
 
         Do:
 
