@@ -18,6 +18,7 @@ from colonnade.onhost.plan_steps import Answer, ServerStep
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import waiting_for
 
 # sshd allows ten commands on one connection (MaxSessions).
 COPIES_FROM_ONE_SERVER = 4
@@ -55,9 +56,11 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
 
 
 async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progress: Progress) -> None:
-    name = remote.server.name
+    name, steps = remote.server.name, [_with_patience(site, change.step) for change in changes]
+    texts = [*(f"{change.component} {change.action} {change.target}"[:60] for change in changes), ""]
 
     def on_answer(answer: Answer) -> None:
+        waiting.what = "" if "activity" in answer else texts[answer["step"] + 1]
         if "activity" in answer:
             progress.activity(name, answer["activity"])
         elif answer["ok"]:
@@ -66,7 +69,8 @@ async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progr
             raise UserError(name, answer["problem"], "fix the cause and apply again", detail=answer["detail"])
 
     progress.begin(name, changes[0].component)
-    await follow(remote, on_answer, carry_out, [_with_patience(site, change.step) for change in changes])
+    with waiting_for(progress.activity, name, texts[0]) as waiting:
+        await follow(remote, on_answer, carry_out, steps)
 
 
 def _with_patience(site: Site, step: Step) -> ServerStep:

@@ -11,7 +11,7 @@ from colonnade.components.haproxy.api import turn_off, turn_on
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.onhost import pausing
 from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessFailed, ProcessGate, ProcessWatch
@@ -44,7 +44,7 @@ async def maintenance(
 async def _pause(all_servers: Sequence[AppServers], log: Log) -> None:
     """Waits until no process or job runs. Each has its `drain` seconds to finish."""
     wait = Wait(math.inf, LOOK_EVERY)
-    async with waiting_for(log, "pause", "processes and jobs to end") as waiting:
+    with waiting_for(server_lines(log), "pause", "processes and jobs to end") as waiting:
         while running := [
             f"{unit} on {server}"
             for servers in all_servers
@@ -64,7 +64,7 @@ async def _resume(servers: AppServers) -> list[ProcessGate]:
 
 
 async def _require_running(gates: Sequence[ProcessGate], log: Log) -> None:
-    async with waiting_for(log, "maintenance", "the processes to stay up"):
+    with waiting_for(server_lines(log), "maintenance", "the processes to stay up"):
         results = await asyncio.gather(*(gate.wait_until_settled() for gate in gates), return_exceptions=True)
     for gate, result in zip(gates, results, strict=True):
         if isinstance(result, ProcessFailed):

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Mapping
-from contextlib import asynccontextmanager
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
-from time import monotonic
+from threading import Event, Thread
+from time import monotonic, perf_counter
 
 from colonnade.errors import UserError
 from colonnade.model.probe import Readings
-from colonnade.model.progress import Log, Report, silent
+from colonnade.model.progress import Report, silent
 
 # Seconds between two reports of a server.
 REPORT_EVERY = 10.0
@@ -62,24 +63,27 @@ class Wait:
 @dataclass
 class Waiting:
     what: str
-    """The step may change it."""
+    """The step may change it. Empty while the step reports its own progress."""
 
 
-@asynccontextmanager
-async def waiting_for(log: Log, where: str, what: str) -> AsyncIterator[Waiting]:
-    """Logs a line like `a: waiting for the migration, 5 s` every few seconds, until the block has ended."""
-    waiting, started = Waiting(what), asyncio.get_running_loop().time()
+@contextmanager
+def waiting_for(report: Report, where: str, what: str) -> Iterator[Waiting]:
+    """Reports a line like `waiting for the migration, 5 s` every few seconds, until the block has ended."""
+    waiting, started, ended = Waiting(what), perf_counter(), Event()
 
-    async def say() -> None:
-        while True:
-            await asyncio.sleep(SAY_EVERY)
-            log(f"{where}: waiting for {waiting.what}, {asyncio.get_running_loop().time() - started:.0f} s")
+    def say() -> None:
+        while not ended.wait(SAY_EVERY):
+            if waiting.what:
+                report(where, f"waiting for {waiting.what}, {perf_counter() - started:.0f} s")
 
-    task = asyncio.create_task(say())
+    # A thread, so that it also speaks while a build blocks the command.
+    speaker = Thread(target=say, daemon=True)
+    speaker.start()
     try:
         yield waiting
     finally:
-        task.cancel()
+        ended.set()
+        speaker.join()
 
 
 def progress_of(readings: Readings) -> dict[str, str]:

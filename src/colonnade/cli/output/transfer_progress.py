@@ -16,7 +16,7 @@ from colonnade.model.plurals import volume
 from colonnade.model.progress import TransferProgress
 
 # Seconds between two lines where they all stay.
-EVERY = 2.5
+EVERY = 2.0
 
 
 class TransferTable:

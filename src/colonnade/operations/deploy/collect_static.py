@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 from colonnade.components.app.api import collect_unit
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server
 from colonnade.onhost.collect import Collected, collect_static, remove_collected
 from colonnade.operations.deploy.build import source_tree as tree
@@ -72,7 +72,7 @@ class Collection:
             server = self.servers.apps[0]
             await self.ship(bundle, server)
             self.log(f"{server.name} collects static files: {app.collect}")
-            async with waiting_for(self.log, server.name, "collect"):
+            with waiting_for(server_lines(self.log), server.name, "collect"):
                 path = await self._collect(server, bundle.release, kept)
         return completed(app, bundle, static.files(app, path, tree.read(path, ())))
 

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager, suppress
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.progress import server_lines
 from colonnade.model.site import Role
 from colonnade.observe.visitor_cas import visitor_cas
 from colonnade.operations.database_servers import find_replica
@@ -20,17 +21,22 @@ from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import waiting_for
 
 Deployer = Session | DeployKey
 
 
 def bundles(deployer: Deployer, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
     """Builds a release of each app. Packages stay in the user's cache."""
-    log = deployer.operator.log
-    if isinstance(deployer, DeployKey):
-        return [(app, build(app, log, asyncio.run(deployer.targets(app)), secret=build_secret)) for app in apps]
-    targets = build_targets(deployer)
-    return [(app, build(app, log, targets, secret=deployer.vault.value)) for app in apps]
+    log, built = deployer.operator.log, []
+    targets = build_targets(deployer) if isinstance(deployer, Session) else ()
+    for app in apps:
+        with waiting_for(server_lines(log), app.name, "the build"):
+            if isinstance(deployer, DeployKey):
+                built.append((app, build(app, log, asyncio.run(deployer.targets(app)), secret=build_secret)))
+            else:
+                built.append((app, build(app, log, targets, secret=deployer.vault.value)))
+    return built
 
 
 @asynccontextmanager

@@ -14,7 +14,7 @@ from colonnade.components.app.api import differences, fingerprints
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import TransferProgress, silent
+from colonnade.model.progress import TransferProgress, server_lines, silent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import Deployer, bucket_servers, open_apps
 from colonnade.operations.deploy.kept_release import ReleaseStore
@@ -71,7 +71,7 @@ async def deploy(
             seconds = round(perf_counter() - started, 1)
             # Without a bucket, a copy of the release would be lost with the site's own servers.
             if live and site.option(BackupOptions).bucket:
-                async with waiting_for(deployer.operator.log, app.name, "the release's copy in the bucket"):
+                with waiting_for(server_lines(deployer.operator.log), app.name, "the release's copy in the bucket"):
                     await _save_in_bucket(deployer, fleet, app, bundle)
             on_live(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from colonnade.components.app.api import migrate_unit
 from colonnade.errors import Exit, UserError
+from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
 from colonnade.onhost.migrate import MigrationState, run_migration
 from colonnade.onhost.release import forget_migration, mark_migrated, write_intent
@@ -158,7 +159,7 @@ class Migration:
         remote, unit = self.servers.fleet.remotes[server.name], migrate_unit(app, release)
         try:
             answer = ask(remote, run_migration, app.name, release, unit, start, limit, seen, self.settings)
-            async with waiting_for(self.log, server.name, "the migration"):
+            with waiting_for(server_lines(self.log), server.name, "the migration"):
                 return await in_time(server, "the migration", within, answer)
         except StepFailed:
             raise

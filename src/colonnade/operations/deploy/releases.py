@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.model.progress import Log, TransferProgress
+from colonnade.model.progress import Log, TransferProgress, server_lines
 from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
 from colonnade.onhost.release import add_to_history, forget_all_migrations, prune_releases, set_links, write_intent
@@ -28,6 +28,7 @@ from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUp
 from colonnade.operations.deploy.send_release import Shipment
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import ServerUpdates, Turn
+from colonnade.remote.waiting import waiting_for
 
 
 def now() -> str:
@@ -76,7 +77,8 @@ class Releases:
         with sending as sent, tempfile.TemporaryDirectory(prefix="colonnade-") as scratch:
 
             async def send(partial: Bundle, *only: Server) -> None:
-                await Shipment(self.servers, partial, record, Path(scratch), sent, state).run(only)
+                with waiting_for(server_lines(self.log), self.servers.app.name, "the servers to take the release"):
+                    await Shipment(self.servers, partial, record, Path(scratch), sent, state).run(only)
 
             await send(await Collection(self.servers, self.log, self.cache or default_cache(), send, again).run(bundle))
         return record

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
 from colonnade.onhost.generations import finish_process, start_process
 from colonnade.onhost.in_use import prune_settings
@@ -95,7 +96,7 @@ async def _restart_process(releases: Releases, process: str) -> None:
         since = time.time()
         gate = ProcessGate(servers, server, await servers.on(server, start_process, process), ProcessWatch(servers.app))
         try:
-            async with waiting_for(releases.log, server.name, f"{process} to stay up"):
+            with waiting_for(server_lines(releases.log), server.name, f"{process} to stay up"):
                 await gate.wait_until_settled()
         except ProcessFailed as failed:
             printed = await servers.last_lines(server, gate.slot, since)

@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 
 from colonnade.errors import UserError
+from colonnade.model.progress import server_lines
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.server_update import NeverHealthyOnServer, ServerUpdates, Turn
 from colonnade.remote.waiting import waiting_for
@@ -48,7 +49,7 @@ class RollingUpdate:
         for server in waiting:
             await updates.forward(server, first if server is waiting[0] else turn)
             updates.log(f"{server.name} runs {self.describe(updates.target[server.name])}")
-        async with waiting_for(updates.log, updates.servers.app.name, "all servers to stay healthy"):
+        with waiting_for(server_lines(updates.log), updates.servers.app.name, "all servers to stay healthy"):
             await _all([updates.check(state, turn) for state in done])
             if turn.judge_processes:
                 await _all([updates.wait_until_settled(state.server) for state in states])

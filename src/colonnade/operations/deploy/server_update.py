@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.health_gate import HealthGate, NeverHealthy, Unhealthy
@@ -103,7 +103,7 @@ class ServerUpdates:
 
     async def _switch(self, state: ServerAppState, new: int, generation: Generation, fresh: bool, turn: Turn) -> None:
         server, beside = state.server, state.slots[1 - new].generation.release
-        async with waiting_for(self.log, server.name, "the new workers to start") as waiting:
+        with waiting_for(server_lines(self.log), server.name, "the new workers to start") as waiting:
             drains = await self._hold_back(state, new, fresh, turn, waiting)
             since = time.time()
             await self.servers.start(server, new, generation, fresh=fresh)
