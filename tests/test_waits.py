@@ -35,6 +35,7 @@ WITHOUT_DEADLINE = {
     "nginx/sync_access_log.py:main": DAEMON,
     "onhost/collect.py:wait": "the unit has TimeoutStartSec",
     "onhost/migrate.py:run_migration": "the unit has TimeoutStartSec",
+    "onhost/pausing.py:stop_app": "each unit has TimeoutStopSec",
     "onhost/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/relay.py:run": "ends after SILENCE",
     "onhost/run_attached.py:main": "ends with the operator's command or connection",

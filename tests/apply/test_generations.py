@@ -37,7 +37,7 @@ def generations(plan):
 )
 def test_changed_settings_stop_nothing_and_give_their_own_app_a_generation(world, changes):
     plan = plan_for(world, replace(WEB, **changes), NOTES)
-    assert generations(plan) == {("a", "web"), ("b", "web")}
+    assert generations(plan) == {(server, "web") for server in "abc"}
     assert not plan.fresh and not [change for change in plan.changes if change.component == "app" and change.stops]
 
 
@@ -45,7 +45,7 @@ def test_the_generation_is_planned_until_it_has_taken_over(world):
     apps = (replace(WEB, env=(("A", "1"),)), NOTES)
     plan = plan_for(world, *apps)
     carry_out(plan, world, steps=len(plan.changes) - 1)
-    assert [(change.server, change.component) for change in plan_for(world, *apps).changes] == [("b", GENERATION)]
+    assert [(change.server, change.component) for change in plan_for(world, *apps).changes] == [("c", GENERATION)]
 
 
 def test_no_generation_is_planned_before_the_first_release():

@@ -215,8 +215,12 @@ def test_an_app_that_spools_to_the_disk_keeps_its_folder_there() -> None:
 @pytest.mark.parametrize(
     ("seen", "status", "words"),
     [
-        ("tmpfs 90 100 1048576 /proc/7/root/tmp\next2/ext3 0 100 4096 /proc/7/root/var/tmp", Status.OK, "within"),
-        ("tmpfs 2 100 1048576 /proc/7/root/dev/shm", Status.DEGRADED, "/dev/shm is full at 100 MB"),
+        (
+            "tmpfs 90 100 1048576 /proc/7/root/tmp\next2/ext3 0 100 4096 /proc/7/root/var/tmp\nnow 1",
+            Status.OK,
+            "within",
+        ),
+        ("tmpfs 2 100 1048576 /proc/7/root/dev/shm\nnow 1", Status.DEGRADED, "/dev/shm is full at 100 MB"),
         ("journal 9000.5 400\njournal 9900.5 500\nnow 10000", Status.OK, "less than an hour"),
         ("journal 1000.5 400\njournal 9900.5 500\nnow 10000", Status.OK, "within"),
     ],

@@ -10,6 +10,7 @@ from functools import cache
 
 import pytest
 
+from colonnade.components.app.api import process_units
 from colonnade.components.base import network_faults
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
@@ -85,6 +86,7 @@ def test_a_fault_is_offered_only_where_its_daemon_is(name: str) -> None:
     for fault in available_faults(designed(name).layout):
         units = set(UNITS.findall(fault.inject + fault.needs)) - OWN
         there = {unit.name for _, unit in designed(name).servers[fault.server].all(Unit)}
+        there |= {unit for app in designed(name).layout.site.apps for unit in process_units(app)}
         assert units <= there, (fault.server, fault.component, fault.name)
 
 

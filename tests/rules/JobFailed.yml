@@ -16,7 +16,7 @@ tests:
     eval_time: 40s
     exp_samples: []
   - expr: 'count by (alertname, name) (ALERTS{alertname="JobFailed",alertstate="firing"})'
-    eval_time: 100s
+    eval_time: 120s
     exp_samples:
     - labels: '{alertname="JobFailed", name="colonnade-web-tidy"}'
       value: 1

@@ -14,7 +14,7 @@ tests:
     eval_time: 300s
     exp_samples: []
   - expr: 'count by (alertname, name) (ALERTS{alertname="JobMissed",alertstate="firing"})'
-    eval_time: 400s
+    eval_time: 420s
     exp_samples:
     - labels: '{alertname="JobMissed", name="colonnade-web-tidy"}'
       value: 1

@@ -27,7 +27,7 @@ def maintenance(
 ) -> None:
     """Turn the maintenance page on or off. Health checks and networks in [balance] trusted still reach the app."""
     if pause and state == "off":
-        raise UserError("--pause", "goes with on", "colonnade maintenance off ends a pause too", exit_code=Exit.USAGE)
+        raise UserError("--pause", "goes with on", "to end a pause: colonnade maintenance off", exit_code=Exit.USAGE)
     session = open_session(file, environment)
     apps = selected_apps(session.site, app)
     asyncio.run(operation.maintenance(session, state, apps, pause=pause))

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from base64 import b64decode, b64encode
 from dataclasses import dataclass
-
-from colonnade.onhost.ssh_keys import parse_keys
+from hashlib import sha256
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,7 +19,10 @@ class OperatorKeys:
     @property
     def fingerprint(self) -> str:
         """Of the SSH key, as sshd logs it."""
-        return next(iter(parse_keys(self.ssh_key)), "")
+        if not self.ssh_key:
+            return ""
+        digest = sha256(b64decode(self.ssh_key.split()[1])).digest()
+        return f"SHA256:{b64encode(digest).decode().rstrip('=')}"
 
     def shares_a_key(self, other: OperatorKeys) -> bool:
         return any({self.ssh_key, self.secrets_key} & {other.ssh_key, other.secrets_key})

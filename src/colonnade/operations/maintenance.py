@@ -14,6 +14,7 @@ from colonnade.model.app import App
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.onhost import pausing
+from colonnade.onhost.background import pause_mark
 from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessFailed, ProcessGate, ProcessWatch
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
@@ -82,3 +83,11 @@ async def switch_maintenance(site: Site, fleet: Fleet, state: Literal["on", "off
         script, f"maintenance could not be switched {state}", fleet.reached(balancers), hint="try again"
     )
     return [server.name for server in balancers if server.name not in fleet.remotes]
+
+
+async def paused_apps(site: Site, fleet: Fleet) -> set[str]:
+    """Returns the apps whose processes and jobs are paused on some server that answers."""
+    marks = {pause_mark(app.name): app.name for app in site.apps if app.processes or app.jobs}
+    servers = fleet.reached(site.with_role(Role.APP)) if marks else ()
+    answers, _ = await fleet.run_on(lambda remote: remote.run(f"ls {' '.join(marks)}"), servers)
+    return {marks[path] for result in answers.values() for path in result.output.decode().split() if path in marks}

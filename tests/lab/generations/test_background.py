@@ -6,6 +6,9 @@ import time
 
 import pytest
 
+from colonnade.operations.maintenance import paused_apps
+from colonnade.remote.fleet import open_fleet
+from tests.lab.connections import complete
 from tests.lab.curl import asked
 from tests.lab.firing import ASK
 from tests.lab.generations.shop_site import HOST
@@ -17,6 +20,12 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 def firing(shop):
     alerts = json.loads(shop.on_server(ASK))["data"]["alerts"]
     return {(a["labels"]["alertname"], a["labels"].get("name")) for a in alerts if a["state"] == "firing"}
+
+
+async def paused(site):
+    """As a restore asks, which leaves those apps in maintenance."""
+    async with open_fleet(site.servers, site.access) as fleet:
+        return await paused_apps(site, fleet)
 
 
 def test_a_release_whose_process_keeps_crashing_is_withdrawn(shop):
@@ -76,6 +85,7 @@ def test_a_pause_stops_processes_and_jobs_also_through_a_deploy(shop):
     time.sleep(max(0, since + 6 - time.time()))
     assert not re.findall(r"(?m)^tick None|begins with", shop.log(since=since))
     assert "paused until colonnade maintenance" in shop.run("status", check=False).stdout
+    assert complete(paused(shop.site.session.site)) == {"shop"}
     shop.run("maintenance", "off", "--app", "shop")
     assert len(shop.units("colonnade-shop-*@*")) == 2
     until(lambda: "tick None" in shop.log(since=since), "the job does not run again")

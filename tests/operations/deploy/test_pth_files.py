@@ -40,7 +40,7 @@ def deployed(bench: Bench, wheel: dict[str, str]) -> None:
 def environment(bench: Bench) -> dict[str, str]:
     """What systemd gives to a process of the live release."""
     machine = bench.world.machines["app1"]
-    lines = [line for line in unit_properties(bench.app, "unit", "current") if line.startswith("Environment=")]
+    lines = [line for line in unit_properties(bench.app, "current") if line.startswith("Environment=")]
     words = " ".join(line.removeprefix("Environment=") for line in lines).replace(RELEASES, str(machine.folder))
     return dict(word.split("=", 1) for word in (*words.split(), *machine.text("current/release.env").splitlines()))
 

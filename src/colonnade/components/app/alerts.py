@@ -42,6 +42,7 @@ def _of_jobs(units: str) -> Iterable[Rule]:
         "app",
         "the job {{ $labels.name }} has failed",
         "Its last run ended with an error, or was lost with its server, at {{ $value | humanizeTimestamp }}.",
+        for_="20s",
     )
     yield AlertRule(
         "JobMissed",
@@ -50,4 +51,5 @@ def _of_jobs(units: str) -> Iterable[Rule]:
         "app",
         "the job {{ $labels.name }} has not run",
         "It was due at {{ $value | humanizeTimestamp }}, and no server has started it.",
+        for_="20s",
     )

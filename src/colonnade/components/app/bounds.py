@@ -27,12 +27,14 @@ def bounds_probe(layout: Layout, app: App) -> Probe:
 def read_bounds(app: App, journal_limit: int, output: Output) -> Result:
     """Reads the lines of scripts/bounds.sh. A short journal fails no request, so it is only a note."""
     lines = [line.split() for line in output.text.splitlines()]
+    if not lines or lines[-1][0] != "now":
+        return Status.UNKNOWN, "its folders cannot be measured", NO_FACTS
     for _, free, blocks, block_size, path in (words for words in lines if words[0] == "tmpfs"):
         if int(blocks) and int(free) <= (1 - FULL) * int(blocks):
             folder, size = path.partition("/root")[2], int(blocks) * int(block_size) >> 20
             text = f"{folder} is full at {size} MB: delete files there, or raise tmp_size in [apps.{app.spec_name}]"
             return Status.DEGRADED, text, NO_FACTS
-    now = next((int(words[1]) for words in lines if words[0] == "now"), 0)
+    now = int(lines[-1][1])
     files = [(float(words[1]), int(words[2]) << 10) for words in lines if words[0] == "journal"]
     if sum(size for _, size in files) > JOURNAL_FULL * journal_limit and now - min(files)[0] < SHORTEST_JOURNAL:
         note = f"{app.spec_name} logs so much that its journal reaches back less than an hour"

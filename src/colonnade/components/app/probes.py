@@ -20,6 +20,11 @@ from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, S
 from colonnade.model.site import Server, host_port
 
 PAUSED = "paused until colonnade maintenance off"
+# One question to systemd, which a busy server answers slowly. The values are numbers and single words.
+SHOW_PROCESS = (
+    'eval "$(systemctl show -p ActiveState,NRestarts,ExecMainStartTimestampMonotonic,Job $unit)"; '
+    "read -r now _ </proc/uptime; echo $ActiveState $NRestarts $ExecMainStartTimestampMonotonic $now $Job"
+)
 OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
 
 
@@ -64,10 +69,11 @@ def read_job(output: Output) -> Result:
     return Status.OK, "waits for its next run", NO_FACTS
 
 
-def last_memory_kill(name: str) -> str:
+def last_memory_kill(name: str, restarts: str = "") -> str:
     """Shell: `OOM=TIME` if the unit ran out of memory in the last day. A restart clears the unit's own `Result`."""
     journal = f"timeout 1 journalctl -q -n 1 --since=-1d -o short-unix _PID=1 UNIT={name} UNIT_RESULT=oom-kill"
-    return f"""[ "$(systemctl show -P NRestarts {name})" = 0 ] || {journal} 2>/dev/null | sed -n '1s/^/OOM=/p'"""
+    restarts = restarts or f"$(systemctl show -P NRestarts {name})"
+    return f"""[ "{restarts}" = 0 ] || {journal} 2>/dev/null | sed -n '1s/^/OOM=/p'"""
 
 
 def read_with_memory_kill(read: Callable[[Output], Result], output: Output) -> Result:
@@ -105,15 +111,11 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 def _background_probes(app: App) -> Iterable[Probe]:
     paused = f"[ ! -e {root(app)}/paused ] || echo paused"
-    # One by one: several come in an order of systemd's own.
-    names = ("ActiveState", "NRestarts", "ExecMainStartTimestampMonotonic")
-    show = "; ".join(f"systemctl show -P {name} $unit" for name in names)
-    look = f"{show}; cut -d ' ' -f 1 /proc/uptime; {paused}; {last_memory_kill('$unit')}"
     for process in app.processes:
-        waits = "" if process.overlap else "; systemctl show -P Job $unit"
         read = partial(read_with_memory_kill, partial(read_process, process.settle))
         for name in (process_unit(app, process, number) for number in range(1, process.count + 1)):
-            yield Probe("app", name, f"unit={running_instance(app, name)}; {look}{waits}", read)
+            kill = last_memory_kill("$unit", "$NRestarts")
+            yield Probe("app", name, f"unit={running_instance(app, name)}; {SHOW_PROCESS}; {paused}; {kill}", read)
     for job in app.jobs:
         name = job_unit(app, job)
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"

@@ -22,7 +22,7 @@ from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.maintenance import switch_maintenance
+from colonnade.operations.maintenance import paused_apps, switch_maintenance
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.operations.patch.extensions import update_extensions
@@ -144,7 +144,12 @@ class _Restore:
 
     async def switch_maintenance(self, state: Literal["on", "off"]) -> None:
         site = self.session.site
-        await switch_maintenance(site, self.fleet, state, [app.name for app in site.apps])
+        # An operator has asked that nothing writes there until `maintenance off`.
+        paused = await paused_apps(site, self.fleet) if state == "off" else set()
+        if apps := [app.name for app in site.apps if app.name not in paused]:
+            await switch_maintenance(site, self.fleet, state, apps)
+        for name in sorted(paused):
+            self.session.log(f"{name} stays paused, and in maintenance: colonnade maintenance off --app {name}")
 
     async def record_begin(self, primary: str | None) -> PastRestore | None:
         """Mark the restore as unfinished, and record the last commit. If that fails, the site serves again."""

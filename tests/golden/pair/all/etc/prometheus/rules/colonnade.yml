@@ -293,7 +293,7 @@ groups:
   - alert: JobFailed
     expr: (max by (app, name) (colonnade_job_failure_timestamp_seconds{name=~"colonnade-notes-tidy"}) > max by (app, name)
       (colonnade_job_success_timestamp_seconds{name=~"colonnade-notes-tidy"})) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 0s
+    for: 20s
     labels:
       severity: warning
       tier: app
@@ -313,7 +313,7 @@ groups:
   - alert: JobMissed
     expr: (max by (app, name) (colonnade_job_due_timestamp_seconds{name=~"colonnade-notes-tidy"}) < time() - 300) unless on
       (server) ALERTS{alertname="ServerDown",alertstate="firing"}
-    for: 0s
+    for: 20s
     labels:
       severity: warning
       tier: app
