@@ -6,6 +6,14 @@ site_dir: site
 extra_css: [docs/site/style.css]
 extra:
   generator: false
+plugins:
+  - search:
+      # The search finds only sections that have every word of the query, and has no setting to change that. So besides
+      # punctuation, the separator swallows filler words ("how do I") and endings ("fails" and "failed" are "fail").
+      separator: "[\\s\\-_,:;!?=\\[\\]()\\\\\"`/]+|\\.(?!\\d)|'s\\b\
+        |\\b(?:[Hh]ow|[Ww]hat|[Ww]here|[Ww]hy|[Ww]hen|[Cc]an|[Dd]o|does|[Ii]|my|me|our|[Aa]n?|[Tt]he\
+        |is|are|to|of|for|in|on|with|and|if)\\b\
+        |(?<=[a-zA-Z]{4})(?:ing|ed|es|e)\\b|(?<=[a-zA-Z]{3})(?<![isu]|ttp)s\\b"
 theme:
   font: false # the default fonts come from the internet
   features:

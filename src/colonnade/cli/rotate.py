@@ -42,7 +42,9 @@ def rotate(
     cache     an app's cache password
     key       an app's SECRET_KEY; the former one is in SECRET_KEY_FALLBACKS for two weeks
     ca        the site's CA and all its certificates
-    all       everything that colonnade generated: for when a laptop is stolen
+    all       everything that colonnade generated
+
+    No operator loses access by this command. To lock a person or a computer out, use `operators remove`.
     """
     # SSH and the design take most of the time that other verbs of `secrets` would take.
     from colonnade.cli.common.session import open_session

@@ -258,7 +258,7 @@ groups:
       runbook_url: docs/runbooks/UnitRestarts.md
       steps: 'Look at:
 
-        - Read the unit''s last lines before each exit: `colonnade logs --unit UNIT`
+        - Read the unit''s last lines before each exit: `colonnade logs --unit UNIT`. The alert names the UNIT.
 
         - Did the unit run out of memory? `colonnade status` says so.
 
@@ -693,8 +693,8 @@ groups:
 
         Do:
 
-        - If the server is a load balancer and the site has no `vip`, remove the server''s DNS records until it is back. `colonnade
-        check` prints the records. Some clients wait for minutes before they try the next address.
+        - If the server is a load balancer and the site has no floating IP (`vip`), remove the server''s DNS records until
+        it is back. `colonnade check` prints the records. Some clients wait for minutes before they try the next address.
 
         - Power the server on, or repair its network. The server rejoins by itself.
 
@@ -721,7 +721,8 @@ groups:
 
         - `colonnade status`: is the daemon healthy?
 
-        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server. The alert names the daemon, and `systemctl
+        list-units --all` shows its UNIT.
 
         Do:
 
@@ -747,7 +748,7 @@ groups:
       runbook_url: docs/runbooks/UnitDown.md
       steps: 'Look at:
 
-        - Run `colonnade logs --unit UNIT`, and `systemctl status UNIT` on the server.
+        - Run `colonnade logs --unit UNIT`, and `systemctl status UNIT` on the server. The alert names the UNIT.
 
         - Did one of its files change? `colonnade plan`
 

@@ -279,7 +279,7 @@ groups:
       runbook_url: docs/runbooks/UnitRestarts.md
       steps: 'Look at:
 
-        - Read the unit''s last lines before each exit: `colonnade logs --unit UNIT`
+        - Read the unit''s last lines before each exit: `colonnade logs --unit UNIT`. The alert names the UNIT.
 
         - Did the unit run out of memory? `colonnade status` says so.
 
@@ -303,13 +303,13 @@ groups:
       runbook_url: docs/runbooks/JobFailed.md
       steps: 'Look at:
 
-        - The job''s output: `colonnade logs --unit UNIT`
+        - The job''s output: `colonnade logs --unit UNIT`. The alert names the UNIT.
 
         Do:
 
         - Repair the job, and deploy.
 
-        - To run the job before its next time: `colonnade run-once JOB`'
+        - To run the job before its next time: `colonnade run-once JOB`, with the job''s name in the spec'
   - alert: JobMissed
     expr: (max by (app, name) (colonnade_job_due_timestamp_seconds{name=~"colonnade-notes-tidy"}) < time() - 300) unless on
       (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -325,7 +325,7 @@ groups:
 
         - `colonnade status` shows whether the job''s timer is stopped, or the database has no primary.
 
-        - What did the servers log at that time? `colonnade logs --unit UNIT`
+        - What did the servers log at that time? `colonnade logs --unit UNIT`. The alert names the UNIT.
 
         - Was the database restored since? A restore also removes the records of later runs.
 
@@ -333,7 +333,7 @@ groups:
 
         - If a timer was stopped by hand: `colonnade restart`
 
-        - To run the job now: `colonnade run-once JOB`'
+        - To run the job now: `colonnade run-once JOB`, with the job''s name in the spec'
   - alert: WorkerOut
     expr: (label_replace(label_replace(min by (proxy, worker) (label_replace(max by (proxy, exported_server) (haproxy_server_status{job="endpoints/metrics",proxy=~"app-.+",state="DOWN"}),
       "worker", "$1", "exported_server", "(.+-[0-9]+)b?([.]http)?")) == 1, "exported_server", "$1", "worker", "(.+)"), "server",
@@ -758,8 +758,8 @@ groups:
 
         Do:
 
-        - If the server is a load balancer and the site has no `vip`, remove the server''s DNS records until it is back. `colonnade
-        check` prints the records. Some clients wait for minutes before they try the next address.
+        - If the server is a load balancer and the site has no floating IP (`vip`), remove the server''s DNS records until
+        it is back. `colonnade check` prints the records. Some clients wait for minutes before they try the next address.
 
         - Power the server on, or repair its network. The server rejoins by itself.
 
@@ -786,7 +786,8 @@ groups:
 
         - `colonnade status`: is the daemon healthy?
 
-        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server.
+        - Run `systemctl status UNIT` and `journalctl -u UNIT -n 50` on the server. The alert names the daemon, and `systemctl
+        list-units --all` shows its UNIT.
 
         Do:
 
@@ -812,7 +813,7 @@ groups:
       runbook_url: docs/runbooks/UnitDown.md
       steps: 'Look at:
 
-        - Run `colonnade logs --unit UNIT`, and `systemctl status UNIT` on the server.
+        - Run `colonnade logs --unit UNIT`, and `systemctl status UNIT` on the server. The alert names the UNIT.
 
         - Did one of its files change? `colonnade plan`
 
