@@ -182,7 +182,7 @@ async def _require_new_certificates(session: Session, fleet: Fleet) -> None:
             if state.get("former_key"):
                 problem = f"the certificate of {name} still has its former key: {state.get('error', 'no new order')}"
                 raise UserError(server, problem, "see colonnade status")
-    session.log(f"no certificate has a former key: {', '.join(names)}")
+    session.log(f"these certificates have new keys: {', '.join(names)}")
 
 
 def manual_steps(session: Session, leaver: OperatorKeys, other_keys: dict[str, str]) -> Iterator[str]:

@@ -9,11 +9,11 @@ from pydantic import BeforeValidator, Field, model_validator
 from colonnade.components.nginx.api import BODY_SIZE
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import Region, SecretName, shaped, wrong_value
+from colonnade.spec.tables.app_background import JobTable, ProcessTable
 from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (
     APP_NAME,
     BUCKET,
-    CALENDAR,
     CALLABLE,
     DISK_SIZE,
     FOLDER,
@@ -55,41 +55,6 @@ class DrillTable(Table):
     events: str | None = Field(
         default=None, pattern=URL_PATH, description="page of server-sent events that has every such message"
     )
-
-
-class ProcessTable(Table):
-    """A process beside the workers: its command in quotes, or a table."""
-
-    command: Line = Field(examples=["celery -A shop worker"], description="command that runs all the time")
-    count: int = Field(default=1, ge=1, le=64, description="instances on each app server")
-    drain: int | None = Field(
-        default=None,
-        ge=1,
-        le=86400,
-        examples=[3600],
-        description="seconds it has to finish its work after SIGTERM; the app's drain when not set",
-    )
-    overlap: bool = Field(
-        default=True, description="whether it may start on a server while its predecessor there is still finishing"
-    )
-    settle: int = Field(
-        default=10,
-        ge=0,
-        le=600,
-        description="seconds it must stay up, or the change goes back; 0 for a command that is meant to exit often",
-    )
-
-
-class JobTable(Table):
-    """A command that runs at points in time, once for the site."""
-
-    command: Line = Field(examples=["python -m shop.cleanup"], description="command that runs and ends")
-    at: str = Field(
-        pattern=CALENDAR,
-        examples=["*-*-* 03:00"],
-        description="when, as systemd.time(7) has it; UTC where it names no other zone",
-    )
-    limit: int = Field(default=86400, ge=1, le=31 * 86400, description="seconds after which a run is ended")
 
 
 class UploadsTable(Table):
