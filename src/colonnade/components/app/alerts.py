@@ -18,9 +18,11 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     names = [*(app.name for app in apps), *(f"{app.name}-{p.name}" for app in apps for p in app.processes if p.settle)]
     restarts = f'node_systemd_service_restart_total{{name=~"colonnade-({"|".join(sorted(names))})@.+"}}'
     is_wanted = 'node_systemd_unit_state{state=~"active|activating"} == 1'
+    # A generation counts from 0. The ranges also have the exits of a withdrawn generation whose unit had this name.
+    often = f"increase({restarts}[15m]) > 3 and {restarts} > 3"
     yield AlertRule(
         "UnitRestarts",
-        f"increase({restarts}[15m]) > 3 and increase({restarts}[4m]) > 0 and on (server, name) {is_wanted}",
+        f"{often} and increase({restarts}[4m]) > 0 and on (server, name) {is_wanted}",
         Severity.WARNING,
         "app",
         "{{ $labels.name }} keeps restarting on {{ $labels.server }}",

@@ -267,8 +267,9 @@ groups:
 - name: app
   rules:
   - alert: UnitRestarts
-    expr: (increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[15m]) > 3 and increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[4m])
-      > 0 and on (server, name) node_systemd_unit_state{state=~"active|activating"} == 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    expr: (increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[15m]) > 3 and node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}
+      > 3 and increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[4m]) > 0 and on (server,
+      name) node_systemd_unit_state{state=~"active|activating"} == 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
