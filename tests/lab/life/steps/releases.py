@@ -55,7 +55,7 @@ class DeployAndApply(AppStep):
 
     def script(self, site):
         variable = set_key(site.apps[self.app], "env.COLOUR", f'"{self.number}"')
-        command = f"colonnade deploy {self.options(site)} --apply"
+        command = f"colonnade deploy {self.options(site)} --apply --yes"
         return Script(command, [variable, write_release(site, self.app, self.number)])
 
     def change(self, site):
