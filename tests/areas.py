@@ -159,8 +159,8 @@ AREAS = {
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
         minutes=11,
     ),
-    "life": Area(_in("lab/life", "life"), "operations/opening"),
-    "histories": Area(_in("lab/life", "histories")),
+    "life": Area(_in("lab/life", "life"), "operations/opening", minutes=10),
+    "histories": Area(_in("lab/life", "histories"), minutes=16),
     "lua": Area(
         "lua",
         "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",

@@ -8,6 +8,7 @@ from tests.lab.life.generator import generate, possible, shorten
 from tests.lab.life.model import Site
 from tests.lab.life.shell import LIFE
 from tests.lab.life.steps import parse_steps
+from tests.lab.life.test_life import SEED, STEPS
 
 
 def life(seed, length=30, without=()):
@@ -16,6 +17,12 @@ def life(seed, length=30, without=()):
 
 def test_a_seed_always_gives_the_same_life():
     assert life(1) == life(1) != life(2)
+
+
+def test_the_short_life_has_the_steps_that_its_area_was_timed_with():
+    names = " ".join(step.name + "!" * bool(step.interrupt) for step in life(SEED, STEPS))
+    expected = "create set-variable! drain set-secret undrain bad-value set-variable"
+    assert names == expected, "a new step changes each seed's life: choose a seed in test_life.py, and run its area"
 
 
 @pytest.mark.parametrize("seed", range(5))

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import signal
 import subprocess
 import tomllib
 from itertools import islice
@@ -20,7 +21,7 @@ from tests.lab.life.model import APP_SETTINGS, SITE_SETTINGS, Site
 from tests.lab.life.observer import Violation
 from tests.lab.life.project import app_keys
 from tests.lab.life.runner import finishing_command
-from tests.lab.life.shell import LIFE
+from tests.lab.life.shell import LIFE, Shell
 from tests.lab.life.steps import LEFT_OUT, ONLY_READ, STEPS, parse_steps
 from tests.life.played import model_after
 
@@ -131,6 +132,14 @@ def test_the_edits_of_steps_change_the_spec_as_they_change_the_model(tmp_path):
 )
 def test_the_command_that_an_error_names_is_found(errors, named):
     assert finishing_command("colonnade scale all=4 -e lab --yes", errors) == named
+
+
+def test_ctrl_c_reaches_a_command_also_in_a_background_job(tmp_path):
+    before = signal.signal(signal.SIGINT, signal.SIG_IGN)
+    try:
+        assert Shell(tmp_path).run("sleep 20", interrupt=2).status == -signal.SIGINT
+    finally:
+        signal.signal(signal.SIGINT, before)
 
 
 def test_a_command_for_production_is_never_run():

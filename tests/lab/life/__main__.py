@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import signal
 import sys
 import tempfile
 from itertools import islice, takewhile
@@ -45,8 +44,6 @@ def new_folder() -> Path:
 
 
 def main() -> None:
-    # A shell starts a background job with SIGINT ignored, and commands would inherit that.
-    signal.signal(signal.SIGINT, signal.default_int_handler)
     options = parse_arguments()
     without = set(options.without.split(",")) - {""}
     if options.only:

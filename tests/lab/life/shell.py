@@ -60,7 +60,8 @@ class Shell:
             self.append("life.sh", f"timeout -s INT {interrupt} {command}" if interrupt else command)
         variables = {**os.environ, "LIFE": str(LIFE), "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-        began, words = monotonic(), ["bash", "-e", "-c", command]
+        # A shell starts a background job with SIGINT ignored, and commands would inherit that.
+        began, words = monotonic(), ["env", "--default-signal=INT", "bash", "-e", "-c", command]
         self.append("life.log", f"{strftime('%T')} $ {command}")
         with subprocess.Popen(words, cwd=self.folder, env=variables, text=True, process_group=0, **streams) as process:
             try:
