@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from colonnade.components.pgbackrest.programs import backup as backup_program
 from colonnade.components.pgbackrest.programs import watch_and_prune
 from colonnade.components.pgbackrest.programs.backup import choose_type
 from colonnade.components.pgbackrest.programs.watch_and_prune import (
@@ -179,3 +180,15 @@ SUNDAY, MONDAY = (datetime(2026, 12, day, 12).timestamp() for day in (20, 21))
 )
 def test_a_full_backup_is_made_weekly_and_after_a_marked_one(letters, now, has_source, chosen) -> None:
     assert choose_type(history(letters, now - HOUR), "", now, has_source=has_source) == chosen
+
+
+@pytest.mark.parametrize(
+    ("folder", "backups", "asks"), [("/backups", "F", False), ("/backups", "", True), (None, "F", True)]
+)
+def test_a_keeper_with_backups_does_not_wait_for_the_primary_in_an_apply(folder, backups, asks, monkeypatch) -> None:
+    """A bucket is still compared with the database, because it may have the backups of another database."""
+    created = []
+    monkeypatch.setattr(backup_program, "create_repository", created.append)
+    monkeypatch.setattr(backup_program, "info", lambda _: {"backup": history("F" if created else backups)})
+    assert backup_program.back_up({"folder": folder}, "first")
+    assert bool(created) == asks

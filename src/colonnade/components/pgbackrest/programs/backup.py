@@ -63,6 +63,9 @@ def main() -> None:
 
 def back_up(settings: dict, wanted: str) -> bool:
     """Copies one member after the other until a backup is good. Returns whether the first backup was."""
+    # `first` runs again when the members change. The primary may be a new member, whose pgBackRest starts after this.
+    if wanted == "first" and settings["folder"] and info(settings)["backup"]:
+        return True
     # No repository: the storage did not answer at the first apply, or was emptied.
     if wanted == "first" or info(settings)["status"]["code"] == NO_REPOSITORY:
         create_repository(settings)
