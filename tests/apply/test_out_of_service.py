@@ -21,7 +21,7 @@ from colonnade.model.progress import Progress
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.apply.fleet import fleet_of
-from tests.apply.world import carry_out, machines, read
+from tests.apply.world import applied, carry_out, machines, read
 from tests.readings import all_well
 from tests.sites import design_of, designed, example, without
 
@@ -157,7 +157,17 @@ def test_a_removed_server_is_undrained_once_the_others_have_forgotten_it(servers
     assert (
         asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress, None).run(actual)) == {}
     )
-    assert servers.events == ["apply", "remove", "read", "apply", "undrain", "steps", "apply"]
+    assert servers.events == ["apply", "read", "apply", "remove", "read", "apply", "undrain", "steps", "apply"]
+
+
+def test_the_monitors_forget_a_server_before_it_stops(servers, monkeypatch):
+    target, removal = removal_of("app2")
+    monkeypatch.setattr(decommission, "read", servers.noting("read", (read(applied("guestbook")[0]), {})))
+    plan = asyncio.run(Decommission(DESIGN, target, (removal,), servers.fleet, servers.progress, None)._plan_monitors())
+    assert {(change.component, change.action) for change in plan.changes} == {
+        ("prometheus", "change"),
+        ("prometheus", "reload"),
+    }
 
 
 def test_a_resumed_removal_restarts_no_worker():

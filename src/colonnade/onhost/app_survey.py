@@ -88,11 +88,12 @@ def read_states(app: str, units: Sequence[str]) -> Units:
 def read_logs(app: str, units: Sequence[str], since: float) -> str:
     """Returns the last lines of the slot's units that have ended by themselves, or else of all its units."""
     states = _states(app, _units_in(app, units), "")
-    chosen = [unit for unit, (_, restarts, _) in states.items() if restarts] or list(states)
+    ended = [unit for unit, (_, restarts, _) in states.items() if restarts]
+    chosen = ended or list(states)
     matches = [word for unit in chosen for word in ("+", f"_SYSTEMD_UNIT={unit}")][1:]
     options = ["--namespace=*", "-q", "-o", "cat", "--no-pager", "-n", "20", f"--since=@{since:.0f}"]
     printed = run(["journalctl", *options, *matches]).stdout if chosen else ""
-    return "".join(f"{line}\n" for line in unreachable_workers(chosen)) + printed
+    return "".join(f"{line}\n" for line in unreachable_workers([] if ended else chosen)) + printed
 
 
 def live_apps() -> dict[str, LiveApp]:

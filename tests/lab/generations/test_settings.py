@@ -1,5 +1,6 @@
 """Changed settings start beside the old generation, as a release does. The tests are one story, in order."""
 
+import re
 import time
 
 import pytest
@@ -20,8 +21,15 @@ def test_a_deploy_ends_while_celery_and_rq_go_on_with_their_tasks(shop):
     assert len(shop.units("colonnade-queues-*@1b.service")) == 2
 
 
+def test_an_apply_waits_for_as_long_as_start_says(shop):
+    shop.edit('COLOR = "red"', 'COLOR = "red", BOOT = "62"')
+    with shop.no_request_fails():
+        assert re.search(r"waiting for the new workers to answer /, 6\d s", shop.apply().stderr)
+
+
 def test_changed_settings_fail_no_request(shop):
     with shop.no_request_fails():
+        shop.edit(', BOOT = "62"', "")
         shop.edit('COLOR = "red"', 'COLOR = "blue"')
         shop.edit("workers = 2", 'workers = 3\nmemory = "300M"')
         shop.site.run("secrets", "set", "TOKEN", "-e", "lab", stdin="second")

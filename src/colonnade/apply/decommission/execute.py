@@ -20,6 +20,8 @@ from colonnade.model.plan import Change, Plan
 from colonnade.model.progress import Progress
 from colonnade.remote.fleet import Fleet
 
+MONITORS = "prometheus"
+
 
 @dataclass(frozen=True)
 class Decommission:
@@ -39,6 +41,8 @@ class Decommission:
         """Every server's failure; the first part with a failure is the last."""
         if failures := await self._execute(self.transition, plan_additions(self.transition, self.target, actual)):
             return failures
+        if failures := await self._execute(self.target, await self._plan_monitors()):
+            return failures
         for removal in self.removals:
             await self._remove(removal)
         updates, members = split_members_change(make_plan(self.target, (await read(self.fleet))[0]))
@@ -52,6 +56,13 @@ class Decommission:
 
     async def _execute(self, design: Design, plan: Plan) -> dict[str, UserError]:
         return await Execution(design, plan, self.fleet, self.progress, self.roll_out).run()
+
+    async def _plan_monitors(self) -> Plan:
+        """Returns the changes with which the monitors forget the removed servers, so that no alert calls them lost."""
+        plan = make_plan(self.target, (await read(self.fleet))[0])
+        own = [change for change in plan.changes if change.component == MONITORS]
+        # A restart would wait for the other changes.
+        return replace(plan, changes=() if any(change.stops or change.first for change in own) else tuple(own))
 
     async def _remove(self, removal: Removal) -> None:
         if removal.stops:
