@@ -132,10 +132,10 @@ def measure(spec: Path, rounds: int = 5, seconds: int = 1) -> Result:
 
 
 def _image(spec: Path) -> Path:
-    path = image.CACHE / image.key(packages(open_session(spec, "lab")))
+    path = image.find(packages(open_session(spec, "lab")))
     if os.geteuid() != 0:
         raise UserError("edge", "needs root, to start HAProxy from the lab's image", "run it with sudo")
-    if not path.is_dir():
+    if path is None:
         raise UserError("edge", "the lab's image is not there", "colonnade lab up makes it")
     if not shutil.which("wrk"):
         raise UserError("edge", "the client is not installed", "apt-get install wrk")

@@ -110,10 +110,10 @@ def _failures(made: Made) -> str:
 def _haproxy(spec: Path) -> Iterator[str]:
     """Runs it from the lab's image; the certificate of the CA that it is to be checked with."""
     session = open_session(spec, "lab")
-    root = image.CACHE / image.key(packages(session))
+    root = image.find(packages(session))
     if os.geteuid() != 0:
         raise UserError("load", "needs root, to start HAProxy from the lab's image", "run it with sudo")
-    if not root.is_dir():
+    if root is None:
         raise UserError("load", "the lab's image is not there", "colonnade lab up makes it")
     with tempfile.TemporaryDirectory(prefix="colonnade-bench-") as name:
         leaf = issue(session.vault, Certificate("haproxy", "lb", "/", "root", "root", (DOMAIN,), DOMAIN))

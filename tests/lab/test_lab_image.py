@@ -110,6 +110,29 @@ def test_machines_that_have_more_packages_than_they_need_stay_as_they_are(
     assert image.ensure(["haproxy", "nginx"], print, used={fewer}).name == more
 
 
+def cached(packages, installed=None):
+    path = image.CACHE / image.key(packages)
+    (path / "var/lib/dpkg/info").mkdir(parents=True)
+    for package in installed or packages:
+        (path / f"var/lib/dpkg/info/{package}.list").touch()
+    return path
+
+
+def test_one_image_serves_all_specs_whose_packages_it_has(tmp_path, monkeypatch):
+    monkeypatch.setattr(image, "CACHE", tmp_path)
+    full = cached(["haproxy", "nginx"], [*image.BARE, "haproxy", "nginx:amd64"])
+    assert image.ensure(["nginx"], print) == full
+    assert image.find(["nginx"], "forky") is None
+    assert image.find(["nginx", "strace"]) is None
+    assert image.find(image.BARE) is None
+
+
+def test_a_bare_image_serves_no_other_spec(tmp_path, monkeypatch):
+    monkeypatch.setattr(image, "CACHE", tmp_path)
+    cached(image.BARE)
+    assert image.find(["python3"]) is None
+
+
 def test_the_newest_images_and_those_in_use_are_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(image, "CACHE", tmp_path)
     for age, name in enumerate(("new", "before", "used", "old", "half.part")):

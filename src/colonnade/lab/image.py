@@ -58,20 +58,33 @@ def key(packages: Sequence[str], suite: str = SUITE) -> str:
 def ensure(packages: Sequence[str], log: host.Log, suite: str = SUITE, used: Iterable[str] = ()) -> Path:
     """The image's root folder, built first (a minute) when it is not in the cache.
 
-    Of the images in `used`, which the lab's machines use, one with these packages and others will do.
+    An image with these packages and others will do, first of all one in `used`, which the lab's machines use. A new
+    image is a copy of the fullest one with the missing packages on top, so that one image comes to serve all specs.
     Raises UserError when the disk is full or the mirror fails.
     """
-    image = CACHE / key(packages, suite)
-    for name in used:
-        if is_same_system(name, suite) and _holds(CACHE / name, packages):
-            return CACHE / name
-    if not image.is_dir():
+    if (image := find(packages, suite, used)) is None:
         CACHE.mkdir(parents=True, exist_ok=True)
         with _only_builder():
-            if not image.is_dir():
+            if (image := find(packages, suite)) is None:
+                image = CACHE / key(packages, suite)
                 _build(image, packages, log, suite)
     os.utime(image)
     return image
+
+
+def find(packages: Sequence[str], suite: str = SUITE, used: Iterable[str] = ()) -> Path | None:
+    """Returns an image in the cache that has these packages, or None."""
+    holding = [] if packages == BARE else [image for image in _full_images(suite) if _installed(image) >= {*packages}]
+    exact = CACHE / key(packages, suite)
+    preferred = (*(image for image in holding if image.name in used), *([exact] if exact.is_dir() else []), *holding)
+    return next(iter(preferred), None)
+
+
+def _full_images(suite: str) -> list[Path]:
+    """Returns the suite's images but the bare one, by their number of packages, the fullest first."""
+    images = (path for path in CACHE.glob("*") if is_same_system(path.name, suite) and path.suffix != PART)
+    full = (image for image in images if image.name != key(BARE, suite))
+    return sorted(full, key=lambda image: (-len(_installed(image)), image.name))
 
 
 def is_same_system(name: str, suite: str) -> bool:
@@ -79,9 +92,8 @@ def is_same_system(name: str, suite: str) -> bool:
     return name[:PREFIX] == key((), suite)[:PREFIX]
 
 
-def _holds(image: Path, packages: Sequence[str]) -> bool:
-    info = image / "var/lib/dpkg/info"
-    return all((info / f"{name}.list").exists() or any(info.glob(f"{name}:*.list")) for name in packages)
+def _installed(image: Path) -> set[str]:
+    return {path.stem.partition(":")[0] for path in image.glob("var/lib/dpkg/info/*.list")}
 
 
 def prune(used: set[str]) -> None:
@@ -117,7 +129,10 @@ def _build(image: Path, packages: Sequence[str], log: host.Log, suite: str) -> N
     part = image.with_suffix(PART)
     shutil.rmtree(part, ignore_errors=True)
     began = time.monotonic()
-    command = _command(part, packages, suite)
+    base = None if packages == BARE else next(iter(_full_images(suite)), None)
+    if base:
+        log(f"image: adding {' '.join(sorted({*packages} - _installed(base)))}")
+    command = _command(part, packages, suite, base)
     _mmdebstrap(part, command, lambda line: log(f"image: {line} ({time.monotonic() - began:.0f} s)"))
     _finish(part)
     for folder in NOT_ON_SERVERS if packages == BARE else ():
@@ -141,15 +156,14 @@ def _mmdebstrap(part: Path, command: list[str], log: host.Log) -> None:
         raise UserError("image", "Debian could not be installed into the image", hint, detail=host.last_lines(lines))
 
 
-def _command(part: Path, packages: Sequence[str], suite: str) -> list[str]:
+def _command(part: Path, packages: Sequence[str], suite: str, base: Path | None) -> list[str]:
     copy = f'cp -r --no-preserve=ownership,mode {shlex.quote(str(FILES))}/. "$1"'
     included = BARE if packages == BARE else sorted({*BASE, *packages})
     # mmdebstrap does not read by itself what apt needs for this computer's mirror, such as a proxy and certificates.
     settings = mirror.host_settings("Acquire::http", "Acquire::https", *mirror.DATE_CHECKS)
+    first = ["--variant=apt", f"--include={','.join(included)}", f"--essential-hook={copy}"]
     options = [
-        "--variant=apt",
-        f"--include={','.join(included)}",
-        f"--essential-hook={copy}",
+        *(_on_top(base, packages) if base else first),
         '--customize-hook=chroot "$1" systemctl preset-all',
         f'--customize-hook=chroot "$1" systemctl mask {" ".join(MASKED)}',
         *(f"--aptopt={line}" for line in settings),
@@ -163,6 +177,21 @@ def _command(part: Path, packages: Sequence[str], suite: str) -> list[str]:
         suite,
         str(part),
         *mirror.image_sources(mirror.host_sources(), suite),
+    ]
+
+
+def _on_top(base: Path, packages: Sequence[str]) -> list[str]:
+    """Returns the options with which mmdebstrap adds to a copy of an image. Machines may run on the image itself."""
+    missing = shlex.join(sorted({*packages} - _installed(base)))
+    # This computer's apt, as for a new image: the image's own lacks its proxy and certificates.
+    dpkg = "-o Dir::Bin::dpkg=env -o DPkg::Options::=--unset=TMPDIR -o DPkg::Options::=dpkg"
+    apt = f'APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get {dpkg} -o DPkg::Chroot-Directory="$1"'
+    # The mirror may have changed since.
+    sources, aside = '"$1/etc/apt/sources.list"', '"$1/sources.list"'
+    return [
+        "--variant=custom",
+        f'--setup-hook=mv {sources} {aside} && cp -a {shlex.quote(str(base))}/. "$1" && mv {aside} {sources}',
+        f"--customize-hook={apt} --yes install {missing}",
     ]
 
 
