@@ -30,6 +30,7 @@ from bench import (
     restore,
     scale,
     sockets,
+    trial,
     uploads,
     watching,
 )
@@ -82,10 +83,11 @@ PARTS: dict[str, Part] = {
 }
 # Only when they are named. They need the lab of growth.py, which the last one enlarges.
 GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replicas, "plans": growth.plans}
-# Only when they are named: the first is a part of `path`, the next two make machines of their own.
+# Only when they are named: the first is a part of `path`, the next three make machines of their own.
 NAMED: dict[str, Part] = {
     "proxies": path.smallest,
     "one": first_start.one_against_three,
+    "try": trial.compared,
     "restore": restore.against_release,
     **GROWTH,
 }

@@ -257,6 +257,10 @@ AREAS = {
         "components/etcd design/ports",
         minutes=12,
     ),
+    "try": Area(
+        _in("lab/trial", "facts on_host image"),
+        "trial cli/trial cli/output/trial onhost/trace_unit onhost/trial_server lab/image",
+    ),
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
         "lab/upgrade",

@@ -39,6 +39,7 @@ WITHOUT_DEADLINE = {
     "onhost/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/relay.py:run": "ends after SILENCE",
     "onhost/run_attached.py:main": "ends with the operator's command or connection",
+    "onhost/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
     "patroni/apply-dynamic.sh": "its task has a time limit",
     "patroni/hang_detector.py:main": DAEMON,
     "patroni/corruption.py:watch": DAEMON,

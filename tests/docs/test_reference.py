@@ -15,6 +15,7 @@ COMMANDS = {row[0].strip("`"): row[1] for row in table_rows((ROOT / "docs/comman
 JSON_SOURCES = {
     "init": ["cli/output/init.py", "cli/init.py"],
     "check": ["cli/output/check.py", "cli/output/findings.py", "cli/output/readiness.py"],
+    "try": ["cli/output/trial.py"],
     "plan": ["cli/output/plan.py"],
     "patch": ["cli/output/patch.py"],
     "deploy": ["cli/deploy.py"],

@@ -32,7 +32,8 @@ def run(commands, folder):
         ["bash", "-ec", f"exec 2>&1\n{commands}"], cwd=folder, env=variables, input="", capture_output=True, text=True
     )
     print(commands, done.stdout, sep="")
-    assert done.returncode == 0, commands
+    # Without a terminal `try` ends by itself, and the page lets it find a fault.
+    assert done.returncode == (commands == "colonnade try\n"), commands
     return done.stdout
 
 
@@ -52,10 +53,11 @@ def test_each_step_prints_what_the_page_shows(tmp_path):
         for (language, block), (next_language, shown) in pairwise([*STEPS, ("", "")]):
             if language == "toml":
                 add_marked_line(site.spec, block)
-                renamed(site.spec)
             elif language == "sh":
                 commands = block.replace(ADDRESS, site.session.site.servers[0].address) if ADDRESS in block else block
                 printed = without_details(run(commands, folder if site.spec.exists() else tmp_path))
+                if "colonnade init" in block:
+                    renamed(site.spec)
                 lines = [] if next_language else without_details(shown).splitlines()
                 missing += [line for line in lines if line.strip(" …") not in printed]
     finally:

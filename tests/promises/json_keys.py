@@ -14,7 +14,7 @@ from typing import get_args, get_type_hints
 import colonnade.cli
 
 # Modules that are not named after their command.
-COMMANDS = {"logs_of_request": "logs", "request_logs": "logs"}
+COMMANDS = {"logs_of_request": "logs", "request_logs": "logs", "trial": "try"}
 # The source does not say which dataclass is printed whole. By path: a part of its module's name, and its own name.
 DATACLASSES = {
     "backup": {"backups": ("backup", "Backup"), "corrupt": ("backup", "Backup")},

@@ -30,6 +30,7 @@ READING = (
     *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live", "top"),
 )
 CHANGING = """
+    try
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab delete-data
     backup:now backup:verify db:import db:follow db:copy db:start-jobs db:make-room uploads:import drill:run
     secrets:set secrets:pull secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older

@@ -48,6 +48,13 @@ def up(spec: LabSpec, log: host.Log) -> None:
     image.prune(root_filesystem.images_used())
 
 
+def require_own(spec: LabSpec) -> None:
+    """Raises UserError if a lab with this name was made for another spec."""
+    if exists(spec.site):
+        with locks.lab_lock(spec.site):
+            owner.claim(spec)
+
+
 def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
     """Deletes the lab's machines with their disks, its package source and its network; also those of a broken lab.
 

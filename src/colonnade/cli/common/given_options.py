@@ -54,6 +54,6 @@ def with_given_options(text: str) -> str:
 
 def _repeated(match: re.Match[str]) -> str:
     verb = match[1].partition(" ")[0]
-    names = () if verb in WITHOUT_SITE else ("-f",) if verb == "lab" else ("-e", "-f")
+    names = () if verb in WITHOUT_SITE else ("-f",) if verb in ("lab", "try") else ("-e", "-f")
     words = [match[0], *(f"{name} {shlex.quote(given[name])}" for name in names if name in given)]
     return " ".join(words)

@@ -21,7 +21,7 @@ RECORDED = (
 """They change the site, or open its data."""
 NOT_RECORDED = (
     *("check", "plan", "releases", "status", "top", "doctor", "logs", "trace", "dashboard", "events", "backup list"),
-    *("init", "explain", "schema", "operators line", "drill list"),
+    *("init", "try", "explain", "schema", "operators line", "drill list"),
     *("secrets set", "secrets get", "secrets import", "secrets pull", "secrets list", "secrets unset", "secrets key"),
     *("secrets share", "secrets unshare", "secrets operators", "secrets merge", "secrets accept-older"),
     *("lab down", "lab ps", "lab stop", "lab pause", "lab start", "lab cut", "lab heal"),

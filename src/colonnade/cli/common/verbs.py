@@ -8,6 +8,7 @@ from collections.abc import Sequence
 TOPICS = {
     "Write the spec": {
         "init": "init:init",
+        "try": "trial:try_apps",
         "check": "check:check",
         "explain": "explain:explain",
         "schema": "schema:schema",
@@ -61,9 +62,9 @@ GROUPS = tuple(verb for verb, target in VERBS.items() if target.endswith(":app")
 
 
 def connects(words: Sequence[str]) -> bool:
-    """Return whether the command line needs the site's servers. `lab` creates the network that it uses."""
+    """Return whether the command line needs the site's servers. `lab` and `try` have their own."""
     match words:
-        case ["init" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_] | ["operators", "line", *_]:
+        case ["init" | "try" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_] | ["operators", "line", *_]:
             return False
         case ["check", *options]:
             return "--connect" in options or "--live" in options

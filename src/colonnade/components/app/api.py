@@ -1,14 +1,15 @@
 """What other code may import of this component."""
 
-from colonnade.components.app.app_servers import release_command
+from colonnade.components.app.app_servers import command_line, executed, release_command
 from colonnade.components.app.background import process_units
 from colonnade.components.app.ending import ENDING_UNITS, close_connections, end_command
-from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown
+from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
 from colonnade.components.app.settings import differences, fingerprints, index_path
+from colonnade.components.app.unit_file import TRANSLATE_PORT
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 
 __all__ = [
@@ -20,13 +21,16 @@ __all__ = [
     "RUNTIME",
     "RUN_JOB",
     "SET",
+    "TRANSLATE_PORT",
     "account",
     "adopt_image",
     "claim_properties",
     "close_connections",
     "collect_unit",
+    "command_line",
     "differences",
     "end_command",
+    "executed",
     "fingerprints",
     "index_path",
     "instances",
@@ -43,4 +47,5 @@ __all__ = [
     "unit",
     "unit_properties",
     "unknown",
+    "variables_file",
 ]

@@ -119,6 +119,11 @@ def environment(layout: Layout, app: App, client: Client | None = None) -> list[
     ]
 
 
+def variables_file(layout: Layout, app: App, client: Client | None) -> str:
+    """Returns a file with all variables of a client."""
+    return render("app", FILE, variables=environment(layout, app, client))
+
+
 def overrides(layout: Layout, app: App, client: Client) -> list[tuple[str, str]]:
     """The variables in which this client differs from the workers."""
     return sorted(dict(environment(layout, app, client)).items() - dict(environment(layout, app)).items())

@@ -1,6 +1,7 @@
 """What other code may import of this component."""
 
+from colonnade.components.nftables import RULES
 from colonnade.components.nftables.nat import NAMES_UNIT, UNIT, lent_name_servers, nat_of, tunnel_peers
 from colonnade.components.nftables.options import NftablesOptions
 
-__all__ = ["NAMES_UNIT", "UNIT", "NftablesOptions", "lent_name_servers", "nat_of", "tunnel_peers"]
+__all__ = ["NAMES_UNIT", "RULES", "UNIT", "NftablesOptions", "lent_name_servers", "nat_of", "tunnel_peers"]

@@ -19,6 +19,7 @@ ONLY_READ = (
 )
 LEFT_OUT = {
     "init": "writes a first spec, before the site exists",
+    "try": "has a server of its own",
     "secrets pull": "stores values as `secrets set` does",
     "secrets import": "stores values as `secrets set` does",
     "secrets unset": "changes only the secrets file, and no server",

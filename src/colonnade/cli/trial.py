@@ -1,0 +1,110 @@
+"""`colonnade try`: runs the apps on one throwaway server, and reports what they lack."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shlex
+import signal
+from contextlib import AbstractContextManager, nullcontext, suppress
+from dataclasses import replace
+from typing import Annotated
+
+import typer
+
+from colonnade.cli.common.app_option import AppOption
+from colonnade.cli.common.given_options import with_given_options
+from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption, YesOption
+from colonnade.cli.common.session import log, print_json, terminal
+from colonnade.cli.output.trial import as_document, fact_text, set_up_progress, summary
+from colonnade.errors import Exit, UserError
+from colonnade.operations.operator import Operator
+from colonnade.remote.terminal import on_terminal
+from colonnade.spec import Loaded, load
+from colonnade.spec.environments import LAB
+from colonnade.trial.facts.errors import LOG
+from colonnade.trial.report import Report
+from colonnade.trial.server import Target, find_host
+from colonnade.trial.site import state_of
+from colonnade.trial.trial import Trial, only_trial, run_command
+
+HostOption = Annotated[
+    str | None,
+    typer.Option("--on", metavar="HOST", help="use this empty Debian 13 server, as HOST or USER@HOST, through SSH"),
+]
+KeepOption = Annotated[
+    bool, typer.Option("--keep", help="keep the machine and its database, until a `try` without this option ends")
+]
+StayOption = Annotated[bool, typer.Option("--stay", help="go on after the first round, also without a terminal")]
+RunOption = Annotated[
+    str | None, typer.Option("--run", metavar="COMMAND", help="run a shell command in the trial that is running")
+]
+
+
+def try_apps(
+    file: FileOption = DEFAULT_FILE,
+    on: HostOption = None,
+    keep: KeepOption = False,
+    stay: StayOption = False,
+    run: RunOption = None,
+    app: AppOption = None,
+    yes: YesOption = False,
+    output: OutputOption = "text",
+) -> None:
+    """Run the apps on one throwaway server, and report what they lack. Requires root, or --on."""
+    spec, operator = load(file, LAB), replace(terminal(), apply_progress=set_up_progress)
+    if run is not None:
+        session = _running(spec, on, operator).session(spec, operator)
+        raise typer.Exit(asyncio.run(run_command(session, app, run)))
+    if app:
+        raise UserError("--app", "it belongs to --run: a trial has all apps", "leave it out", exit_code=Exit.USAGE)
+    show = log if output == "json" else _print
+    report = Report(lambda entry, is_new: show(fact_text(entry, is_new)))
+    command = shlex.join(["colonnade", "try", *(("--on", on) if on else ())])
+    # The machine is deleted also when the terminal is closed.
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    with only_trial(spec), _server(spec, on, operator, keep=keep, yes=yes) as target:
+        trial = Trial(spec, target, operator, report, command)
+        asyncio.run(_until_stopped(trial, stays=stay or (on_terminal() and output == "text")))
+    path = os.path.relpath(state_of(spec) / LOG)
+    if output == "json":
+        print_json(as_document(report, path))
+    else:
+        print(summary(report, path))
+    if not trial.has_ended_round and not report.open:
+        raise typer.Exit(Exit.INTERRUPTED)
+    if report.open:
+        raise typer.Exit(Exit.FAILED)
+
+
+def _print(text: str) -> None:
+    print(with_given_options(text), flush=True)
+
+
+async def _until_stopped(trial: Trial, *, stays: bool) -> None:
+    running = asyncio.ensure_future(trial.run(stays=stays))
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        asyncio.get_running_loop().add_signal_handler(number, running.cancel)
+    with suppress(asyncio.CancelledError):
+        await running
+
+
+def _server(
+    spec: Loaded, on: str | None, operator: Operator, *, keep: bool, yes: bool
+) -> AbstractContextManager[Target]:
+    if on is not None:
+        return nullcontext(asyncio.run(find_host(on, spec, operator, may_begin=True, yes=yes)))
+    # Here, not above: the lab needs Linux, and --on does not.
+    from colonnade.trial.machine import throwaway_machine
+
+    return throwaway_machine(spec, operator, keep=keep)
+
+
+def _running(spec: Loaded, on: str | None, operator: Operator) -> Target:
+    if on is not None:
+        return asyncio.run(find_host(on, spec, operator, may_begin=False))
+    # Here, not above: as in _server.
+    from colonnade.trial.machine import running_machine
+
+    return running_machine(spec)

@@ -1,0 +1,1 @@
+"""`colonnade try`: runs the apps on one throwaway server, and reports what they lack. docs/design/try.md"""

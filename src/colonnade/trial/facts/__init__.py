@@ -1,0 +1,1 @@
+"""Turns observations of a running app into facts. Pure: the caller passes the time."""

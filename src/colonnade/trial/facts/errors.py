@@ -1,0 +1,74 @@
+"""The line that says why a program failed, and what that line suggests."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from colonnade.model.app import App
+from colonnade.trial.facts.fact import Fact, spec_line
+
+TRACEBACK = "Traceback (most recent call last):"
+COLOUR = re.compile(r"\x1b\[[0-9;]*m")
+EXCEPTION = re.compile(
+    r"^\s{0,2}(?:Uncaught |Caused by: |<ref \*\d+> )?[\w.:$\\]*(Error|Exception)\b( \[\w+\])?:|^panic: "
+)
+COMPLAINT = re.compile(r"(?i)\b(error|fatal|panic|exception|failed|not found|cannot|denied|required|missing)\b")
+UNSET = re.compile(r"(?i)KeyError|not (set|defined|found)|environment|required|missing|must be set")
+VARIABLE = re.compile(r"\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b|(?<=KeyError: ')[A-Z]+")
+LOG = "output.log"
+SHOWN = 20
+"""Lines of a traceback."""
+LONGEST = 300
+
+
+def plain(line: str) -> str:
+    return COLOUR.sub("", line).rstrip()
+
+
+def exception(lines: Sequence[str]) -> str:
+    """Returns the message of the last traceback or exception in a program's output, or nothing."""
+    starts = [number for number, line in enumerate(lines) if line.endswith(TRACEBACK)]
+    after = lines[starts[-1] + 1 :] if starts else ()
+    message = next((line for line in after if line[:1].strip()), "")
+    return (message or next((line for line in reversed(lines) if EXCEPTION.search(line)), "")).strip()[:LONGEST]
+
+
+def last_error(lines: Sequence[str]) -> str:
+    """Returns the line that best says why a program failed. The last lines are often those of its supervisor."""
+    filled = [line.strip() for line in reversed(lines) if line.strip()]
+    complaint = next((line for line in filled if COMPLAINT.search(line)), next(iter(filled), ""))
+    return exception(lines) or complaint[:LONGEST]
+
+
+def traceback(lines: Sequence[str]) -> str:
+    """Returns the lines around the last error: Python prints its frames before the message, others after it."""
+    error = last_error(lines)
+    at = max((number for number, line in enumerate(lines) if error and line.strip().startswith(error)), default=0)
+    starts = [number for number, line in enumerate(lines[:at]) if line.endswith(TRACEBACK)]
+    return "\n".join(lines[starts[-1] : at + 1][-SHOWN:] if starts else lines[at : at + SHOWN])
+
+
+def failed_step(app: App, who: str, how: str, lines: Sequence[str]) -> Fact:
+    """Returns the fact for a step that has failed. `how` is like `ended with status 1`."""
+    error = last_error(lines)
+    return Fact("step", f"{who}: {error}", f"{who} {how}: {error or 'it printed nothing'}", fix_for(app, error))
+
+
+def fix_for(app: App, error: str) -> str:
+    """Returns the line that an error message calls for, or else where to look."""
+    if re.search(r'relation ".*" does not exist|no such table', error):
+        return "let migrate create the tables" + ("" if app.migrate else ': migrate = "…"')
+    if match := re.search(r'(?:create extension|extension) "([\w-]+)"', error):
+        extensions = spec_line("extensions", [*app.database.extensions, match[1]])
+        return f"{extensions} in [apps.{app.spec_name}.database]"
+    if match := re.search(r"No module named '([\w.]+)'", error):
+        return f"add the package that has {match[1]} to the app's requirements"
+    if "readonly database" in error:
+        return "use PostgreSQL: the app gets its address in DATABASE_URL"
+    names = VARIABLE.findall(error)
+    if made_up := next((name for name in names if name in app.secrets), None):
+        return f"its value is made up; to choose one: colonnade secrets set -e lab {made_up}"
+    if names and UNSET.search(error):
+        return f'{names[0]} = "…" in [apps.{app.spec_name}.env]'
+    return f"correct the app's code or settings; its output is in .colonnade/lab/try/{LOG}"

@@ -1,0 +1,186 @@
+"""What an app's answers show: errors, cookies, links, static files, and whether both workers know a login."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from html.parser import HTMLParser
+from http import HTTPStatus
+from posixpath import dirname
+from urllib.parse import unquote, urlsplit
+
+from colonnade.model.app import App
+from colonnade.trial.facts import errors
+from colonnade.trial.facts.fact import Fact, spec_line
+
+Headers = tuple[tuple[str, str], ...]
+"""Names in lower case."""
+
+LOCALHOST = re.compile(r"(?i)(?:https?:|wss?:)?//(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?::\d+)?(?=[/?#]|$)")
+STATIC_FILE = re.compile(r"(?i)\.(css|m?js|png|jpe?g|gif|svg|webp|avif|ico|woff2?|ttf)$")
+# Browsers ask for them although no page does.
+GUESSED = re.compile(r"/(favicon\.ico|apple-touch-icon[\w-]*\.png)")
+DELETED = re.compile(r'(?i)^[^=]*=("")?(;|$)|; *max-age=(0|-)')
+TOKEN = re.compile(r"[\w+/=-]*\d[\w+/=-]*|[\w+/=-]{20,}")
+"""What differs between two answers to the same request: times, numbers, CSRF tokens."""
+MARKUP = re.compile(r"(?is)<(script|style)\b.*?</\1>|<[^>]*>")
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    method: str
+    host: str
+    target: str
+    headers: Headers = ()
+
+    @property
+    def path(self) -> str:
+        return self.target.partition("?")[0]
+
+    @property
+    def credentials(self) -> Headers:
+        return tuple(header for header in self.headers if header[0] in ("cookie", "authorization"))
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    status: int
+    headers: Headers = ()
+    body: str = ""
+    """Of HTML and JSON alone."""
+
+    def header(self, name: str) -> str:
+        return dict(self.headers).get(name, "")
+
+    @property
+    def is_html(self) -> bool:
+        return "html" in self.header("content-type")
+
+
+class References(HTMLParser):
+    """The URLs in a page."""
+
+    def __init__(self, answer: Answer) -> None:
+        super().__init__()
+        self.pages = [location] if (location := answer.header("location")) else []
+        self.files: list[str] = []
+        self.forms: list[str] = []
+        self.feed(answer.body if answer.is_html else "")
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        values = {name: (value or "").strip() for name, value in attrs}
+        is_file = tag == "link" and re.search("stylesheet|icon|preload|manifest", values.get("rel", ""))
+        if url := values.get("href") and (is_file or tag == "a") and values["href"]:
+            (self.files if is_file else self.pages).append(url)
+        elif tag in ("img", "script", "source") and values.get("src"):
+            self.files.append(values["src"])
+        elif tag == "form" and values.get("action"):
+            self.forms.append(values["action"])
+
+
+def answer_facts(app: App, request: Request, answer: Answer, own_origins: Collection[str]) -> Iterator[Fact]:
+    """Yields what one answer shows by itself. `own_origins` are those of `try`, which a visitor may have typed in."""
+    for cookie in (value for name, value in answer.headers if name == "set-cookie"):
+        if not re.search(r"(?i); *secure *(;|$)", cookie) and not DELETED.search(cookie):
+            yield _insecure_cookie(cookie.partition("=")[0].strip())
+    references = References(answer)
+    for url in (*references.pages, *references.files, *references.forms):
+        if (match := LOCALHOST.match(url)) and match[0] not in own_origins:
+            fix = f'set the app\'s own address to "https://${{DOMAIN}}" in [apps.{app.spec_name}.env]'
+            yield Fact("link", match[0], f"{request.path} links to {url}", fix)
+    if request.method == "GET" and answer.header("location") == f"https://{request.host}{request.target}":
+        fix = "let the app trust the header X-Forwarded-Proto: it takes the request for plain HTTP"
+        if not answer.header("set-cookie"):
+            yield Fact("redirect", request.host, f"{request.path} redirects to itself", fix)
+    if answer.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
+        text = f"{request.method} {request.path} answers 413: the request is too large"
+        yield Fact("too-large", "max_body", text, f"{spec_line('max_body', '200m')}, or raise the app's own limit")
+
+
+def _insecure_cookie(name: str) -> Fact:
+    text = f"the cookie {name} lacks Secure, so browsers send it over plain HTTP too"
+    setting = "CSRF_COOKIE_SECURE" if name == "csrftoken" else "SESSION_COOKIE_SECURE"
+    return Fact("cookie", name, text, f"turn on the app's setting for it, like {setting} = True in Django")
+
+
+def is_missing_static_file(request: Request, answer: Answer) -> bool:
+    is_static = STATIC_FILE.search(request.path) and not GUESSED.fullmatch(request.path)
+    return answer.status == HTTPStatus.NOT_FOUND and bool(is_static)
+
+
+def missing_static_file(app: App, path: str, uploads: Collection[str], own_files: Collection[str]) -> Fact:
+    """Returns the fact for a 404. `uploads` are the files that the app has stored, `own_files` those of its folder."""
+    text, folder = f"{path} answers 404", dirname(path)
+    if app.uploads and (found := _folder_with(path, uploads, top=app.uploads.path)):
+        fix = f'uploads = {{ path = "{found[0]}", url = "{found[1]}" }}, if everybody may read all uploads'
+        return Fact("static", found[1], f"{text}, and the file is in the uploads", fix)
+    if app.collect and path.startswith(app.static_url):
+        return Fact("static", app.static_url, text, f"let collect put the file into {app.static}")
+    if found := _folder_with(path, own_files):
+        lines = [spec_line("static", found[0])] + (
+            [] if found[1] == "/static/" else [spec_line("static_url", found[1])]
+        )
+        return Fact("static", found[1], f"{text}, and the file is in {found[0]}", " and ".join(lines))
+    fix = 'name the folder with static = "…"; if a command makes the files, add build = "…" or collect = "…"'
+    return Fact("static", "/".join(folder.split("/")[:2]) + "/", text, fix)
+
+
+def _folder_with(path: str, files: Collection[str], top: str | None = None) -> tuple[str, str] | None:
+    """Returns the folder, and the URL under which it would have the file at this path."""
+    parts = unquote(path).split("/")[1:]
+    for cut in range(1, len(parts)):
+        rest = "/".join(parts[cut:])
+        folders = sorted((file.removesuffix(f"/{rest}") for file in files if file.endswith(f"/{rest}")), key=len)
+        if folder := next((folder for folder in folders if top in (None, folder)), None):
+            return folder, f"/{'/'.join(parts[:cut])}/"
+    return None
+
+
+def server_error(app: App, request: Request, status: int, output: Sequence[str], last_missing: str) -> Fact:
+    """Returns the fact for a 5xx, with what the worker has printed since the request began."""
+    what = f"{request.method} {request.path} answers {status}"
+    error = errors.last_error(output)
+    if errors.exception(output) or errors.COMPLAINT.search(error):
+        fix = errors.fix_for(app, error)
+        return Fact("error", TOKEN.sub("", error), f"{what}: {error}", fix, errors.traceback(output))
+    detail = f"The last file that the worker did not find: {last_missing}" if last_missing else ""
+    return Fact(
+        "error", what, f"{what}, and the app printed no error", "let it log exceptions to standard error", detail
+    )
+
+
+def gist(answer: Answer) -> tuple[int, str, str]:
+    """Returns what a visitor would notice of an answer."""
+    text = MARKUP.sub(" ", answer.body) if answer.is_html else answer.body
+    return answer.status, urlsplit(answer.header("location")).path, " ".join(TOKEN.sub("", text).split())
+
+
+def workers_with_login(strangers: Sequence[Answer], by_worker: Sequence[Sequence[Answer]]) -> list[bool] | None:
+    """Returns for each worker whether it treats the visitor otherwise than a stranger.
+
+    Each page was requested twice. Returns None for a page that differs between two equal requests.
+    """
+    gists = [{gist(answer) for answer in answers} for answers in (strangers, *by_worker)]
+    if any(len(distinct) != 1 for distinct in gists):
+        return None
+    return [distinct != gists[0] for distinct in gists[1:]]
+
+
+def split_login(path: str) -> Fact:
+    text = f"one worker knows your login at {path} and the other does not, so visitors are logged out at random"
+    fix = "keep sessions in PostgreSQL or Valkey, and sign them with the variable SECRET_KEY"
+    return Fact("login", "sessions", text, fix)
+
+
+def health_uses_database(app: App) -> Fact:
+    text = f"the health page {app.health} uses the database, so all workers count as unhealthy during a failover"
+    other = "/ping" if app.health == "/healthz" else "/healthz"
+    return Fact("health", "database", text, f"{spec_line('health', other)}, with a page there that only answers 200")
+
+
+def unhealthy(app: App, status: int) -> Fact:
+    text = f"the health page {app.health} answers {status}, so no deploy passes"
+    if status == HTTPStatus.BAD_REQUEST:
+        return Fact("health", str(status), text, 'allow the host "${DOMAIN}" in the app\'s settings')
+    return Fact("health", str(status), text, 'health = "…", a path that answers 2xx or 3xx without a login')

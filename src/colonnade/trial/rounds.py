@@ -1,0 +1,169 @@
+"""One round: brings the server to the spec and the files as they are now, and restarts what that affects."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import nullcontext, suppress
+from dataclasses import dataclass, field, replace
+from http import HTTPStatus
+from time import monotonic
+
+from colonnade.components.nftables.api import NftablesOptions
+from colonnade.components.pgbouncer.api import RECONNECT
+from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.progress import silent
+from colonnade.model.site import Site
+from colonnade.onhost.release import prune_releases, set_links
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.session import Session
+from colonnade.remote.agent import ask
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Wait
+from colonnade.spec import Loaded
+from colonnade.trial.facts import errors, pages
+from colonnade.trial.facts.fact import WORKER
+from colonnade.trial.facts.sockets import Network
+from colonnade.trial.running import Run, Running
+from colonnade.trial.server import measure, set_up
+from colonnade.trial.site import NAME, without_programs
+from colonnade.trial.tunnel import answered_by
+from colonnade.trial.units import LINK, MIGRATE, Program, programs
+from colonnade.trial.visits import Visits
+
+ROUND = "round"
+"""The source of facts that each round finds anew: of the spec, the build, `collect` and queues."""
+EVERY = 0.1
+STEADY = 2.0
+"""Seconds for which a health page must answer with an error before that is a fact. 503 may mean "starting"."""
+JOB = 10.0
+"""Seconds that a round waits for a scheduled job."""
+# A program starts more slowly under strace.
+PATIENCE = 2
+
+
+@dataclass
+class Rounds:
+    fleet: Fleet
+    running: Running
+    visits: Visits
+    network: Network
+    applied: Site | None
+    """What the daemons are set up for; None after a failure."""
+    shipped: dict[str, tuple[object, ...]] = field(default_factory=dict)
+    """By app: the release on the server, and the settings that made its static files."""
+    jobs: list[Program] = field(default_factory=list)
+    """Still to be run."""
+
+    async def restart(self, spec: Loaded, session: Session, built: list[tuple[App, Bundle]] | None) -> list[App]:
+        """Starts what has changed or has failed, and returns the apps whose workers were started or still run."""
+        if built is None:
+            built = await asyncio.to_thread(bundles, session, session.site.apps)
+        network = Network(self.network.server, self.network.names, spec.site.option(NftablesOptions).egress)
+        if (site := without_programs(session).site) != self.applied or network != self.network:
+            await self._stop(list(self.running.runs.values()))
+            self.applied = None
+            await set_up(session, self.fleet, await measure(session, self.fleet))
+            self.applied, self.network = site, network
+        layout = self.visits.tunnel.layout = session.layout()
+        # Only the layout knows the ports of an app.
+        apps = {app.name: app for app in layout.site.apps}
+        self.jobs = []
+        return [apps[app.name] for app, bundle in built if await self._restart(layout, apps[app.name], bundle, session)]
+
+    async def _restart(self, layout: Layout, app: App, bundle: Bundle, session: Session) -> bool:
+        wanted = list(programs(layout, app, bundle))
+        units = [program.unit for program in wanted]
+        outdated = [run for run in self.running.of(app) if run.has_failed or run.program.unit not in units]
+        _, is_shipped = await asyncio.gather(self._stop(outdated), self._ship(layout, app, bundle, session))
+        if not is_shipped:
+            return False
+        for program in (program for program in wanted if program.name not in self.running.runs):
+            if program.is_job:
+                self.jobs.append(program)
+            elif program.source != MIGRATE:
+                self.running.start(program, self.network)
+            elif not await self._migrate(program, session):
+                return False
+        return True
+
+    async def _stop(self, runs: list[Run]) -> None:
+        if any(run.program.worker for run in runs):
+            self.visits.proxy.is_open.clear()
+            self.visits.forget()
+        await self.running.stop(runs)
+
+    async def _ship(self, layout: Layout, app: App, bundle: Bundle, session: Session) -> bool:
+        """Sends the release and runs `collect`, as a deploy does. Returns whether that succeeded."""
+        if self.shipped.get(app.name) == (bundle.release, app.secrets):
+            return True
+        servers = AppServers(layout, self.fleet, app)
+        try:
+            releases = Releases(servers, session.vault.ca_certs, session.log)
+            await releases.ship(bundle, await servers.survey(), nullcontext(silent))
+        except UserError as error:
+            if error.exit_code == Exit.UNREACHABLE or not error.where.endswith(".collect"):
+                raise
+            lines = [errors.plain(line) for line in error.detail.splitlines()]
+            self.running.log.writelines(f"{app.spec_name} collect: {line}\n" for line in lines)
+            self.running.log.flush()
+            fact = errors.failed_step(app, "collect", "failed", lines)
+            self.running.report.add(app.spec_name, ROUND, replace(fact, detail=error.hint))
+            return False
+        await servers.run_on(servers.all, set_links, {LINK: bundle.release})
+        self.shipped[app.name] = (bundle.release, app.secrets)
+        return True
+
+    async def _migrate(self, program: Program, session: Session) -> bool:
+        session.log(f"{program.app.spec_name}: migrate runs: {program.app.migrate}")
+        run = self.running.start(program, self.network)
+        await run.ended.wait()
+        # Pooled connections have statements that were prepared for the tables as they were.
+        await self.running.remote.run(RECONNECT)
+        return not run.has_failed
+
+    async def wait_for_workers(self, app: App) -> bool:
+        """Waits until both workers are healthy, or until a fact says why not. Returns whether they answer at all."""
+        return all(await asyncio.gather(*(self._wait_for_worker(app, run) for run in self.running.workers(app))))
+
+    async def _wait_for_worker(self, app: App, run: Run) -> bool:
+        report, number = self.running.report, run.program.worker or 0
+        wait, failing_since = Wait(PATIENCE * app.start, EVERY), None
+        while not any(worker.has_failed for worker in self.running.workers(app)):
+            exchange = await self.visits.get(app, app.health, number)
+            status, is_over = exchange.answer.status, not await wait.pause()
+            if answered_by(app, exchange.answer) != number:
+                if any(entry.app == app.spec_name and entry.fact.kind == "port" for entry in report.open):
+                    return False
+                if is_over:
+                    how = f"does not answer {app.health} after {PATIENCE * app.start} s"
+                    report.add(
+                        app.spec_name, WORKER, errors.failed_step(app, "a worker", how, run.observer.output_since(0))
+                    )
+                    return False
+                continue
+            if status < HTTPStatus.BAD_REQUEST:
+                return True
+            failing_since = failing_since or monotonic()
+            if is_over or (monotonic() - failing_since > STEADY and status != HTTPStatus.SERVICE_UNAVAILABLE):
+                if status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+                    await self.visits.explain_error(app, exchange, number)
+                else:
+                    report.add(app.spec_name, WORKER, pages.unhealthy(app, status))
+                return True
+        return False
+
+    async def run_jobs(self) -> None:
+        """Runs each scheduled job once, one after the other. A long job goes on beside the next."""
+        while self.jobs:
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self.running.start(self.jobs.pop(0), self.network).ended.wait(), JOB)
+
+    async def prune(self, app: App) -> None:
+        """Removes the releases of earlier rounds."""
+        if app.name in self.shipped:
+            await ask(self.fleet.remotes[NAME], prune_releases, app.name, [str(self.shipped[app.name][0])])

@@ -1,0 +1,247 @@
+"""The steps of `colonnade try`: sets up the server, then runs a round after each change."""
+
+from __future__ import annotations
+
+import asyncio
+import fcntl
+import secrets
+import tempfile
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
+from dataclasses import dataclass, field
+from importlib import resources
+from pathlib import Path
+from time import monotonic
+
+from colonnade.components.valkey.api import ASK
+from colonnade.errors import Exit, UserError
+from colonnade.model.app import App
+from colonnade.model.plurals import counted
+from colonnade.onhost.trace_unit import write_variables
+from colonnade.onhost.trial_server import answer_names, read_queues
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.run_command import Invocation, exec_command
+from colonnade.operations.operator import Operator
+from colonnade.operations.selection import selected_apps
+from colonnade.operations.session import Session
+from colonnade.remote.agent import ask, follow
+from colonnade.remote.connection import Remote, connect
+from colonnade.remote.fleet import Fleet
+from colonnade.remote.terminal import on_terminal, run_in_terminal
+from colonnade.spec import Loaded, load
+from colonnade.spec.atomic_files import private_folder
+from colonnade.spec.environments import LAB
+from colonnade.trial import changes, units
+from colonnade.trial.facts import errors
+from colonnade.trial.facts.fact import GRACE, Fact
+from colonnade.trial.facts.queues import IDLE, Queues
+from colonnade.trial.facts.sockets import Network
+from colonnade.trial.report import TASK, Report
+from colonnade.trial.rounds import ROUND, Rounds
+from colonnade.trial.running import Running
+from colonnade.trial.server import Target, measure, set_up
+from colonnade.trial.site import NAME, state_of, without_programs
+from colonnade.trial.tunnel import Tunnel
+from colonnade.trial.visits import Visits
+
+JUDGE_EVERY, QUEUES_EVERY = 0.2, 1.5
+
+
+@contextmanager
+def only_trial(spec: Loaded) -> Iterator[None]:
+    """Keeps a second `try` out of the folder."""
+    private_folder(spec.state)
+    private_folder(state_of(spec))
+    with (state_of(spec) / "lock").open("w") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            hint = 'end it with Ctrl-C; to run a command in it: colonnade try --run "COMMAND"'
+            raise UserError("try", "it runs already in this folder", hint, exit_code=Exit.LOCKED) from None
+        yield
+
+
+@dataclass
+class Trial:
+    spec: Loaded
+    target: Target
+    operator: Operator
+    report: Report
+    command: str
+    """How the user has called `try`, for hints."""
+    has_ended_round: bool = False
+    """Whether the last round has run to its end."""
+    _queues: dict[str, Queues] = field(default_factory=dict)
+    _urls: set[str] = field(default_factory=set)
+
+    async def run(self, *, stays: bool) -> None:
+        """Runs one round; or with `stays` a round after each change, until it is cancelled."""
+        began, before = monotonic(), self._stamps()
+        session = self.target.session(self.spec, self.operator)
+        built = await self._set_up(session)
+        try:
+            async with self._open(session) as rounds:
+                while True:
+                    apps = await self._restart(rounds, built)
+                    looking = rounds.running.spawn(self._look(rounds, apps, began, stays))
+                    if not stays:
+                        return await looking
+                    await changes.wait_for_change(self._files(), self.spec.site.apps, before)
+                    looking.cancel()
+                    began, before, built = monotonic(), self._stamps(), None
+        except ExceptionGroup as group:
+            raise group.exceptions[0] from None
+
+    def _files(self) -> list[Path]:
+        path = self.spec.path
+        return [path, path.with_name(f"{path.stem}.{LAB}.toml"), self.spec.secrets_path]
+
+    def _stamps(self) -> changes.Stamps:
+        return changes.stamps(self._files(), self.spec.site.apps)
+
+    async def _set_up(self, session: Session) -> list[tuple[App, Bundle]] | None:
+        """Sets up the daemons, and builds the apps meanwhile. The first round reports a build that fails."""
+
+        def build() -> list[tuple[App, Bundle]] | None:
+            with suppress(UserError):
+                return bundles(session, session.site.apps)
+            return None
+
+        # On a connection of its own: sshd allows the tunnel only to later logins.
+        async with connect(self.target.server, self.target.access) as remote:
+            fleet = Fleet({NAME: remote})
+            actual = await measure(session, fleet)
+            return (await asyncio.gather(asyncio.to_thread(build), set_up(session, fleet, actual)))[0]
+
+    @asynccontextmanager
+    async def _open(self, session: Session) -> AsyncIterator[Rounds]:
+        """Connects, and observes in the background. The server stops the programs when the connection ends."""
+        names: dict[str, str] = {}
+        with (
+            tempfile.TemporaryDirectory(prefix="colonnade-") as folder,
+            (state_of(self.spec) / errors.LOG).open("w") as log,
+        ):
+            async with connect(self.target.server, self.target.access) as remote, asyncio.TaskGroup() as tasks:
+                await _prepare(remote, socket := Path(folder, "https"))
+                running = Running(remote, tasks, self.report, log)
+                visits = Visits(Tunnel(socket, session.layout()), running)
+                running.spawn(follow(remote, lambda pair: names.update([pair]), answer_names, units.NAME_SERVER))
+                running.spawn(self._observe(running))
+                network = Network(self.target.server.address, names)
+                rounds = Rounds(Fleet({NAME: remote}), running, visits, network, without_programs(session).site)
+                try:
+                    yield rounds
+                finally:
+                    self._note_unfinished(rounds)
+                    visits.proxy.close()
+                    running.cancel()
+
+    async def _restart(self, rounds: Rounds, built: list[tuple[App, Bundle]] | None) -> list[App]:
+        """Begins a round, and returns the apps whose workers run. An error of the spec or the build is a fact."""
+        self.report.round += 1
+        self.has_ended_round = False
+        self.report.close(None, [ROUND])
+        self._queues = {}
+        try:
+            if not built:
+                self.spec = load(self.spec.path, LAB)
+            return await rounds.restart(self.spec, self.target.session(self.spec, self.operator), built)
+        except UserError as error:
+            if error.exit_code == Exit.UNREACHABLE:
+                raise
+            text = f"{error.where}: {error.problem}" if error.where else error.problem
+            detail = "\n".join(error.detail.splitlines()[-errors.SHOWN :])
+            self.report.add("", ROUND, Fact("step", text, text, error.hint or "correct it", detail))
+            return []
+
+    async def _look(self, rounds: Rounds, apps: list[App], began: float, stays: bool) -> None:
+        """Waits for the workers, visits their pages, and runs the jobs."""
+        log, number = self.operator.log, self.report.round
+        answers = await asyncio.gather(*map(rounds.wait_for_workers, apps))
+        rounds.visits.proxy.is_open.set()
+        serving = [app for app, has_answered in zip(apps, answers, strict=True) if has_answered]
+        for app in serving:
+            log(f"round {number}: {app.spec_name} answers after {monotonic() - began:.1f} s")
+            self._queues[app.name] = Queues(app)
+            await self._invite(rounds, app, stays)
+        visited = 0
+        for app in serving:
+            await rounds.visits.check_health(app)
+            visited += await rounds.visits.crawl(app)
+            await rounds.prune(app)
+        await rounds.run_jobs()
+        await self._settle(rounds)
+        self.has_ended_round = True
+        changed = "; it waits for a change" if stays else ""
+        log(f"round {number}: visited {counted(visited, 'page')}, {counted(len(self.report.open), 'fact')}{changed}")
+
+    async def _invite(self, rounds: Rounds, app: App, stays: bool) -> None:
+        if app.private:
+            return
+        url = await rounds.visits.proxy.url_of(self.spec.site.host_of(app)) + app.prefix
+        if stays and url not in self._urls:
+            self._urls.add(url)
+            first_user = "python manage.py createsuperuser" if (app.path / "manage.py").exists() else "COMMAND"
+            which = f" --app {app.spec_name}" if len(self.spec.site.apps) > 1 else ""
+            self.operator.log(f"Open {url} and log in, create something and upload a file. Ctrl-C ends the trial.")
+            self.operator.log(f'For a first user, in another terminal: {self.command}{which} --run "{first_user}"')
+
+    async def _settle(self, rounds: Rounds) -> None:
+        """Waits for the facts that follow from the round's own visits."""
+        await rounds.visits.settle()
+        await asyncio.sleep(GRACE + JUDGE_EVERY)
+        await self._sample_queues(rounds.running)
+        if any(queues.is_undecided for queues in self._queues.values()):
+            await asyncio.sleep(IDLE)
+            await self._sample_queues(rounds.running)
+
+    async def _observe(self, running: Running) -> None:
+        sampled = monotonic()
+        while True:
+            await asyncio.sleep(JUDGE_EVERY)
+            running.judge(monotonic())
+            if monotonic() - sampled >= QUEUES_EVERY:
+                await self._sample_queues(running)
+                sampled = monotonic()
+
+    async def _sample_queues(self, running: Running) -> None:
+        script = resources.files("colonnade.trial").joinpath("scripts/lists.lua").read_text()
+        for name, queues in list(self._queues.items()):
+            sample = await ask(running.remote, read_queues, ASK, name, script)
+            if sample and self._queues.get(name) is queues:
+                app = queues.app
+                processes = [run for run in running.of(app) if run.program.is_process and not run.ended.is_set()]
+                for fact in queues.see(sample["lists"], sample["blocked"] >= len(processes), monotonic()):
+                    self.report.add(app.spec_name, ROUND, fact)
+                if sample["has_pushed"] and processes:
+                    self.report.seen.add(TASK)
+
+    def _note_unfinished(self, rounds: Rounds) -> None:
+        for app in self.spec.site.apps:
+            ended = {run.program.source for run in rounds.running.of(app) if run.ended.is_set()}
+            jobs = {f"job {job.name}" for job in app.jobs} - ended
+            self.report.unfinished |= {f"the end of {job} of {app.spec_name}" for job in jobs}
+            if app.name not in self._queues:
+                self.report.unfinished.add(f"any page of {app.spec_name}")
+
+
+async def _prepare(remote: Remote, socket: Path) -> None:
+    """Stops what an interrupted trial has left, names the apps' name server, and opens the tunnel."""
+    script = f"systemctl stop '{units.PREFIX}*' && mkdir -p {units.FOLDER} && cat >{units.RESOLVER}"
+    await remote.require(script, "the trial could not begin", f"nameserver {units.NAME_SERVER}\n".encode())
+    await remote.connection.forward_local_path_to_port(str(socket), "127.0.0.1", 443)
+
+
+async def run_command(session: Session, app_name: str | None, command: str) -> int:
+    """Runs a command in the release of the last round, with the user's terminal. Returns its exit status."""
+    layout = session.layout()
+    app = selected_apps(layout.site, app_name)[0]
+    unit = units.by_hand(layout, app, f"run-{secrets.token_hex(4)}", command)
+    async with connect(layout.site.by_name[NAME], layout.site.access) as remote:
+        if (await remote.run(f"test -e {units.release_link(app)} -a -e {units.RESOLVER}")).status:
+            raise UserError(app.spec_name, "the trial has no release of it yet", "wait for the first round of try")
+        await ask(remote, write_variables, unit["variables_path"], unit["variables"])
+        invocation = Invocation(tuple(unit["command"]), tuple(unit["properties"]))
+        words = exec_command(unit["name"], invocation, terminal=on_terminal())
+        return await run_in_terminal(remote, words, terminal=on_terminal())

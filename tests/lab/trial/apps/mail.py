@@ -1,0 +1,10 @@
+import smtplib
+
+from right import app
+
+
+def page():
+    return str(smtplib.SMTP("smtp.example.com", 587, timeout=5))
+
+
+app.view_functions["page"] = page

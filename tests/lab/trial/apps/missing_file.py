@@ -1,0 +1,10 @@
+from pathlib import Path
+
+from right import app
+
+
+def page():
+    return Path("prices.json").read_text()
+
+
+app.view_functions["page"] = page

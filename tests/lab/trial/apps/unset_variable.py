@@ -1,0 +1,5 @@
+import os
+
+from right import app
+
+app.config["TOKEN"] = os.environ["PAYMENT_TOKEN"]
