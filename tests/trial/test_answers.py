@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.model.app import App, Uploads
+from colonnade.model.site import Site
 from colonnade.onhost.trial_server import question, response
 from colonnade.trial.facts import errors, pages
 from colonnade.trial.facts.pages import Answer, Request
@@ -76,6 +77,16 @@ def test_redirects():
     assert found(Answer(302, (("location", "http://localhost:3000/login"),))) == [("link", "http://localhost:3000")]
     assert found(Answer(301, (("location", "https://shop.example.com/"),))) == [("redirect", "shop.example.com")]
     assert found(Answer(302, (("location", "https://shop.example.com/login"),))) == []
+
+
+def test_a_redirect_to_a_subdomain_needs_its_host():
+    def fixes(app, host):
+        site, answer = Site("shop", HOME.host, (), (), (app,), ()), Answer(302, (("location", f"//{host}/"),))
+        return [fact.fix.partition(", unless")[0] for fact in pages.unknown_subdomain(site, app, HOME, answer)]
+
+    assert fixes(APP, "a.shop.example.com") == ['host = ["shop.example.com", "*.shop.example.com"]']
+    assert fixes(replace(APP, hosts=(HOME.host, f"*.{HOME.host}")), "a.shop.example.com") == []
+    assert fixes(APP, "login.example.org") == []
 
 
 @pytest.mark.parametrize(

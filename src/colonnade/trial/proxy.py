@@ -96,6 +96,9 @@ class Proxy:
 
     async def _send_answer(self, browser: Peer, site: Peer, exchange: Exchange) -> None:
         answer = exchange.answer
+        # Otherwise the browser would leave the trial for the real site.
+        if self.tunnel.layout.site.answers_to(answer.redirect_host):
+            await self.url_of(answer.redirect_host)
         headers = self.origins.to_browser(answer.headers)
         if answer.status == 101:
             await browser.send(h11.InformationalResponse(status_code=101, headers=encoded(headers)))

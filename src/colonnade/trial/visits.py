@@ -53,6 +53,7 @@ class Visits:
         if not (app := self.tunnel.app_for(request)):
             return
         self._add(app, pages.answer_facts(app, request, answer, self.proxy.origins.local))
+        self._add(app, pages.unknown_subdomain(self.tunnel.layout.site, app, request, answer))
         if pages.is_missing_static_file(request, answer):
             stored = [path for run in self.running.of(app) for path in run.observer.writes.created]
             self._add(app, [pages.missing_static_file(app, request.path, stored, own_files(app))])

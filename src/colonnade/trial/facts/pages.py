@@ -11,6 +11,7 @@ from posixpath import dirname
 from urllib.parse import unquote, urlsplit
 
 from colonnade.model.app import App
+from colonnade.model.site import Site
 from colonnade.trial.facts import errors
 from colonnade.trial.facts.fact import Fact, spec_line
 
@@ -52,6 +53,11 @@ class Answer:
 
     def header(self, name: str) -> str:
         return dict(self.headers).get(name, "")
+
+    @property
+    def redirect_host(self) -> str:
+        match = re.match(r"(?i)(?:https?:)?//([\w.-]+)", self.header("location"))
+        return match[1].lower() if match else ""
 
     @property
     def is_html(self) -> bool:
@@ -96,6 +102,15 @@ def answer_facts(app: App, request: Request, answer: Answer, own_origins: Collec
     if answer.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
         text = f"{request.method} {request.path} answers 413: the request is too large"
         yield Fact("too-large", "max_body", text, f"{spec_line('max_body', '200m')}, or raise the app's own limit")
+
+
+def unknown_subdomain(site: Site, app: App, request: Request, answer: Answer) -> Iterator[Fact]:
+    """Yields a fact for a redirect to a subdomain of the app that the site does not serve."""
+    host = answer.redirect_host
+    if host.partition(".")[2] == request.host and not site.answers_to(host):
+        hosts = spec_line("host", [*site.hosts_of(app), f"*.{request.host}"])
+        text = f"{request.path} redirects to {host}, which is no host name of the site"
+        yield Fact("redirect", f"*.{request.host}", text, f"{hosts}, unless another site has that name")
 
 
 def _insecure_cookie(name: str) -> Fact:
