@@ -113,6 +113,11 @@ def test_a_500_has_its_last_traceback():
     assert fact.fix == 'SITE_ROOT = "…" in [apps.web.env]'
 
 
+def test_a_traceback_that_a_logger_has_stamped():
+    lines = [f"[05:18:2{number % 10}] [WARNING] {line}" for number, line in enumerate(CHAINED)]
+    assert errors.last_error(lines) == CHAINED[-3]
+
+
 def test_a_silent_500_names_the_last_missing_file():
     fact = pages.server_error(APP, HOME, 500, ["GET / 500 3 ms"], "search.db")
     assert "printed no error" in fact.text

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from colonnade.cli.output.trial import as_document, fact_text, summary
@@ -11,6 +13,7 @@ from colonnade.model.site import Access, Server
 from colonnade.operations.operator import Operator
 from colonnade.spec import load
 from colonnade.spec.secrets.store import set_secret
+from colonnade.trial.changes import stamps
 from colonnade.trial.facts.fact import Fact
 from colonnade.trial.report import Report
 from colonnade.trial.server import Target, require_unused
@@ -70,6 +73,21 @@ def test_a_changed_variable_needs_no_apply(spec):
 def test_a_server_in_use_is_refused(has_site, mark, problem):
     with pytest.raises(UserError, match=problem):
         require_unused("host", {"addresses": [], "has_site": has_site, "mark": mark}, "own")
+
+
+@pytest.mark.parametrize(
+    ("name", "is_change"),
+    [("src/a.py", True), ("requirements.txt", True), ("colonnade.lab.toml", True), ("src/try.log", False)],
+)
+def test_which_files_begin_a_round(spec, name, is_change):
+    spec.with_name("src").mkdir()
+    loaded = load(spec, "lab")
+    loaded = replace(
+        loaded, site=replace(loaded.site, apps=(replace(loaded.site.apps[0], path=spec.with_name("src")),))
+    )
+    before = stamps(loaded)
+    (spec.parent / name).write_text("# changed\n")
+    assert (stamps(loaded) != before) == is_change
 
 
 def test_a_folder_has_one_trial_at_a_time(spec):

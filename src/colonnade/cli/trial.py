@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import shlex
 import signal
@@ -61,6 +62,8 @@ def try_apps(
     show = log if output == "json" else _print
     report = Report(lambda entry, is_new: show(fact_text(entry, is_new)))
     command = shlex.join(["colonnade", "try", *(("--on", on) if on else ())])
+    # It would warn of each answer that a browser or the tunnel no longer reads.
+    logging.getLogger("asyncio").setLevel(logging.ERROR)
     # The machine is deleted also when the terminal is closed.
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)

@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from time import monotonic
 
 from colonnade.model.app import App
 from colonnade.operations.deploy.build.ignore import is_environment
+from colonnade.spec import Loaded
 
 EVERY = 0.25
 """Seconds between two looks. In a large folder they take at most a fifth of the time."""
 SKIPPED = (".colonnade", ".git", ".hg", ".jj", "__pycache__", "node_modules")
-# What editors and tools write beside the files.
-SCRATCH = ("~", ".swp", ".swx", "_cache")
+# What editors and tools write beside the files. A log may be that of `try` itself.
+SCRATCH = ("~", ".swp", ".swx", "_cache", ".log", ".out")
+BESIDE_SPEC = ("*.toml", "*.lock", "requirements*.txt")
+"""The spec, its overlay, and the packages of an app in a folder below."""
 
 Stamps = dict[str, tuple[int, int]]
 """The time of the last change and the size, by path."""
@@ -27,23 +30,25 @@ def own_files(app: App) -> list[str]:
     return [os.path.relpath(path, app.path) for path in _files(app)]
 
 
-def stamps(files: Iterable[Path], apps: Iterable[App]) -> Stamps:
-    """Returns the stamps of these files, and of the files of the apps."""
-    found = {}
-    for path in (*map(str, files), *(path for app in apps for path in _files(app))):
+def stamps(spec: Loaded) -> Stamps:
+    """Returns the stamps of the spec, the lab's secrets and the apps' files, but for those that get our own output."""
+    beside = (str(path) for pattern in (spec.path.name, *BESIDE_SPEC) for path in spec.path.parent.glob(pattern))
+    outputs, found = [os.fstat(descriptor) for descriptor in (1, 2)], {}
+    for path in (*beside, str(spec.secrets_path), *(path for app in spec.site.apps for path in _files(app))):
         with suppress(OSError):
             status = os.stat(path)  # noqa: PTH116 - three times as fast, for thousands of files
-            found[path] = (status.st_mtime_ns, status.st_size)
+            if not any(os.path.samestat(status, output) for output in outputs):
+                found[path] = (status.st_mtime_ns, status.st_size)
     return found
 
 
-async def wait_for_change(files: Iterable[Path], apps: Iterable[App], before: Stamps) -> None:
+async def wait_for_change(spec: Loaded, before: Stamps) -> None:
     """Returns once the stamps differ from `before` and stay the same: a checkout changes one file after the other."""
     last, pause = before, EVERY
     while True:
         await asyncio.sleep(pause)
         began = monotonic()
-        now = await asyncio.to_thread(stamps, files, apps)
+        now = await asyncio.to_thread(stamps, spec)
         if now == last != before:
             return
         last, pause = now, max(EVERY, 4 * (monotonic() - began)) if now == before else EVERY / 2

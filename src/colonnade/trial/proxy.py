@@ -8,10 +8,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from http import HTTPStatus
 from time import monotonic
 
 import h11
 
+from colonnade.components.local_proxy.api import GATE_HEADER, NO_WORKER
 from colonnade.trial.facts.pages import Answer, Request
 from colonnade.trial.origins import Origins
 from colonnade.trial.tunnel import BROKEN, PIECE, Peer, Tunnel, decoded, encoded, has_text, read_answer
@@ -106,7 +108,9 @@ class Proxy:
             return
         dropped = ("connection", *(("content-length",) if has_text(answer) else ()))
         headers = (*(header for header in headers if header[0] not in dropped), ("connection", "close"))
-        await browser.send(h11.Response(status_code=answer.status, headers=encoded(headers)))
+        is_refused = answer.status == NO_WORKER and not answer.header(GATE_HEADER.lower())
+        status = HTTPStatus.SERVICE_UNAVAILABLE if is_refused else answer.status
+        await browser.send(h11.Response(status_code=status, headers=encoded(headers)))
         if not has_text(answer):
             async for piece in site.body():
                 await browser.send(h11.Data(piece))

@@ -26,13 +26,15 @@ from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
 from colonnade.spec import Loaded
 from colonnade.trial.facts import errors, pages
+from colonnade.trial.facts.calls import Trace
 from colonnade.trial.facts.fact import WORKER
+from colonnade.trial.facts.places import with_own_paths
 from colonnade.trial.facts.sockets import Network
 from colonnade.trial.running import Run, Running
 from colonnade.trial.server import measure, set_up
 from colonnade.trial.site import NAME, without_programs
 from colonnade.trial.tunnel import answered_by
-from colonnade.trial.units import LINK, MIGRATE, Program, programs
+from colonnade.trial.units import LINK, MIGRATE, Program, programs, release_link
 from colonnade.trial.visits import Visits
 
 ROUND = "round"
@@ -76,13 +78,14 @@ class Rounds:
         return [apps[app.name] for app, bundle in built if await self._restart(layout, apps[app.name], bundle, session)]
 
     async def _restart(self, layout: Layout, app: App, bundle: Bundle, session: Session) -> bool:
-        wanted = list(programs(layout, app, bundle))
+        wanted = list(programs(layout, app, bundle.release))
         units = [program.unit for program in wanted]
         outdated = [run for run in self.running.of(app) if run.has_failed or run.program.unit not in units]
         _, is_shipped = await asyncio.gather(self._stop(outdated), self._ship(layout, app, bundle, session))
         if not is_shipped:
             return False
-        for program in (program for program in wanted if program.name not in self.running.runs):
+        layers = await self._layers(app)
+        for program in (replace(new, layers=layers) for new in wanted if new.name not in self.running.runs):
             if program.is_job:
                 self.jobs.append(program)
             elif program.source != MIGRATE:
@@ -108,15 +111,22 @@ class Rounds:
         except UserError as error:
             if error.exit_code == Exit.UNREACHABLE or not error.where.endswith(".collect"):
                 raise
-            lines = [errors.plain(line) for line in error.detail.splitlines()]
+            trace = Trace({layer.name: layer.kind for layer in bundle.layers})
+            lines = [with_own_paths(trace.in_release(errors.plain(line))) for line in error.detail.splitlines()]
             self.running.log.writelines(f"{app.spec_name} collect: {line}\n" for line in lines)
             self.running.log.flush()
             fact = errors.failed_step(app, "collect", "failed", lines)
-            self.running.report.add(app.spec_name, ROUND, replace(fact, detail=error.hint))
+            fix = error.hint if fact.fix == errors.LOOK else fact.fix
+            self.running.report.add(app.spec_name, ROUND, replace(fact, fix=fix))
             return False
         await servers.run_on(servers.all, set_links, {LINK: bundle.release})
         self.shipped[app.name] = (bundle.release, app.secrets)
         return True
+
+    async def _layers(self, app: App) -> dict[str, str]:
+        """Returns the kinds of the layers by name. The bundle does not know them: `collect` makes another layer."""
+        links = await self.running.remote.run(f"find {release_link(app)}/ -maxdepth 1 -type l -printf '%l %f\\n'")
+        return dict(line.rpartition("/")[2].split() for line in links.text.splitlines())
 
     async def _migrate(self, program: Program, session: Session) -> bool:
         session.log(f"{program.app.spec_name}: migrate runs: {program.app.migrate}")

@@ -77,7 +77,7 @@ class Trial:
 
     async def run(self, *, stays: bool) -> None:
         """Runs one round; or with `stays` a round after each change, until it is cancelled."""
-        began, before = monotonic(), self._stamps()
+        began, before = monotonic(), changes.stamps(self.spec)
         session = self.target.session(self.spec, self.operator)
         built = await self._set_up(session)
         try:
@@ -87,18 +87,11 @@ class Trial:
                     looking = rounds.running.spawn(self._look(rounds, apps, began, stays))
                     if not stays:
                         return await looking
-                    await changes.wait_for_change(self._files(), self.spec.site.apps, before)
+                    await changes.wait_for_change(self.spec, before)
                     looking.cancel()
-                    began, before, built = monotonic(), self._stamps(), None
+                    began, before, built = monotonic(), changes.stamps(self.spec), None
         except ExceptionGroup as group:
             raise group.exceptions[0] from None
-
-    def _files(self) -> list[Path]:
-        path = self.spec.path
-        return [path, path.with_name(f"{path.stem}.{LAB}.toml"), self.spec.secrets_path]
-
-    def _stamps(self) -> changes.Stamps:
-        return changes.stamps(self._files(), self.spec.site.apps)
 
     async def _set_up(self, session: Session) -> list[tuple[App, Bundle]] | None:
         """Sets up the daemons, and builds the apps meanwhile. The first round reports a build that fails."""

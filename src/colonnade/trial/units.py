@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from colonnade.components.app import api as apps
 from colonnade.components.shared.postgres.clients import Client
@@ -11,7 +11,6 @@ from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL
 from colonnade.model.layout import Layout
 from colonnade.onhost.trace_unit import TracedUnit
-from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.trial.facts.fact import WORKER
 from colonnade.trial.site import NAME
 
@@ -31,9 +30,9 @@ class Program:
     source: str
     """`worker`, `migrate`, `process NAME` or `job NAME`."""
     unit: TracedUnit
-    layers: Mapping[str, str]
-    """The kind of each layer of its release, by name."""
     worker: int | None = None
+    layers: Mapping[str, str] = field(default_factory=dict)
+    """The kind of each layer of its release, by name. It is known once the release is on the server."""
 
     @property
     def name(self) -> str:
@@ -52,20 +51,20 @@ class Program:
         return self.source.startswith("job ")
 
 
-def programs(layout: Layout, app: App, bundle: Bundle) -> Iterator[Program]:
+def programs(layout: Layout, app: App, release: str) -> Iterator[Program]:
     """Yields all that runs of an app. A process runs once, whatever its `count` is."""
-    release, layers = f"releases/{bundle.release}", {layer.name: layer.kind for layer in bundle.layers}
+    release = f"releases/{release}"
 
     def program(source: str, command: tuple[str, ...], client: Client | None, *more: str) -> Program:
         name = source.replace(" ", "-")
-        return Program(app, source, _unit(layout, app, name, release, command, client, more), layers)
+        return Program(app, source, _unit(layout, app, name, release, command, client, more))
 
     if app.migrate:
         # With sessions, and without the guard that protects visitors from its locks.
         limit = f"RuntimeMaxSec={app.migrate_limit}"
         yield program(MIGRATE, apps.release_command(app, app.migrate), Client.SESSIONS, limit)
     for number in range(1, app.workers + 1):
-        yield Program(app, WORKER, _worker(layout, app, release, number), layers, number)
+        yield Program(app, WORKER, _worker(layout, app, release, number), number)
     for process in app.processes:
         variables = f"Environment=COLONNADE_PROCESS={process.name} COLONNADE_WORKER=1"
         yield program(f"process {process.name}", _words(app, process.command), None, variables)

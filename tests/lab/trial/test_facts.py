@@ -139,6 +139,12 @@ def test_a_step_that_fails(trial, keys, expected):
     assert re.search(expected, trial.printed)
 
 
+def test_paths_are_the_apps_own_after_collect(trial):
+    assert_facts(
+        trial.round("write", f'{PYTHON}collect = "true"\n'), {"answers 500": "", "cannot write exports:": "below media"}
+    )
+
+
 def test_the_database_has_lasted_through_all_rounds(trial):
     assert trial.round() == {}
     assert ", 0 facts" in trial.printed

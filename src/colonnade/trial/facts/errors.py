@@ -17,6 +17,7 @@ COMPLAINT = re.compile(r"(?i)\b(error|fatal|panic|exception|failed|not found|can
 UNSET = re.compile(r"(?i)KeyError|not (set|defined|found)|environment|required|missing|must be set")
 VARIABLE = re.compile(r"\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b|(?<=KeyError: ')[A-Z]+")
 LOG = "output.log"
+LOOK = f"correct the app's code or settings; its output is in .colonnade/lab/try/{LOG}"
 SHOWN = 20
 """Lines of a traceback."""
 LONGEST = 300
@@ -29,9 +30,15 @@ def plain(line: str) -> str:
 def exception(lines: Sequence[str]) -> str:
     """Returns the message of the last traceback or exception in a program's output, or nothing."""
     starts = [number for number, line in enumerate(lines) if line.endswith(TRACEBACK)]
-    after = lines[starts[-1] + 1 :] if starts else ()
+    after = _without_prefix(lines[starts[-1] :])[1:] if starts else ()
     message = next((line for line in after if line[:1].strip()), "")
     return (message or next((line for line in reversed(lines) if EXCEPTION.search(line)), "")).strip()[:LONGEST]
+
+
+def _without_prefix(lines: Sequence[str]) -> list[str]:
+    """Returns the lines of a traceback without the time and level that a logger has put before them."""
+    prefix = re.sub(r"\d", r"\\d", re.escape(lines[0].removesuffix(TRACEBACK)))
+    return [re.sub(f"^{prefix}", "", line) for line in lines]
 
 
 def last_error(lines: Sequence[str]) -> str:
@@ -44,7 +51,7 @@ def last_error(lines: Sequence[str]) -> str:
 def traceback(lines: Sequence[str]) -> str:
     """Returns the lines around the last error: Python prints its frames before the message, others after it."""
     error = last_error(lines)
-    at = max((number for number, line in enumerate(lines) if error and line.strip().startswith(error)), default=0)
+    at = max((number for number, line in enumerate(lines) if error and error in line), default=0)
     starts = [number for number, line in enumerate(lines[:at]) if line.endswith(TRACEBACK)]
     return "\n".join(lines[starts[-1] : at + 1][-SHOWN:] if starts else lines[at : at + SHOWN])
 
@@ -71,4 +78,4 @@ def fix_for(app: App, error: str) -> str:
         return f"its value is made up; to choose one: colonnade secrets set -e lab {made_up}"
     if names and UNSET.search(error):
         return f'{names[0]} = "…" in [apps.{app.spec_name}.env]'
-    return f"correct the app's code or settings; its output is in .colonnade/lab/try/{LOG}"
+    return LOOK

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 
 from colonnade.model.app import App
 from colonnade.trial.facts import errors
@@ -28,7 +29,7 @@ class UnitObserver:
         self.missing = Missing(app, who, is_local)
         self.sockets = Sockets(app, who, network, port)
         self._output: deque[tuple[float, str]] = deque(maxlen=KEPT)
-        self._judged = 0.0
+        self._judged, self._survived = 0.0, ""
 
     def see(self, calls: Iterable[str], output: Iterable[str], now: float) -> None:
         """Takes lines of strace, and lines that the program has printed."""
@@ -57,12 +58,14 @@ class UnitObserver:
             return
         lines, self._judged = [line for at, line in self._output if at > self._judged], self._output[-1][0]
         if error := errors.exception(lines):
-            fix = errors.fix_for(self._app, error)
+            self._survived, fix = error, errors.fix_for(self._app, error)
             yield Fact("exception", error, f"{self._who} printed an exception: {error}", fix, errors.traceback(lines))
 
     def ended(self, failure: str, now: float) -> Iterator[Fact]:
         """Yields the last facts of a program that has ended. `failure` says how, and is empty if it was meant to."""
         if failure:
-            yield errors.failed_step(self._app, self._who, failure, self.output_since(0))
+            fact = errors.failed_step(self._app, self._who, failure, self.output_since(0))
+            is_known = self._survived and fact.text.endswith(self._survived)
+            yield replace(fact, text=f"{self._who} {failure} after that exception") if is_known else fact
         # A failed program makes up for nothing any more.
         yield from self.due(now + OWN_START)

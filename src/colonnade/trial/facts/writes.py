@@ -13,8 +13,8 @@ from colonnade.trial.facts.fact import GRACE, Fact, spec_line
 from colonnade.trial.facts.places import is_below, is_upload, own_path
 
 REFUSED = ("EROFS", "EACCES")
-# Interpreters and fontconfig go on without their caches.
-HARMLESS = re.compile(r"^/(dev|proc|sys)/|__pycache__|/fontconfig\b|/\.colonnade/")
+# Interpreters, fontconfig and libuuid go on without these files.
+HARMLESS = re.compile(r"^/(dev|proc|sys)/|__pycache__|/(fontconfig|libuuid)\b|/\.colonnade/")
 JOURNAL = re.compile(r"-(journal|wal)$")
 """SQLite looks for both files before it reads a database."""
 TEMPORARY = ("/tmp", "/var/tmp", "$HOME")  # noqa: S108 - paths that the app uses
