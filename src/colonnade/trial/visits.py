@@ -14,8 +14,9 @@ from colonnade.components.shared.postgres.clients import PORTS
 from colonnade.model.app import App
 from colonnade.onhost.trial_server import count_packets
 from colonnade.remote.agent import ask
+from colonnade.remote.waiting import Wait
 from colonnade.trial.changes import own_files
-from colonnade.trial.facts import pages
+from colonnade.trial.facts import errors, pages
 from colonnade.trial.facts.fact import GRACE, WORKER, Fact
 from colonnade.trial.facts.pages import Answer, References, Request
 from colonnade.trial.proxy import Exchange, Proxy
@@ -30,8 +31,8 @@ BROWSER = (("user-agent", "colonnade"), ("accept", "text/html,*/*"))
 HEALTH_REQUESTS = 10
 LOGIN_PAGES = 3
 """Pages after each POST on which the workers are compared."""
-LAG = 0.4
-"""Seconds by which the output and the trace of a worker may follow its answer."""
+LAG, LONGEST_LAG = 0.4, 2.0
+"""Seconds by which the output and the trace of a worker follow its answer: mostly, and on a busy server."""
 # They would turn the answer into one without a body.
 CONDITIONS = ("if-none-match", "if-modified-since", "range")
 
@@ -61,7 +62,7 @@ class Visits:
             self._later(self.explain_error(app, exchange, worker))
         elif exchange.has_file and answer.status < HTTPStatus.BAD_REQUEST:
             self.running.report.seen.add(UPLOAD)
-            self._later(self._find_upload(app, exchange.began, monotonic() + LAG))
+            self._later(self._find_upload(app, exchange.began, monotonic() + LONGEST_LAG))
         if request.method == "POST" and not self._to_compare:
             self._to_compare = LOGIN_PAGES
         elif self._to_compare and request.method == "GET" and request.credentials and _is_page(answer):
@@ -120,15 +121,17 @@ class Visits:
 
     async def explain_error(self, app: App, exchange: Exchange, worker: int) -> None:
         """Reports a 5xx with what the worker has printed for it."""
-        await asyncio.sleep(LAG)
         for run in self.running.workers(app):
             if run.program.worker == worker:
+                wait = Wait(LONGEST_LAG, LAG)
+                while await wait.pause() and not errors.exception(run.observer.output_since(exchange.began)):
+                    pass
                 output = run.observer.output_since(exchange.began)
                 missing = run.observer.missing.last_since(exchange.began)
                 self._add(app, [pages.server_error(app, exchange.request, exchange.answer.status, output, missing)])
 
     async def _find_upload(self, app: App, began: float, ended: float) -> None:
-        await asyncio.sleep(LAG + GRACE)
+        await asyncio.sleep(LONGEST_LAG + GRACE)
         for run in self.running.workers(app):
             self._add(app, run.observer.writes.left_behind(began, ended))
 

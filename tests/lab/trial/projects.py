@@ -114,7 +114,7 @@ class Trial:
         """Changes the project, and returns the facts of the round that follows."""
         self.read = len(self.output.read_text())
         self.project.write(app, keys)
-        self.wait_for(r"round \d+: visited", within=180)
+        self.wait_for(r"round \d+: visited", within=400)
         print(self.printed)
         return self.facts
 

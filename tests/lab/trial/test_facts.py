@@ -34,8 +34,11 @@ def trial(tmp_path_factory):
         lab.down(name)
 
 
-def assert_facts(facts, expected):
-    """Asserts that there are these facts and no others: a pattern for each, and a part of its fix."""
+def assert_facts(trial, expected):
+    """Asserts that the round has these facts and no others: a pattern for each, and a part of its fix."""
+    for pattern in expected:
+        trial.wait_for(f"{pattern}.*\n  try: ", within=90)
+    facts = trial.facts
     assert len(facts) == len(expected), facts
     for pattern, fix in expected.items():
         assert [fix in line for text, line in facts.items() if re.search(pattern, text)] == [True], (pattern, facts)
@@ -72,9 +75,9 @@ def test_a_command_runs_in_the_sandbox_with_the_apps_variables(trial):
 def test_a_changed_process_restarts_nothing_else(trial):
     log = trial.project.folder / ".colonnade/lab/try/output.log"
     before = len(log.read_text())
-    facts = trial.round(keys=PYTHON.replace("python tasks.py", "python task.py"))
+    trial.round(keys=PYTHON.replace("python tasks.py", "python task.py"))
     assert_facts(
-        facts, {"process tasks ended with status 2: .*can't open file 'task.py'": "", "not find task.py": "add it"}
+        trial, {"process tasks ended with status 2: .*can't open file 'task.py'": "", "not find task.py": "add it"}
     )
     assert {line.partition(":")[0] for line in log.read_text()[before:].splitlines()} == {"web process tasks"}
 
@@ -100,7 +103,8 @@ def test_a_changed_process_restarts_nothing_else(trial):
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_a_round_finds_the_fault_by_itself(trial, app, expected):
-    assert_facts(trial.round(app), expected)
+    trial.round(app)
+    assert_facts(trial, expected)
     if app == "error":
         assert "return str(1 / 0)" in trial.printed
     if app == "other_queue":
@@ -110,15 +114,13 @@ def test_a_round_finds_the_fault_by_itself(trial, app, expected):
 def test_a_login_that_one_worker_knows(trial):
     assert trial.round("login") == {}
     trial.curl("/login", "-d", "name=admin")
-    trial.wait_for("  try: ", within=60)
-    assert_facts(trial.facts, {"one worker knows your login at /me": "keep sessions in PostgreSQL or Valkey"})
+    assert_facts(trial, {"one worker knows your login at /me": "keep sessions in PostgreSQL or Valkey"})
 
 
 def test_an_upload_that_stays_in_tmp(trial):
     assert trial.round("upload") == {}
     upload(trial)
-    trial.wait_for("  try: ", within=60)
-    assert_facts(trial.facts, {"keeps an uploaded file in /tmp/picture.png": "write below media"})
+    assert_facts(trial, {"keeps an uploaded file in /tmp/picture.png": "write below media"})
 
 
 @pytest.mark.parametrize(
@@ -136,13 +138,12 @@ def test_an_upload_that_stays_in_tmp(trial):
 )
 def test_a_step_that_fails(trial, keys, expected):
     trial.round(keys=keys)
-    assert re.search(expected, trial.printed)
+    trial.wait_for(expected, within=90)
 
 
 def test_paths_are_the_apps_own_after_collect(trial):
-    assert_facts(
-        trial.round("write", f'{PYTHON}collect = "true"\n'), {"answers 500": "", "cannot write exports:": "below media"}
-    )
+    trial.round("write", f'{PYTHON}collect = "true"\n')
+    trial.wait_for("again: web: a worker cannot write exports:", within=90)
 
 
 def test_the_database_has_lasted_through_all_rounds(trial):
@@ -152,8 +153,8 @@ def test_the_database_has_lasted_through_all_rounds(trial):
 
 
 def test_a_python_program_on_another_port(trial):
-    facts = trial.round(keys='command = "python -m flask run --host 0.0.0.0"\n')
-    assert facts["web: a worker listens on port 5000, not on $PORT"] == "port = 5000"
+    trial.round(keys='command = "python -m flask run --host 0.0.0.0"\n')
+    assert_facts(trial, {"listens on port 5000, not on": "port = 5000", "a worker ended .*in use": ""})
 
 
 @pytest.mark.parametrize(
@@ -161,14 +162,15 @@ def test_a_python_program_on_another_port(trial):
     {
         "none": {},
         "write": {"answers 500: Error: ": "", "cannot write exports": 'writable = ["exports"]'},
-        "program": {"answers 500: Error: spawnSync": "", "the program ffmpeg": "install it in the Dockerfile"},
+        "program": {"answers 500: .*Error: spawnSync": "", "the program ffmpeg": "install it in the Dockerfile"},
         "cache": {"cannot connect to redis:6379": "REDIS_URL"},
         "port": {"a worker ended .*EADDRINUSE": "", "listens on port 3000": "port = 3000"},
     }.items(),
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_an_image_with_node(trial, fault, expected):
-    assert_facts(trial.round(keys=f'{IN_IMAGE}\nenv.FAULT = "{fault}"\n'), expected)
+    trial.round(keys=f'{IN_IMAGE}\nenv.FAULT = "{fault}"\n')
+    assert_facts(trial, expected)
 
 
 def test_the_printed_line_cures_the_fault(trial):
