@@ -260,6 +260,7 @@ AREAS = {
     "try": Area(
         _in("lab/trial", "facts on_host image"),
         "trial cli/trial cli/output/trial onhost/trace_unit onhost/trial_server lab/image",
+        minutes=14,
     ),
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
