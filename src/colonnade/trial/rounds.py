@@ -81,6 +81,10 @@ class Rounds:
         wanted = list(programs(layout, app, bundle.release))
         units = [program.unit for program in wanted]
         outdated = [run for run in self.running.of(app) if run.has_failed or run.program.unit not in units]
+        kept = [run.program.source for run in self.running.of(app) if run not in outdated]
+        # A migration may cure any fact, and only a program that starts anew shows whether it has.
+        if app.migrate and MIGRATE not in kept:
+            outdated = self.running.of(app)
         _, is_shipped = await asyncio.gather(self._stop(outdated), self._ship(layout, app, bundle, session))
         if not is_shipped:
             return False

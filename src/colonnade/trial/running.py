@@ -24,7 +24,7 @@ from colonnade.trial.report import Report
 from colonnade.trial.units import MIGRATE, Program
 
 
-@dataclass
+@dataclass(eq=False)
 class Run:
     program: Program
     observer: UnitObserver

@@ -152,6 +152,13 @@ def test_the_database_has_lasted_through_all_rounds(trial):
     assert DONE in trial.curl("/")
 
 
+def test_a_fact_that_a_changed_migrate_cures_is_gone(trial):
+    trial.round("missing_folder")
+    trial.wait_for("the folder media/avatars does not exist", within=90)
+    trial.round("missing_folder", PYTHON.replace("python migrate.py", "mkdir -p media/avatars && python migrate.py"))
+    assert ", 0 facts" in trial.printed
+
+
 def test_a_python_program_on_another_port(trial):
     trial.round(keys='command = "python -m flask run --host 0.0.0.0"\n')
     assert_facts(trial, {"listens on port 5000, not on": "port = 5000", "a worker ended .*in use": ""})
