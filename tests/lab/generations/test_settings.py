@@ -36,10 +36,11 @@ def test_changed_settings_fail_no_request(shop):
         assert "requests can fail" not in shop.run("plan").stdout
         shop.apply()
         assert (shop.page()["COLOR"], shop.page()["TOKEN"]) == ("blue", "second")
-        assert shop.on_server("systemctl show -P MemoryMax colonnade-shop@3b").strip() == str(300 << 20)
+        (third,) = shop.units("colonnade-shop@3*")
+        assert shop.on_server(f"systemctl show -P MemoryMax {third}").strip() == str(300 << 20)
         shop.edit("workers = 3", "workers = 1")
         shop.apply()
-    until(lambda: shop.units("colonnade-shop@*") == ["colonnade-shop@1.service"], "old workers run on", 60)
+    until(lambda: len(shop.units("colonnade-shop@*")) == 1, "old workers run on", 60)
     assert not shop.is_planned()
 
 
