@@ -143,6 +143,7 @@ AREAS = {
         "operations/deploy/process_gate onhost/app_ onhost/background onhost/generations onhost/in_use onhost/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
         "components/app/settings",
+        minutes=12,
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),

@@ -57,7 +57,7 @@ def test_what_runs_keeps_its_packages_and_no_command_waits_for_it(shop):
         assert len(shop.units("colonnade-shop-queue@*", "deactivating")) == 2
         assert len(shop.units("colonnade-shop-queue@*")) == 1
         assert "begins" not in shop.log("colonnade-shop-alone@*", since)
-        assert shop.site.status()["verdict"] == "serving"
+        shop.site.await_verdict()
         # As in an apply.
         shop.on_server("timeout 20 systemctl reload colonnade-endpoints pgbouncer")
     assert [command.communicate(timeout=60)[0] for command in commands] == ["idna 3.10\n"] * 2
