@@ -15,7 +15,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost import app_survey, collect, events, generations, lock, migrate, release, release_state
+from colonnade.onhost import app_survey, collect, events, generations, in_use, lock, migrate, release, release_state
 from colonnade.onhost.layers import FOLDER, KEY, Entry
 from colonnade.onhost.shared import Document, Failed
 
@@ -34,7 +34,7 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     release.mark_migrated: ("release", "migrated"),
     release.forget_migration: ("release", "forget_migration"),
     release.add_to_history: ("release", "note"),
-    release.prune_releases: ("release", "prune"),
+    in_use.prune_releases: ("release", "prune"),
     generations.start_workers: ("release", "begin"),
     generations.start_release: ("release", "turn"),
     generations.retire_workers: ("release", "retire"),
@@ -194,7 +194,7 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
             line = document(request["line"], "release at who verb from result", "revision runtime irreversible")
             return partial(release.add_to_history, app, line)
         case "prune":
-            return partial(release.prune_releases, app, [*map(release_id, request["spared"][:100])])
+            return partial(in_use.prune_releases, app, [*map(release_id, request["spared"][:100])])
     return workers_call(app, granted, request)
 
 

@@ -1,14 +1,18 @@
-"""Finds the releases and settings of an app that something still runs from, and removes the other settings."""
+"""Finds the releases and settings of an app that something still runs from, and removes the others."""
 
 from __future__ import annotations
 
 import glob
+import os
 import re
 import shutil
+from collections.abc import Sequence
 
 from colonnade.onhost import app_units
 from colonnade.onhost.app_settings import copies_of, folder_of, live_name
 from colonnade.onhost.background import processes_of
+from colonnade.onhost.layers import sweep
+from colonnade.onhost.release import point
 from colonnade.onhost.release_state import one_at_a_time, pointed, root_of, text
 
 PROCESSES = "/proc"
@@ -38,3 +42,26 @@ def remove_settings(app: str, used: set[str]) -> None:
 def prune_settings(app: str) -> None:
     """Removes the copies of settings that nothing runs from. They have secrets."""
     remove_settings(app, names_in_use(app))
+
+
+@one_at_a_time()
+def prune_releases(app: str, spared: Sequence[str]) -> list[str]:
+    """Removes the releases that are neither spared nor in use, and the layers of no release. Returns those releases."""
+    root = root_of(app)
+    in_use = names_in_use(app)
+    remove_settings(app, in_use)
+    kept = {*spared, *in_use, *(pointed(root, name) for name in ("current", "next", "last"))}
+    folder = f"{root}/releases"
+    # nginx cannot list a folder: by these names it finds the assets that old pages ask for.
+    links = dict.fromkeys((name for name in os.listdir(root) if name.startswith("kept-")), "")
+    point(app, links | {f"kept-{number}": name for number, name in enumerate(spared)})
+    obsolete = [name for name in os.listdir(folder) if name not in kept]
+    for name in obsolete:
+        shutil.rmtree(f"{folder}/{name}", ignore_errors=True)
+    used = set()
+    for name in os.listdir(folder):
+        for kind in os.listdir(f"{folder}/{name}"):
+            if os.path.islink(f"{folder}/{name}/{kind}"):
+                used.add(os.path.basename(os.readlink(f"{folder}/{name}/{kind}")))
+    sweep(f"{root}/layers", used)
+    return obsolete

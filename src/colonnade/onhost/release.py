@@ -8,16 +8,14 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
 
 from colonnade.onhost import file_lists
 from colonnade.onhost.document_versions import stamp
 from colonnade.onhost.file_lists import GroupNames, Groups
-from colonnade.onhost.in_use import names_in_use, remove_settings
-from colonnade.onhost.layers import USER_BASE, fill, lacking, require_usable_as, sweep
-from colonnade.onhost.release_state import discard, history, link, one_at_a_time, pointed, root_of
+from colonnade.onhost.layers import USER_BASE, fill, lacking, require_usable_as
+from colonnade.onhost.release_state import discard, history, link, one_at_a_time, root_of
 from colonnade.onhost.shared import Document, Failed, write_atomically
 
 HISTORY = 200
@@ -137,26 +135,3 @@ def add_to_history(app: str, line: Document) -> None:
     root = root_of(app)
     entries = [*history(root)[-HISTORY:], stamp("history.jsonl", line)]
     write_atomically(f"{root}/history.jsonl", "".join(f"{json.dumps(entry)}\n" for entry in entries).encode(), 0o600)
-
-
-@one_at_a_time()
-def prune_releases(app: str, spared: Sequence[str]) -> list[str]:
-    """Removes the releases that are neither spared nor in use, and the layers of no release. Returns those releases."""
-    root = root_of(app)
-    in_use = names_in_use(app)
-    remove_settings(app, in_use)
-    kept = {*spared, *in_use, *(pointed(root, name) for name in ("current", "next", "last"))}
-    folder = f"{root}/releases"
-    # nginx cannot list a folder: by these names it finds the assets that old pages ask for.
-    links = dict.fromkeys((name for name in os.listdir(root) if name.startswith("kept-")), "")
-    point(app, links | {f"kept-{number}": name for number, name in enumerate(spared)})
-    obsolete = [name for name in os.listdir(folder) if name not in kept]
-    for name in obsolete:
-        shutil.rmtree(f"{folder}/{name}", ignore_errors=True)
-    used = set()
-    for name in os.listdir(folder):
-        for kind in os.listdir(f"{folder}/{name}"):
-            if os.path.islink(f"{folder}/{name}/{kind}"):
-                used.add(os.path.basename(os.readlink(f"{folder}/{name}/{kind}")))
-    sweep(f"{root}/layers", used)
-    return obsolete

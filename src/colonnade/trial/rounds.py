@@ -15,7 +15,8 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.progress import silent
 from colonnade.model.site import Site
-from colonnade.onhost.release import prune_releases, set_links
+from colonnade.onhost.in_use import prune_releases
+from colonnade.onhost.release import set_links
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import bundles
 from colonnade.operations.deploy.releases import Releases

@@ -79,9 +79,12 @@ def test_paths_and_queries_stay_text(open_page: Open) -> None:
     markup = "</code></th><img src=x onerror=alert(1)><script>alert(1)</script>&amp;"
     with served(stories.calm()) as running, open_page(running) as page:
         running.show(replace(stories.calm(), top=stories.busy(stories.NOON, markup)))
-        page.wait_for_selector("#queries >> text=onerror")
+        # A long query is folded.
+        page.wait_for_selector("#queries >> text=onerror", state="attached")
         for _ in ("as an update", "in the first page"):
-            assert page.locator("#slow").inner_text().count(markup) == 5
+            text = page.locator("#slow").text_content()
+            # The middle of one long path is left out.
+            assert text.count(markup) == 4 and text.count("<script>alert(1)</script>&amp;") >= 5
             assert page.locator("#slow img, #slow script").count() == 0
             page.reload()
 

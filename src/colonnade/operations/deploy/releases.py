@@ -17,7 +17,8 @@ from colonnade.errors import UserError
 from colonnade.model.progress import Log, TransferProgress, server_lines
 from colonnade.model.site import Role, Server
 from colonnade.observe.routes import unrouted_addresses
-from colonnade.onhost.release import add_to_history, forget_all_migrations, prune_releases, set_links, write_intent
+from colonnade.onhost.in_use import prune_releases
+from colonnade.onhost.release import add_to_history, forget_all_migrations, set_links, write_intent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection
