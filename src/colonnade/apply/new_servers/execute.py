@@ -8,6 +8,7 @@ from colonnade.components.app.api import RELEASES, account, adopt_image, restric
 from colonnade.errors import UserError
 from colonnade.model.plan import CopyRelease, CopyStateFiles
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.background import pause_mark
 from colonnade.onhost.release import set_links
 from colonnade.remote.agent import StepFailed, ask
 from colonnade.remote.connection import Remote
@@ -28,7 +29,7 @@ async def copy_app_state(fleet: Fleet, server: str, step: CopyRelease | CopyStat
         return
     await copy_release(fleet, server, step, what)
     if "app" in step["parts"]:
-        paused = [f"{RELEASES}/{step['app']}/paused"]
+        paused = [pause_mark(step["app"])]
         await copy_state_files(fleet, server, CopyStateFiles(op="ship-marks", source=step["source"], paths=paused))
     if not step.get("more_follows"):
         await make_current(fleet.remotes[server], step["app"], step["release"])

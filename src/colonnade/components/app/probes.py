@@ -18,6 +18,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
+from colonnade.onhost.background import pause_mark
 
 PAUSED = "paused until colonnade maintenance off"
 # One question to systemd, which a busy server answers slowly. The values are numbers and single words.
@@ -110,7 +111,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 
 def _background_probes(app: App) -> Iterable[Probe]:
-    paused = f"[ ! -e {root(app)}/paused ] || echo paused"
+    paused = f"[ ! -e {pause_mark(app.name)} ] || echo paused"
     for process in app.processes:
         read = partial(read_with_memory_kill, partial(read_process, process.settle))
         for name in (process_unit(app, process, number) for number in range(1, process.count + 1)):
