@@ -70,6 +70,7 @@ def generate(random: Random, folder: Path, server_counts=SERVER_COUNTS, densitie
     spec["apps"] = {name: _app(chooser) for name in random.sample(WORDS, random.randint(1, 3))}
     for number, app in enumerate(list(spec["apps"].values())[1:], 2):
         app["host"] = f"app{number}.example.com"
+    _place(chooser, spec)
     if random.random() < chooser.density:
         spec["lab"] = {"suites": {"s1": "trixie"}}
     return _made_valid(spec, folder, random)
@@ -118,8 +119,23 @@ def _app(chooser):
     """Return an app that one key starts. Its other keys may contradict each other."""
     (form,) = forms(find(("apps", "web")))
     start = chooser.random.choice(STARTS)
-    app = chooser.table(form, "apps.*", leave_out=STARTS)
+    app = chooser.table(form, "apps.*", leave_out=(*STARTS, "disk", "servers"))
     return {**app, start: chooser.value(form["properties"][start], f"apps.*.{start}")}
+
+
+def _place(chooser, spec):
+    """Give `servers` names that the site has, dedicate an app server, and give the last of several apps a disk."""
+    random, roles = chooser.random, spec["servers"]
+    servers = roles.get("app") or roles["all"]
+    for app in spec["apps"].values():
+        for program in (*app.get("processes", {}).values(), *app.get("jobs", {}).values()):
+            if isinstance(program, dict) and "servers" in program:
+                program["servers"] = random.sample(list(servers), random.randint(1, len(servers)))
+    if len(servers) > 1 and random.random() < chooser.density:
+        list(servers.values())[-1]["dedicated"] = True
+    if len(spec["apps"]) > 1 and random.random() < chooser.density:
+        disk = chooser.value(find(("apps", "web", "disk")), "apps.*.disk")
+        list(spec["apps"].values())[-1].update(disk=disk, private=True, servers=[random.choice(list(servers))])
 
 
 def _servers(chooser, count):
@@ -127,9 +143,9 @@ def _servers(chooser, count):
     random = chooser.random
     (form,) = forms(bare_schema()["$defs"]["ServerTable"])
     has_public = random.random() < 0.5
-    servers = {}
+    servers, chosen_here = {}, ("address", "public", "ssh", "zone", "backup", "dedicated", "memory")
     for number in range(1, count + 1):
-        server = chooser.table(form, "servers.*", leave_out=("address", "public", "ssh", "zone", "backup", "memory"))
+        server = chooser.table(form, "servers.*", leave_out=chosen_here)
         server["address"] = f"10.0.0.{number}" if has_public else f"203.0.113.{100 + number}"
         optional = {"ssh": f"host{number}", "zone": f"zone{number % 3}", "backup": number > 2, "memory": "3G"}
         server |= {key: value for key, value in optional.items() if random.random() < chooser.density}

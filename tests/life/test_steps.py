@@ -29,6 +29,8 @@ KEYS_LEFT_OUT = {
     "asgi": "excludes wsgi",
     "image": "excludes dockerfile",
     "private": "excludes host, and the load could not reach the app",
+    "disk": "needs private",
+    "servers": "needs disk",
 }
 
 

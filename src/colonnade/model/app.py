@@ -40,13 +40,17 @@ class Process:
     name: str
     command: str
     count: int = 1
-    """Instances on each app server."""
+    """Instances on each of its servers."""
     drain: int | None = None
     """Seconds that an instance has to finish its work; the app's `drain` when None."""
     overlap: bool = True
     """Whether a new instance may start while its predecessor finishes."""
     settle: int = 10
     """Seconds for which a new instance must stay up. With 0 it may end whenever it likes."""
+    servers: tuple[str, ...] = ()
+    """Names of the app servers that run it; the workers' servers when empty."""
+    once: bool = False
+    """Of those servers, only the holder of a lease runs it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +65,8 @@ class Job:
     """Seconds after which a run is ended."""
     also_at: tuple[str, ...] = ()
     """Calendar expressions that replace the times of `at` that a change of the clocks skips."""
+    servers: tuple[str, ...] = ()
+    """Names of the app servers that may run it; the workers' servers when empty."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,6 +147,16 @@ class Uploads:
 
 
 @dataclass(frozen=True, slots=True)
+class Disk:
+    """A folder on one server that outlives releases. It has no replica and no backup."""
+
+    path: str
+    """Where the program finds it in its own folder."""
+    size: int = 10
+    """GB."""
+
+
+@dataclass(frozen=True, slots=True)
 class App:
     """One web application. Exactly one of `asgi`, `wsgi`, `command` is set; with an `image` at most `command`."""
 
@@ -207,6 +223,9 @@ class App:
     database: Database = field(default_factory=Database)
     cache: Cache = field(default_factory=Cache)
     uploads: Uploads | None = None
+    disk: Disk | None = None
+    servers: tuple[str, ...] = ()
+    """The name of the server with its disk. Other apps have workers on each app server that is not dedicated."""
     drill: Pages = field(default_factory=Pages)
     position: int = 0
     """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""

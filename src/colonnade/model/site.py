@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
-from colonnade.model.app import App
+from colonnade.model.app import App, Job, Process
 from colonnade.model.edge import Edge
 from colonnade.model.operator_keys import OperatorKeys
 
@@ -47,6 +47,8 @@ class Server:
     """Bytes this site may use of a server it shares; all that is measured when None."""
     public: tuple[str, ...] = ()
     """IP literals by which visitors and the operator reach it, where that is not `address`."""
+    dedicated: bool = False
+    """As an app server, it runs only what names it."""
 
     @property
     def domain(self) -> str:
@@ -130,6 +132,19 @@ class Site:
         return self._by_role[role]
 
     @cached_property
+    def general_app_servers(self) -> tuple[Server, ...]:
+        """The app servers that are not dedicated. They get the visitors' requests."""
+        return tuple(server for server in self.with_role(Role.APP) if not server.dedicated)
+
+    def servers_of(self, app: App, program: Process | Job | None = None) -> tuple[Server, ...]:
+        """Returns the servers of the app's workers, or of one of its processes or jobs."""
+        return tuple(server for server in self.with_role(Role.APP) if runs_on(server, app, program))
+
+    def apps_on(self, server: Server) -> tuple[App, ...]:
+        """Returns each app with only what this server runs of it."""
+        return tuple(part_on(server, app) for app in self.apps) if server.has(Role.APP) else ()
+
+    @cached_property
     def addresses(self) -> tuple[str, ...]:
         """Where visitors reach the site: its virtual addresses; without any, those of every balancer."""
         balancers = (address for balancer in self.with_role(Role.LB) for address in balancer.visitor_addresses)
@@ -200,6 +215,21 @@ class Site:
     def worker_name(self, app: App) -> str:
         """One name that the workers of an app answer to, and no other app's."""
         return f"{app.name}.{self.role_name(Role.APP)}"
+
+
+def runs_on(server: Server, app: App, program: Process | Job | None = None) -> bool:
+    """Returns whether an app server runs the app's workers, or one of its processes or jobs."""
+    names = (program.servers if program else ()) or app.servers
+    return server.name in names if names else not server.dedicated
+
+
+def part_on(server: Server, app: App) -> App:
+    """Returns the app with only the workers, processes and jobs that an app server runs."""
+    workers = app.workers if runs_on(server, app) else 0
+    processes = tuple(process for process in app.processes if runs_on(server, app, process))
+    jobs = tuple(job for job in app.jobs if runs_on(server, app, job))
+    is_whole = (workers, processes, jobs) == (app.workers, app.processes, app.jobs)
+    return app if is_whole else replace(app, workers=workers, processes=processes, jobs=jobs)
 
 
 def covers(host: str, name: str) -> bool:

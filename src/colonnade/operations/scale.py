@@ -21,7 +21,7 @@ from colonnade.spec import Loaded, load
 from colonnade.spec import atomic_files as files
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import lab_host_numbers, lab_network
-from colonnade.spec.scaling import Order, Target, edited_text, require_enough
+from colonnade.spec.scaling import Order, Target, edited_text, require_enough, without_placements
 from colonnade.spec.toml.document import read_text
 
 
@@ -30,7 +30,7 @@ def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, 
     order = _addressed(loaded, order)
     path = _file_to_edit(loaded, order)
     before = read_text(path)
-    after = edited_text(before, order, path.name, loaded.listed)
+    after = without_placements(edited_text(before, order, path.name, loaded.listed), order, loaded.site)
     if after == before:
         return path, False
     scaled = _drafted(file, loaded.environment, {path.name: after})

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, unknown
 from colonnade.errors import UserError
-from colonnade.model.app import App, Bucket, Cache, Database, Executable, Job, Pages, Process, Uploads
+from colonnade.model.app import App, Bucket, Cache, Database, Disk, Executable, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.private_apps import private_host, private_url, url_variable
-from colonnade.spec.checks import app_hosts, app_names, images, uploads
+from colonnade.spec.checks import app_hosts, app_names, images, placement, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
 from colonnade.spec.clock_changes import replacement_times
@@ -45,6 +45,7 @@ def problems(apps: Mapping[str, AppTable], folder: Path, domain: str, *, needs_c
         yield from _variables(app, keys, urls)
         yield from _pages(app, keys)
         yield from _background(app, keys)
+        yield from placement.app_problems(app, keys)
     yield from app_hosts.problems(apps, domain)
     yield from uploads.problems(apps, folder)
 
@@ -155,8 +156,9 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
     converted = {"path", "stored_as", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
-    tables = {"processes", "jobs", "database", "cache", "uploads", "drill"}
-    plain = app.model_dump(exclude=converted | tables | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
+    placed = {"servers", "workers"}
+    tables = {"processes", "jobs", "database", "cache", "uploads", "disk", "drill"}
+    plain = app.model_dump(exclude=converted | tables | placed | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     code = resolve(app.path, folder)
     return App(
         name=app.stored_as or name,
@@ -169,19 +171,28 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         warm=app.warm or (app.prefix,),
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),
-        processes=tuple(Process(name, **process.model_dump()) for name, process in sorted(app.processes.items())),
+        processes=tuple(
+            Process(name, **process.model_dump(exclude_none=True)) for name, process in sorted(app.processes.items())
+        ),
         jobs=tuple(
-            Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)))
+            Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)), job.servers or ())
             for name, job in sorted(app.jobs.items())
         ),
         database=Database(**app.database.model_dump()),
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,
+        disk=Disk(app.disk.path, _gigabytes(app.disk.size)) if app.disk else None,
+        servers=app.servers or (),
+        workers=1 if app.disk else app.workers,
         drill=Pages(**app.drill.model_dump()),
         maintenance=read_text(code / app.maintenance) if app.maintenance and is_folder(code) else None,
         position=position,
         **plain,
     )
+
+
+def _gigabytes(size: str) -> int:
+    return int(size[:-2]) * (1000 if size.endswith("TB") else 1)
 
 
 def _image(table: AppTable) -> ContainerImage:
@@ -190,13 +201,12 @@ def _image(table: AppTable) -> ContainerImage:
 
 
 def _uploads(table: UploadsTable, folder: Path) -> Uploads:
-    size = int(table.size[:-2]) * (1000 if table.size.endswith("TB") else 1)
     bucket = None
     if table.bucket and table.access_key and table.secret_key:
         ca = read_text(resolve(table.ca, folder)) if table.ca else None
         bucket = Bucket(table.bucket, table.access_key, table.secret_key, table.region, ca, table.uri_style)
     juicefs = _executable(resolve(table.juicefs, folder)) if table.juicefs else None
-    return Uploads(table.path, table.url, size, bucket, table.days, table.scripts, juicefs)
+    return Uploads(table.path, table.url, _gigabytes(table.size), bucket, table.days, table.scripts, juicefs)
 
 
 def _executable(path: Path) -> Executable:

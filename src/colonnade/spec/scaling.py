@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
+from colonnade.spec.checks.placement import server_lists
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.toml import edit as editing
 
@@ -165,6 +166,20 @@ def edited_text(text: str, order: Order, file: str, listed: Listed) -> str:
         app_keys = ("apps", app, WORKERS)
         edited = editing.replace(text, app_keys, str(count)) or editing.add(text, app_keys, str(count))
         text = _placed(edited, file, f"apps.{app}")
+    return text
+
+
+def without_placements(text: str, order: Order, site: Site) -> str:
+    """Returns the text without the removed app servers in any `servers`. UserError for the last server of a list."""
+    removed = {name for role, name in order.removes if role in (ALL, Role.APP)}
+    for table, names in server_lists(site):
+        if removed.issuperset(names):
+            key = ".".join(map(str, (*table, "servers")))
+            hint = "name another server there, or remove that table; then colonnade apply"
+            raise _usage(" and ".join(names), f"{key} would have no server left", hint)
+        for name in removed.intersection(names):
+            if editing.form(text, (*table, "servers", name)):
+                text = editing.remove(text, (*table, "servers", name))
     return text
 
 

@@ -10,9 +10,9 @@ from colonnade.spec.checks.problems import Problem
 
 
 def problems(site: Site) -> Iterator[Problem]:
-    least, needed, total = least_limit(site), needed_connections(site), stated_connections(site)
+    needed, total = needed_connections(site), stated_connections(site)
     for app in site.apps:
-        keys = ("apps", app.spec_name, "database", "connections")
+        keys, least = ("apps", app.spec_name, "database", "connections"), least_limit(site, app.name)
         if app.database.connections and app.database.connections < least:
             yield Problem(keys, f"expected at least {least} for this many app servers", "raise it, or remove it")
         elif app.database.connections and total and needed > total:

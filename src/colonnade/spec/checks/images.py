@@ -60,6 +60,7 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
 def _absolute_folders(app: AppTable, keys: Keys) -> Iterator[Problem]:
     """Only an image has folders outside of the app's."""
     folders = {"static": app.static, "uploads": app.uploads.path if app.uploads else None}
+    folders["disk"] = app.disk.path if app.disk else None
     for key, path in folders.items():
         if path and PurePosixPath(path).is_absolute():
             hint = f'write it as it is inside the app, like "{PurePosixPath(path).name}"'

@@ -2,17 +2,28 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.spec.tables.values import CALENDAR, Line
+from colonnade.spec.tables.values import CALENDAR, NAME, Line
+
+ServerNames = Annotated[tuple[Annotated[str, Field(pattern=NAME)], ...], Field(min_length=1)]
 
 
 class ProcessTable(Table):
     """A process beside the workers: its command in quotes, or a table."""
 
     command: Line = Field(examples=["celery -A shop worker"], description="command that runs all the time")
-    count: int = Field(default=1, ge=1, le=64, description="instances on each app server")
+    count: int = Field(default=1, ge=1, le=64, description="instances on each of its servers")
+    servers: ServerNames | None = Field(
+        default=None, examples=[["w1", "w2"]], description="app servers that run it; the workers' servers when not set"
+    )
+    once: bool = Field(
+        default=False,
+        description="whether only one of its servers runs it at a time, and another when that one is lost",
+    )
     drain: int | None = Field(
         default=None,
         ge=1,
@@ -41,3 +52,8 @@ class JobTable(Table):
         description="when, as systemd.time(7) has it; UTC where it names no other zone",
     )
     limit: int = Field(default=86400, ge=1, le=31 * 86400, description="seconds after which a run is ended")
+    servers: ServerNames | None = Field(
+        default=None,
+        examples=[["w1", "w2"]],
+        description="app servers of which one runs it; the workers' servers when not set",
+    )

@@ -9,7 +9,7 @@ from pydantic import BeforeValidator, Field, model_validator
 from colonnade.components.nginx.api import BODY_SIZE
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import Region, SecretName, shaped, wrong_value
-from colonnade.spec.tables.app_background import JobTable, ProcessTable
+from colonnade.spec.tables.app_background import JobTable, ProcessTable, ServerNames
 from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (
     APP_NAME,
@@ -116,6 +116,16 @@ class UploadsTable(Table):
         return self
 
 
+class DiskTable(Table):
+    """A folder on one server that outlives releases: its path in quotes, or a table."""
+
+    path: str = Field(pattern=IMAGE_PATH, examples=["data"], description="folder of the app")
+    size: str = Field(
+        default="10GB", pattern=DISK_SIZE, description="what the server reserves for it; it can only grow"
+    )
+
+
+DiskEntry = Annotated[DiskTable, BeforeValidator(path_or_table, json_schema_input_type=str | DiskTable)]
 UploadsEntry = Annotated[UploadsTable, BeforeValidator(path_or_table, json_schema_input_type=str | UploadsTable)]
 ProcessEntry = Annotated[ProcessTable, BeforeValidator(command_or_table, json_schema_input_type=str | ProcessTable)]
 
@@ -275,6 +285,14 @@ class AppTable(Table):
         default=None,
         examples=["media"],
         description="folder for files that visitors upload: every app server sees them, and releases leave it alone",
+    )
+    disk: DiskEntry | None = Field(
+        default=None,
+        examples=["data"],
+        description="folder on one server for a private app with one worker; it is neither replicated nor backed up",
+    )
+    servers: ServerNames | None = Field(
+        default=None, examples=[["w1"]], description="the one app server that has its disk and runs it"
     )
     drill: DrillTable = Field(default_factory=DrillTable, description="pages that drills request")
 

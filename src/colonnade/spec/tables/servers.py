@@ -25,6 +25,9 @@ class ServerTable(Table):
         default=100, ge=1, le=256, description="share of the requests, relative to the other servers' weights"
     )
     backup: bool = Field(default=False, description="serves only while no other server of its role does")
+    dedicated: bool = Field(
+        default=False, description="an app server that runs only what names it in `servers`, and no other workers"
+    )
     memory: str | None = Field(
         default=None, pattern=SIZE, examples=["768M"], description="what the site may use of a shared server"
     )

@@ -9,7 +9,7 @@ from functools import lru_cache
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Role, Site, runs_on
 
 MB = 1 << 20
 RESERVED = 15
@@ -43,14 +43,23 @@ def stated_connections(site: Site) -> int | None:
     return None
 
 
-def least_limit(site: Site) -> int:
+def pooling_servers(site: Site, database: str) -> int:
+    """Returns how many app servers use a database: those that run something of its app. All of them mount uploads."""
+    servers = site.with_role(Role.APP)
+    if app := next((app for app in site.apps if app.name == database), None):
+        programs = (None, *app.processes, *app.jobs)
+        servers = tuple(server for server in servers if any(runs_on(server, app, program) for program in programs))
+    return max(1, len(servers))
+
+
+def least_limit(site: Site, database: str) -> int:
     """With it the smallest pools take their two thirds."""
-    return 3 * LEAST_POOL * max(1, len(site.with_role(Role.APP)))
+    return 3 * LEAST_POOL * pooling_servers(site, database)
 
 
 def needed_connections(site: Site) -> int:
     stated = _stated_limits(site)
-    return RESERVED + sum(stated.get(name, least_limit(site)) for name in site.databases)
+    return RESERVED + sum(stated.get(name, least_limit(site, name)) for name in site.databases)
 
 
 @lru_cache(maxsize=16)
@@ -60,12 +69,14 @@ def budgets(layout: Layout) -> Mapping[str, Budget]:
     stated, apps = _stated_limits(site), {app.name: app for app in site.apps}
     weights = {name: 2 if name in apps else 1 for name in site.databases if name not in stated}
     spare = max(0, database_connections(layout) - needed_connections(site))
-    shared = {name: least_limit(site) + spare * weight // sum(weights.values()) for name, weight in weights.items()}
+    shared = {
+        name: least_limit(site, name) + spare * weight // sum(weights.values()) for name, weight in weights.items()
+    }
 
     def budget(name: str, limit: int) -> Budget:
         # The rest is for sessions.
         thirds = 1 if name in apps and apps[name].database.pool == "session" else 2
-        return Budget(limit, max(LEAST_POOL, limit * thirds // 3 // 2 // max(1, len(site.with_role(Role.APP)))))
+        return Budget(limit, max(LEAST_POOL, limit * thirds // 3 // 2 // pooling_servers(site, name)))
 
     return {name: budget(name, (stated | shared)[name]) for name in site.databases}
 
