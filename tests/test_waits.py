@@ -59,6 +59,7 @@ WITHOUT_DEADLINE = {
     "pgbackrest/sandbox.sh": "each round raises a limit, and waits with await_replay",
     "pgbouncer/reconnect.py:reconnect": "ends after LOGIN_SECONDS",
     "pgbouncer/reconnect.py:without_new_logins": "the unit has RuntimeMaxSec",
+    "public_certificates/certificate.py:set_certificate": "the lock's holder sends a few commands, each with a timeout",
     "recover/new-etcd-cluster.sh": IN_UNIT,
     "recover/replay.sh": (IN_UNIT, IN_UNIT),
     "rehearse/watch-locks.sql": "ends with the migration, or with the copy",

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.public_certificates.account import CREDENTIALS, account_files, account_settings
 from colonnade.components.public_certificates.alerts import alerts
 from colonnade.components.public_certificates.bought import bought_resources
 from colonnade.components.public_certificates.diagnostics import diagnostics
 from colonnade.components.public_certificates.dns import dns_resources
-from colonnade.components.public_certificates.names import FOLDER, account_key, ordered_names
+from colonnade.components.public_certificates.names import FOLDER, ordered_names
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import probes
 from colonnade.components.shared.haproxy_admin import BALANCER
@@ -21,8 +22,8 @@ from colonnade.model.site import Role, Server, Site, addresses
 from colonnade.model.textfile import path_of
 
 ROOT = "/etc/colonnade/certificates"
-SETTINGS, CA = f"{ROOT}/settings.json", f"{ROOT}/ca.pem"
-ACCOUNT, SEED, EAB, DNS = f"{ROOT}/account.pem", f"{ROOT}/seed", f"{ROOT}/eab", f"{ROOT}/dns.json"
+SETTINGS = f"{ROOT}/settings.json"
+ACCOUNT, EAB, DNS = f"{ROOT}/account.pem", f"{ROOT}/eab", f"{ROOT}/dns.json"
 USER = "colonnade-certificates"
 # `neighbours` runs before HAProxy after each boot, the other one every hour.
 UNITS = {"colonnade-certificates": "", "colonnade-certificates-boot": "neighbours"}
@@ -39,23 +40,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     options = layout.site.option(CertificateOptions)
     if not options.directory:
         return
-    # Here, not above: most sites have no such account, and cryptography takes long to load.
-    from colonnade.components.shared.private_keys import as_pem
-
     for package in ("python3-acme", "openssl"):
         yield Package(package)
     yield User(USER, groups=("haproxy",))
     yield Directory(ROOT)
     yield Directory(FOLDER, owner=USER, group="haproxy", mode=0o750)
     yield File(SETTINGS, settings(layout, server, options))
-    yield File(ACCOUNT, as_pem(account_key(layout.vault, options)), mode=0o600, secret=True)
-    yield File(SEED, layout.vault.derive("certificates", 32).hex(), mode=0o600, secret=True)
-    yield File(EAB, (layout.vault.value(options.eab.key) or "") if options.eab else "", mode=0o600, secret=True)
-    if options.ca:
-        yield File(CA, options.ca)
+    yield from account_files(layout, ROOT)
     if options.dns:
         yield from dns_resources(options.dns, layout.vault, ROOT, DNS)
-    for name in ("renew", "order", "metrics"):
+    for name in ("renew", "metrics"):
         yield File(f"{ROOT}/{name}", program("public_certificates", f"{name}.py"), mode=0o755)
     yield from units(options)
 
@@ -64,7 +58,7 @@ def units(options: CertificateOptions) -> Iterable[Resource]:
     for name, argument in UNITS.items():
         path = f"/etc/systemd/system/{name}.service"
         template = "/etc/systemd/system/colonnade-certificates.service"
-        credentials = {"account.pem": ACCOUNT, "seed": SEED, "eab": EAB} | ({"dns": DNS} if options.dns else {})
+        credentials = {file: f"{ROOT}/{file}" for file in CREDENTIALS} | ({"dns": DNS} if options.dns else {})
         yield File(
             path,
             render(
@@ -98,11 +92,7 @@ def settings(layout: Layout, server: Server, options: CertificateOptions) -> str
         neighbours=addresses(balancer for balancer in balancers if balancer != server),
         rank=balancers.index(server),
         haproxy=BALANCER,
-        directory=options.directory,
-        ca=CA if options.ca else None,
-        email=options.email,
-        eab=options.eab.id if options.eab else None,
-        profile=options.profile,
+        **account_settings(options, ROOT),
     )
 
 

@@ -26,9 +26,21 @@ def program(component: str, name: str) -> str:
 
     A server gets one file, so a program that starts during an apply never has a part of another version.
     """
+    return _with_modules(component, name, set())
+
+
+def _with_modules(component: str, name: str, included: set[str]) -> str:
+    """Returns the text with each module in the place of its first import. `included` gets their names."""
+
+    def module(found: re.Match[str]) -> str:
+        if (key := f"{found[1]}/{found[2]}") in included:
+            return ""
+        included.add(key)
+        return _with_modules(found[1], f"{found[2]}.py", included).partition(FUTURE)[2] + "\n"
+
     path = Path(__file__).parent.parent / component / "programs" / name
     text = READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
-    return IMPORTS_MODULE.sub(lambda found: program(found[1], f"{found[2]}.py").partition(FUTURE)[2] + "\n", text)
+    return IMPORTS_MODULE.sub(module, text)
 
 
 def shell_programs(component: str, folder: str, *names: str, **settings: str | int) -> Iterable[File]:
