@@ -94,6 +94,12 @@ AREAS = {
         "operations/deploy/connect",
         minutes=5,
     ),
+    "custom-domains": Area(
+        "lab/custom_domains",
+        "components/custom_domains model/custom_domains components/public_certificates/programs/account "
+        "components/public_certificates/programs/certificate",
+        minutes=8,
+    ),
     "damage": Area(
         _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
         "components/ballast components/reserved_blocks components/pgbackrest/programs/backup.py "

@@ -25,6 +25,7 @@ WITHOUT_DEADLINE = {
     "app/run_job.py:send_heartbeats": "ends with the job",
     "app/run_uvicorn.py:close_websockets": "closes at least one connection in each round",
     "base/unreachable-mirrors.sh": "each download has a timeout",
+    "custom_domains/serve_domains.py:main": DAEMON,
     "etcd/hashes.sh": "each request has a timeout",
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",
     "keepalived/mover.py:main": DAEMON,

@@ -22,8 +22,8 @@ ORDERED = ("servers", "access", "rate_limits")
 """The order of these tables has a meaning: the first servers get the placed roles, and the first rule answers."""
 LINKS = {"/etc/colonnade/patroni/conf.d/config.yml"}
 """Units make these before they start."""
-SHARES = re.compile(r"/etc/colonnade/valkey/apps/\w+/(live\.conf|memory)")
-"""Apps without a size for their cache have equal shares of the site's."""
+SHARES = re.compile(r"/etc/colonnade/valkey/apps/\w+/(live\.conf|memory)|/etc/colonnade/domains/settings\.json")
+"""Apps without a size for their cache have equal shares of the site's. No custom domain may be another app's host."""
 
 
 @pytest.mark.parametrize("specs", [4, pytest.param(300, marks=[pytest.mark.long, pytest.mark.timeout(1500)])])

@@ -171,6 +171,8 @@ class App:
     """Where its program listens whatever PORT says. The kernel gives each worker its own port instead."""
     hosts: tuple[str, ...] = ()
     """Host names that it answers to; the site's domain when empty."""
+    custom_domains: str | None = None
+    """Path of the page on which it lists more names. Visitors do not reach it."""
     private: bool = False
     """Only apps of the site reach it. Its one host is a name that no DNS has."""
     private_urls: tuple[tuple[str, str], ...] = ()

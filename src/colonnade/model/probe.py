@@ -67,6 +67,8 @@ class ProbeFacts:
     """The app whose uploaded files it is about."""
     certificate_of: str | None = None
     """The host name whose certificate it is about."""
+    custom_domains_of: str | None = None
+    """The app whose custom domains it is about. `details` has the names with a problem."""
     certificate_days: int | None = None
 
     # Of a member of a cluster.

@@ -27,7 +27,7 @@ from colonnade.onhost.waiting import watched
 HOSTS = ("/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl")
 """The second is what cloud-init makes the first of at each boot."""
 # Keys of certificates and passwords, which no manifest names one by one.
-WITH_SECRETS = ("/etc/colonnade", "/srv/colonnade", "/var/lib/colonnade-certificates")
+WITH_SECRETS = ("/etc/colonnade", "/srv/colonnade", "/var/lib/colonnade-certificates", "/var/lib/colonnade-domains")
 
 
 def carry_out(steps: plan.Steps) -> Iterator[plan.Answer]:

@@ -63,7 +63,7 @@ def build(spec: SpecTable) -> Edge:
     )
     return Edge(
         redirects=tuple(sorted(redirects(spec).values(), key=_precedence)),
-        access=(*_closed_metrics(spec), *access),
+        access=(*_closed_pages(spec), *access),
         rate_limits=tuple(
             RateLimit(name, _scope(table), _counted_methods(table.methods), table.requests, table.seconds)
             for name, table in spec.rate_limits.items()
@@ -76,12 +76,13 @@ def _counted_methods(methods: tuple[str, ...]) -> tuple[str, ...]:
     return (*methods, "HEAD") if "GET" in methods and "HEAD" not in methods else methods
 
 
-def _closed_metrics(spec: SpecTable) -> Iterator[AccessRule]:
-    """Nobody passes: monitors ask the workers themselves. No rule of the spec has a dot in its name."""
+def _closed_pages(spec: SpecTable) -> Iterator[AccessRule]:
+    """Nobody passes: the site's own programs ask behind the load balancers. The spec's rules have no dot in a name."""
     for name, app in sorted(spec.apps.items()):
-        if app.metrics and not app.private:
-            scope = Scope(app.host or (spec.domain,), (_decoded(app.metrics),))
-            yield AccessRule(f"metrics.{app.stored_as or name}", scope, (), (), ())
+        for key, page in (("metrics", app.metrics), ("custom_domains", app.custom_domains)):
+            if page and not app.private:
+                scope = Scope(app.host or (spec.domain,), (_decoded(page),))
+                yield AccessRule(f"{key}.{app.stored_as or name}", scope, (), (), ())
 
 
 def redirects(spec: SpecTable) -> dict[str, Redirect]:

@@ -88,7 +88,7 @@ def trial_session(spec: Loaded, server: Server, access: Access, operator: Operat
 
 def _in_trial(app: App) -> App:
     uploads = replace(app.uploads, bucket=None) if app.uploads else None
-    return replace(app, workers=WORKERS, uploads=uploads, deploy_keys=(), metrics=None)
+    return replace(app, workers=WORKERS, uploads=uploads, deploy_keys=(), metrics=None, custom_domains=None)
 
 
 def without_programs(session: Session) -> Session:

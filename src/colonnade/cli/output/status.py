@@ -26,6 +26,7 @@ from colonnade.observe.status import (
 from colonnade.observe.status_json import dashboard_url
 
 SIGNS = {Status.OK: "✓", Status.DEGRADED: "!", Status.DOWN: "✗", Status.UNKNOWN: "?"}
+MOST_DOMAINS = 10
 
 
 def as_text(site: Site, status: SiteStatus) -> str:
@@ -73,12 +74,24 @@ def _footer(status: SiteStatus) -> Iterable[str]:
         yield f"  uploaded files of {name}: {text}"
     for name, text in public_certificates(status.servers).items():
         yield f"  {name}: certificate {text}"
+    yield from _custom_domains(status)
     if since := recoverable_since(status.servers):
         yield f"  database can be restored to any second since {since.astimezone():%Y-%m-%d %H:%M}{_verified(status)}"
     if lacks_recovery_sheet(status.servers):
         yield "  recovery sheet: not confirmed: colonnade backup sheet"
     days = certificate_days(status.servers)
     yield "  internal certificates: unknown" if days is None else f"  internal certificates expire in {days} days"
+
+
+def _custom_domains(status: SiteStatus) -> Iterable[str]:
+    """Yields what the load balancer with the most problems knows of each app's names."""
+    readings = (r for server in status.servers.values() for r in server if r.facts.custom_domains_of)
+    for reading in {r.name: r for r in sorted(readings, key=lambda r: (r.name, len(r.facts.details)))}.values():
+        yield f"  {reading.name}: {reading.text}"
+        problems = [f"    {name} is {text}" for name, text in reading.facts.details.items()]
+        yield from problems[:MOST_DOMAINS]
+        if len(problems) > MOST_DOMAINS:
+            yield f"    and {len(problems) - MOST_DOMAINS:,} more, which -o json lists"
 
 
 def _memory_kills(status: SiteStatus) -> Iterable[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 
+from colonnade.components.custom_domains import api as domains
 from colonnade.components.haproxy import balancer_health
 from colonnade.components.haproxy import latency_buckets as latency
 from colonnade.components.haproxy.acl_file import make_files
@@ -40,6 +41,7 @@ from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.shared.sizing import REDIRECTS, VISITORS, balancer_files, open_files
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.component import Component, Tier, any_tier
+from colonnade.model.custom_domains import apps_with_custom_domains, nginx_host, state_path
 from colonnade.model.drain import Drain
 from colonnade.model.fault import Fault
 from colonnade.model.layout import ANYWHERE, OPERATORS, Certificate, Layout, Limit, Listener, Offer
@@ -109,6 +111,8 @@ def connection_limit(options: HaproxyOptions) -> Limit:
 def config(layout: Layout) -> str:
     """The same on every balancer."""
     site = layout.site
+    certificates, custom_apps = site.option(CertificateOptions), apps_with_custom_domains(site)
+    orders_certificates = ordered_names(site) or (custom_apps and certificates.directory)
     return render(
         "haproxy",
         CONFIG,
@@ -148,7 +152,12 @@ def config(layout: Layout) -> str:
         lookalikes=LOOKALIKES,
         web=site.option(NginxOptions),
         crt_list=CRT_LIST if has_public(site) else None,
-        thumbprint=thumbprint(layout.vault, site.option(CertificateOptions)) if ordered_names(site) else None,
+        thumbprint=thumbprint(layout.vault, certificates) if orders_certificates else None,
+        custom_apps=custom_apps,
+        domains=domains,
+        domains_digest=domains.configuration_digest(layout) if custom_apps else None,
+        nginx_host=nginx_host,
+        state_path=state_path,
     )
 
 
@@ -176,7 +185,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if has_public(layout.site):
         internal_bundle = certificates[0].bundle_path
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
-    files = (FILE, balancer_health.FILE) if balancer_health.has_health_path(layout.site) else (FILE,)
+    files = [FILE, balancer_health.FILE] if balancer_health.has_health_path(layout.site) else [FILE]
+    if apps_with_custom_domains(layout.site):
+        files += [domains.CRT_LIST, domains.ROUTES, domains.STATES]
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
     most_files = open_files(layout, server).value
     yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS, files=most_files))
@@ -231,7 +242,7 @@ COMPONENT = Component(
     section="balance",
     options=HaproxyOptions,
     roles=frozenset({Role.LB}),
-    after=("nginx",),
+    after=("nginx", "custom_domains"),
     listen=listen,
     resources=resources,
     probes=probes,

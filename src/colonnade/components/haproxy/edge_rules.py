@@ -13,6 +13,7 @@ from colonnade.components.haproxy import logins, own_requests
 from colonnade.components.haproxy.host_conditions import HOST, acl, host_pattern, is_host
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.shared.rendering import render
+from colonnade.model.custom_domains import apps_with_custom_domains, first_host
 from colonnade.model.edge import ANY_BYTES, Redirect, Scope
 from colonnade.model.layout import Layout
 from colonnade.model.site import Site, covers
@@ -71,10 +72,13 @@ def scope_lists(site: Site, name: str, scope: Scope) -> str:
     """The lists `NAME-host` and `NAME-path`, where the scope names any."""
     hosts = [host_pattern(host) for host in scope.hosts]
     addresses = [ADDRESS] if any(covers(host, site.domain) for host in scope.hosts) else []
+    custom_apps = apps_with_custom_domains(site)
+    listing = [app.name for app in custom_apps if any(covers(host, first_host(site, app)) for host in scope.hosts)]
     beginnings = [f"^{_literal(path)}{END_OF_SEGMENT}" for path in scope.paths]
     last_segments = [rf"[/\x5c]{_literal(path.rpartition('/')[2])}{END_OF_SEGMENT}" for path in scope.paths]
     return (
         acl(f"{name}-host", f"{HOST} -m reg -i", [*map(_quoted, (*hosts, *addresses))])
+        + acl(f"{name}-host", "var(txn.listed_by) -m str", listing)
         + acl(f"{name}-path", "var(txn.path) -m reg -i", [*map(_quoted, beginnings)])
         + acl(f"{name}-path", "var(txn.ambiguous_path) -m reg -i", [*map(_quoted, last_segments)])
     )

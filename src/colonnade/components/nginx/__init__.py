@@ -16,6 +16,7 @@ from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.shared.sizing import nginx_connections, open_files
 from colonnade.components.shared.timeouts import LONGEST_SILENCE
 from colonnade.model.component import Component, Tier, any_tier
+from colonnade.model.custom_domains import apps_with_custom_domains, nginx_host
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
@@ -45,6 +46,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         site=site,
         server=server,
         options=options,
+        custom_hosts={nginx_host(site, app): (app,) for app in apps_with_custom_domains(site)},
         header_buffer=options.header_buffer_kb,
         has_large_bodies=options.max_body != MAX_BODY,
         tls=certificate,

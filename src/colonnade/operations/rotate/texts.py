@@ -6,6 +6,7 @@ from pathlib import Path
 
 from colonnade.components.pgbackrest.api import PASSPHRASE
 from colonnade.components.public_certificates.api import CertificateOptions
+from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 from colonnade.spec.secrets.contents import Rotation, Secret
@@ -42,6 +43,7 @@ CERTIFICATES = (
 )
 TRUST = "Browsers and programs that trust the old CA alone fail from step 2 on. From step 1 on both CAs are in {}"
 ACME_ACCOUNT = "The site gets a new account at its CA. If the CA's `eab` is for one use, as Google's is, set a new one."
+CUSTOM_DOMAINS = "Custom domains get new keys afterwards, 80 names in an hour. Add no load balancer meanwhile."
 VALUES = "Only you can renew these, where they come from, and then with `colonnade secrets set`: {}"
 
 
@@ -75,6 +77,8 @@ def effect(site: Site, rotation: Rotation, vault: Vault, ca_path: Path, now: boo
         lines.append(LOGGED_OUT.format(apps))
         if site.option(CertificateOptions).eab:
             lines.append(ACME_ACCOUNT)
+        if apps_with_custom_domains(site) and site.option(CertificateOptions).directory:
+            lines.append(CUSTOM_DOMAINS)
         # The passphrase opens the backups, and stays.
         if names := ", ".join(key for key, _ in vault.values if key != PASSPHRASE):
             lines.append(VALUES.format(names))

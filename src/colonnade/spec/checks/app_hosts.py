@@ -17,6 +17,7 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
     for name, app in apps.items():
         yield from _reserved_prefix_problems(name, app)
         yield from _pages(name, app)
+        yield from _list_problems(name, app)
         if app.private:
             yield from _private_problems(name, app)
             continue
@@ -30,7 +31,7 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
 
 
 def _private_problems(name: str, app: AppTable) -> Iterator[Problem]:
-    for key in sorted({"host", "prefix"} & app.model_fields_set):
+    for key in sorted({"host", "prefix", "custom_domains"} & app.model_fields_set):
         hint = f"remove {key}, or private if visitors should reach the app"
         yield Problem(("apps", name, key), "a private app has an address of its own", hint, at_key=True)
 
@@ -47,6 +48,20 @@ def _pages(name: str, app: AppTable) -> Iterator[Problem]:
         if page and not _below(app.prefix, page):
             hint = f"name a page that begins with {app.prefix}: the prefix is not stripped"
             yield Problem(("apps", name, *keys), f"{page} is not below the app's prefix {app.prefix}", hint)
+
+
+def _list_problems(name: str, app: AppTable) -> Iterator[Problem]:
+    """Yields why the page with the app's custom domains cannot be read, or cannot be closed to visitors."""
+    if not (page := app.custom_domains):
+        return
+    keys, prefix = ("apps", name, "custom_domains"), app.prefix.rstrip("/")
+    hint = f'name a path of its own, like "{prefix}/internal/domains"'
+    if not _below(prefix, page):
+        yield Problem(keys, f"{page} is not below the app's prefix {app.prefix}", hint)
+    elif page.rstrip("/") == prefix:
+        yield Problem(keys, f"would close all of {app.prefix} to visitors", hint)
+    elif _below(f"{prefix}{OWN}", page):
+        yield Problem(keys, f"{prefix}{OWN} is reserved for the site's own pages", hint)
 
 
 def _below(prefix: str, page: str) -> bool:

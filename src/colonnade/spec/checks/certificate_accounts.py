@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from colonnade.components.public_certificates.api import CertificateOptions
+from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.design import Note
 from colonnade.model.site import Site
 
@@ -20,6 +21,9 @@ def notes(site: Site) -> Iterator[Note]:
     options = site.option(CertificateOptions)
     if options.dns and options.dns.provider == "hetzner":
         yield HETZNER_TOKEN
+    for app in () if options.directory else apps_with_custom_domains(site):
+        text = f"apps.{app.spec_name}.custom_domains: these names get no certificate, so browsers warn"
+        yield Note("warning", f'{text}; add from = "letsencrypt" to [certificates]')
     # No error: an account that exists needs it no more.
     if options.authority in NEED_EAB and not options.eab:
         text = f"certificates: {options.authority} opens no account without external account binding"

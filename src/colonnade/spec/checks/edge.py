@@ -58,7 +58,7 @@ def _has_paths(scope: Scope, paths: tuple[str, ...]) -> bool:
 
 def _scope_problems(site: Site) -> Iterator[Problem]:
     names = [name for name in site.names if name not in site.edge.redirected_hosts]
-    # A rule that lets nobody pass closes an app's metrics, and is no table of the spec.
+    # A rule that lets nobody pass closes a page like an app's metrics, and is no table of the spec.
     access = tuple(rule for rule in site.edge.access if rule.allow or rule.users)
     for table, rules in (("access", access), ("rate_limits", site.edge.rate_limits)):
         for rule in rules:

@@ -33,6 +33,9 @@ from colonnade.spec.tables.values import (
     path_or_table,
 )
 
+CLOSED_PAGE = r"(/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)+/?"
+"""A path that the load balancers close to visitors."""
+
 
 class DrillTable(Table):
     """Pages that a drill's load asks for, so that it can tell what visitors would have seen."""
@@ -178,6 +181,13 @@ class AppTable(Table):
     host: Annotated[tuple[Host, ...], BeforeValidator(one_or_more, json_schema_input_type=Host | list[str])] = Field(
         default=(), description="host names it answers to; the domain when not set"
     )
+    custom_domains: (
+        Annotated[str, shaped(CLOSED_PAGE, "a path below /, without a query", "/internal/domains")] | None
+    ) = Field(
+        default=None,
+        examples=["/internal/domains"],
+        description="page on which it lists its customers' domains as a JSON array; clients get 403 there",
+    )
     prefix: str = Field(
         default="/", pattern=PREFIX, examples=["/api"], description="path prefix; it is not stripped from requests"
     )
@@ -209,10 +219,7 @@ class AppTable(Table):
         pattern=URL_PATH,
         description="path that answers 200 while the app is healthy; its prefix when not set",
     )
-    metrics: (
-        Annotated[str, shaped(r"(/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)+/?", "a path below /, without a query", "/metrics")]
-        | None
-    ) = Field(
+    metrics: Annotated[str, shaped(CLOSED_PAGE, "a path below /, without a query", "/metrics")] | None = Field(
         default=None,
         examples=["/metrics"],
         description="path with Prometheus metrics, which monitors scrape from each worker; clients get 403 there",

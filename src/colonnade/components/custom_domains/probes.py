@@ -1,0 +1,50 @@
+"""What `status` and `doctor` say of custom domains. No name and no list makes the site unhealthy."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+from functools import partial
+
+from colonnade.components.custom_domains.paths import STATUS
+from colonnade.model.custom_domains import apps_with_custom_domains
+from colonnade.model.diagnostic import Answer, Diagnostic, Problem
+from colonnade.model.layout import Layout
+from colonnade.model.probe import Output, Probe, ProbeFacts, Result, Status, unit_probe
+from colonnade.model.site import Server
+
+NAME, UNIT = "custom_domains", "colonnade-custom-domains.service"
+COMMAND = f"cat {STATUS} 2>/dev/null || true"
+# Seconds. A deploy or a restore takes less.
+UNREAD = 3600
+
+
+def read_domains(app: str, output: Output) -> Result:
+    """Returns how many names are active. The details have each name with a problem."""
+    listing = json.loads(output.text or "{}").get(app, {"read_at": 0, "problem": "", "names": {}})
+    states = listing["names"]
+    problems = {name: f"{state['state']}: {state['reason']}" for name, state in states.items() if "reason" in state}
+    active = sum(state["state"] == "active" for state in states.values())
+    count = f"{active:,} of {len(states):,} active" if listing["read_at"] else "no list yet"
+    text = f"{count}; {listing['problem']}" if listing["problem"] else count
+    return Status.OK, text, ProbeFacts(custom_domains_of=app, details=problems)
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    if apps := apps_with_custom_domains(layout.site):
+        yield unit_probe(NAME, UNIT)
+    for app in apps:
+        yield Probe(NAME, f"custom domains of {app.name}", COMMAND, partial(read_domains, app.name))
+
+
+def read_lists(answer: Answer) -> Iterable[Problem]:
+    """Yields the lists that were read once, and not for an hour."""
+    for app, listing in json.loads(answer.text or "{}").items():
+        if 0 < listing["read_at"] < answer.now - UNREAD:
+            reason = listing["problem"] or "no load balancer asks for the list"
+            yield Problem(f"{app} gets no new custom domains: {reason}", "see docs/custom-domains.md", 0)
+
+
+def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    if apps_with_custom_domains(layout.site):
+        yield Diagnostic(NAME, "lists of custom domains", read_lists, COMMAND)

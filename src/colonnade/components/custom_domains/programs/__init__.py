@@ -1,0 +1,1 @@
+"""Programs that colonnade installs on load balancers byte for byte."""
