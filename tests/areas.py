@@ -200,6 +200,11 @@ AREAS = {
         "onhost/sum_paths",
     ),
     "patch": Area(_in("lab/guestbook", "patch"), "operations/patch cli/patch onhost/needs_restart onhost/updates"),
+    "placement": Area(
+        _in("lab/placement", "processes disk"),
+        "components/disks components/app/*once components/app/programs/*lease */placement.py model/app_disks",
+        minutes=14,
+    ),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),

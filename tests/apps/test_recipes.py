@@ -26,7 +26,8 @@ def site(name: str) -> Site:
 
 def test_each_of_them_has_a_lab_test() -> None:
     """Also those without a folder, because `init` writes their spec."""
-    tests = "".join(file.read_text() for file in ROOT.glob("tests/lab/test_recipes*.py"))
+    files = (*ROOT.glob("tests/lab/test_recipes*.py"), ROOT / "tests/lab/placement/test_disk.py")
+    tests = "".join(file.read_text() for file in files)
     pages = {page.stem for page in RECIPES.glob("*.md") if page != PAGE}
     assert pages and NAMES
     assert [name for name in (*pages, *NAMES) if f"def test_{name}_" not in tests] == []

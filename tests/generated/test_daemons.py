@@ -62,8 +62,8 @@ def test_the_daemons_accept_the_files_of_each_spec(root, specs, tmp_path_factory
 
 
 def for_container(file):
-    """Leave out what the container cannot do: it has no rsyslog, and no other servers to route through."""
-    if file["path"].startswith("/etc/colonnade/nat/"):
+    """Leave out what the container cannot do: it has no rsyslog, no room for disks, and no servers to route by."""
+    if file["path"].startswith(("/etc/colonnade/nat/", "/etc/systemd/system/colonnade-disk-of-")):
         return {**file, "prepare": None}
     return {**file, "check": None} if "rsyslogd" in (file["check"] or "") else file
 

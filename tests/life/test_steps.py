@@ -30,8 +30,8 @@ KEYS_LEFT_OUT = {
     "image": "excludes dockerfile",
     "custom_domains": "has an area of its own",
     "private": "excludes host, and the load could not reach the app",
-    "disk": "needs private",
-    "servers": "needs disk",
+    "disk": "only the app of the step place-disk has one",
+    "servers": "goes with disk",
 }
 
 

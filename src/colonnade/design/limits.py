@@ -6,14 +6,19 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from colonnade.components.shared import sizing
-from colonnade.components.shared.postgres.connections import budgets, database_connections, stated_connections
+from colonnade.components.shared.postgres.connections import (
+    budgets,
+    database_connections,
+    pooling_servers,
+    stated_connections,
+)
 from colonnade.components.shared.postgres.memory import memory_parameters, memory_settings, stated_settings
 from colonnade.components.shared.sizing import MB, Derived
 from colonnade.components.valkey.api import ValkeyOptions
 from colonnade.components.valkey.api import memory as cache_limits
 from colonnade.design.memory_budget import budget, fitting_workers
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, runs_on
 
 STATED = "set in the spec"
 
@@ -37,7 +42,7 @@ def limits(layout: Layout, server: Server) -> Iterator[Row]:
     if server.has(Role.WEB) or server.has(Role.APP):
         yield _count("threads of the local proxy", sizing.local_proxy_threads(layout, server))
     if server.has(Role.APP):
-        yield from _apps(layout)
+        yield from _apps(layout, server)
     if server.has(Role.DB):
         yield from _postgres(layout, server)
     if server.has(Role.CACHE):
@@ -55,13 +60,13 @@ def memory_rows(layout: Layout, server: Server) -> Iterator[Row]:
         yield _size("missing", Derived(-rest, "if all of it is used, the kernel kills the largest process of an app"))
 
 
-def _apps(layout: Layout) -> Iterator[Row]:
-    for app in layout.site.apps:
+def _apps(layout: Layout, server: Server) -> Iterator[Row]:
+    for app in (app for app in layout.site.apps if runs_on(server, app) and not app.disk):
         fitting = fitting_workers(layout, app)
         reason = f"`colonnade scale {app.spec_name}.workers=auto` gives {fitting.value}: {fitting.reason}"
         yield Row(f"workers of {app.name}", str(app.workers), reason)
-    pools = 2 * len(layout.with_role(Role.APP))
     for name, share in budgets(layout).items():
+        pools = 2 * pooling_servers(layout.site, name)
         reason = f"each of {pools} pools; they and its sessions share {share.limit} connections"
         yield _count(f"pool of {name}", Derived(share.pool, reason))
     yield _count("PgBouncer max_client_conn", sizing.pool_clients(layout))

@@ -8,7 +8,7 @@ from colonnade.components.shared.sizing import MB, PROXIES, Derived, proxy_memor
 from colonnade.components.valkey.api import memory as cache_limits
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role, Server, apps_with_uploads
+from colonnade.model.site import Role, Server, apps_with_uploads, part_on, runs_on
 from colonnade.spec.scaling import MOST_WORKERS
 from colonnade.spec.servers import size_in_bytes
 
@@ -25,9 +25,10 @@ LEAST_WORKERS = 2
 def budget(layout: Layout, server: Server) -> dict[str, Derived]:
     """Bytes, by what takes them. The rest is for larger apps and the kernel's page cache."""
     parts = _beside_apps(layout, server)
-    for app in layout.site.apps if server.has(Role.APP) else ():
-        count, each = 2 * app.workers + _processes(app), _size(app, SMALL_WORKER)
-        reason = f"{count} of {each // MB:,} MB each: its processes, and twice its workers during a deploy"
+    for app in layout.site.apps_on(server):
+        count, each = (1 if app.disk else 2) * app.workers + _processes(app), _size(app, SMALL_WORKER)
+        workers = "its worker" if app.disk else "twice its workers during a deploy"
+        reason = f"{count} of {each // MB:,} MB each: its processes{f', and {workers}' if app.workers else ''}"
         parts[f"app {app.name}"] = Derived(count * each, reason)
     return parts
 
@@ -46,7 +47,9 @@ def shortage(layout: Layout, server: Server) -> str | None:
 
 def fitting_workers(layout: Layout, app: App) -> Derived:
     """On each app server: the tightest of cores, memory and connections on any of them decides."""
-    servers = layout.with_role(Role.APP)
+    if app.disk:
+        return Derived(1, "an app with a disk has one worker")
+    servers = layout.site.general_app_servers
     bounds = [bound(layout, server, app) for server in servers for bound in (_by_cores, _by_memory)]
     if app.database.pool == "session":
         limit = budgets(layout)[app.name].limit
@@ -69,10 +72,11 @@ def _by_memory(layout: Layout, server: Server, app: App) -> Derived:
     parts = budget(layout, server)
     free = layout.size(server).memory - sum(part.value for part in parts.values())
     for_apps = layout.size(server).memory - sum(part.value for part in _beside_apps(layout, server).values())
-    room = max(0, min(for_apps // len(layout.site.apps), free + parts[f"app {app.name}"].value))
+    sharing = sum(runs_on(server, other) for other in layout.site.apps)
+    room = max(0, min(for_apps // sharing, free + parts[f"app {app.name}"].value))
     each = _size(app, USUAL_WORKER)
     reason = f"its {room // MB:,} MB on {server.name}, at {each // MB:,} MB a worker and twice as many in a deploy"
-    return Derived((room // each - _processes(app)) // 2, reason)
+    return Derived((room // each - _processes(part_on(server, app))) // 2, reason)
 
 
 def _beside_apps(layout: Layout, server: Server) -> dict[str, Derived]:

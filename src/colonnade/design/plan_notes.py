@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import has_own_backups, one_server_warning
-from colonnade.components.shared.postgres.connections import budgets, database_connections
+from colonnade.components.shared.postgres.connections import budgets, database_connections, pooling_servers
 from colonnade.design.memory_budget import fitting_workers, shortage
-from colonnade.design.single_points_of_failure import single_points_of_failure
+from colonnade.design.single_points_of_failure import placement_notes, single_points_of_failure
 from colonnade.model.app import App
 from colonnade.model.design import Note
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Site
 from colonnade.model.spec_history import Values
 from colonnade.model.vault import Vault
 
@@ -28,10 +28,10 @@ OWN_BACKUPS = Note(
 
 def connection_notes(layout: Layout) -> tuple[Note, ...]:
     """Each app's budget. It follows the servers' memory, which counts as 2 GB until `apply` has measured it."""
-    total, pools = database_connections(layout), 2 * len(layout.with_role(Role.APP))
+    total = database_connections(layout)
 
     def note(app: App) -> Note:
-        budget = budgets(layout)[app.name]
+        budget, pools = budgets(layout)[app.name], 2 * pooling_servers(layout.site, app.name)
         text = f"{app.spec_name} may have {budget.limit} of {total} connections to the database"
         pooled = "" if app.database.pool == "session" else f", up to {budget.pool * pools} of them in pools"
         return Note("info", f"{text}{pooled}; connections in [apps.{app.spec_name}.database] changes that")
@@ -57,6 +57,9 @@ def worker_notes(layout: Layout, values: Values) -> Iterator[Note]:
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:
     if warning := one_server_warning(site):
-        return (Note("warning", f"{warning}; `colonnade scale all=3` makes it highly available"),)
-    notes = single_points_of_failure(site, discover().values())
+        return (
+            Note("warning", f"{warning}; `colonnade scale all=3` makes it highly available"),
+            *placement_notes(site),
+        )
+    notes = (*single_points_of_failure(site, discover().values()), *placement_notes(site))
     return (*notes, *([SHARED_CA] if vault.shared_ca else []), *([OWN_BACKUPS] if has_own_backups(site) else []))

@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator
 
 from colonnade.model.component import Component, Tier
 from colonnade.model.design import Note
+from colonnade.model.placement import disk_warnings, placements
 from colonnade.model.site import Role, Server, Site
 
 # How many servers of each set of roles a failure domain has. Servers with the same roles stand in for each other, so
 # domains of one kind are lost with the same result: a thousand servers are of a dozen kinds.
-Kind = frozenset[tuple[frozenset[Role], int]]
+Kind = frozenset[tuple[tuple[frozenset[Role], bool], int]]
 
 
 def tiers(site: Site, components: Iterable[Component], alive: frozenset[str]) -> tuple[Tier, ...]:
@@ -26,12 +27,26 @@ def single_points_of_failure(site: Site, components: Iterable[Component]) -> tup
     ended: dict[Kind, str] = {}
     notes = []
     for domain, members in _domains(site):
-        kind = frozenset(Counter(server.roles for server in members).items())
+        kind = frozenset(Counter((server.roles, server.dedicated) for server in members).items())
         if kind not in ended:
             ended[kind] = ", ".join(_lost_tiers(site, all_components, members))
         if ended[kind]:
             notes.append(Note("warning", f"the site does not survive the loss of {domain}: {ended[kind]} would stop"))
     return tuple(notes)
+
+
+def placement_notes(site: Site) -> Iterator[Note]:
+    """Yields a warning for each disk, for what the loss of one failure domain stops, and for idle servers."""
+    yield from (Note("warning", text) for text in disk_warnings(site))
+    used: set[Server] = set()
+    for placement in placements(site):
+        used.update(placement.servers)
+        first, *others = {server.domain for server in placement.servers}
+        if not others and placement.kind != "disk" and len(site.servers) > 1:
+            yield Note("warning", f"{placement.name} does not survive the loss of {first}: it has no server elsewhere")
+    for server in site.servers:
+        if server.dedicated and server not in used:
+            yield Note("warning", f"{server.name} is dedicated, and no `servers` names it: it runs nothing of any app")
 
 
 def _lost_tiers(site: Site, components: Iterable[Component], lost: Iterable[Server]) -> Iterator[str]:

@@ -46,7 +46,7 @@ def _of(tiers: Iterable[str]) -> str:
 
 def _alive(layout: Layout, component: Component) -> str:
     """How many servers have every unit of the component running, as systemd on them says."""
-    members = [server for server in layout.site.servers if component.on(server)]
+    members = [server for server in layout.site.servers if component.in_tier(server)]
     units = {unit: None for server in members for unit in units_of(layout, component, server)}
     if component.name == "app":
         # Pages are served without the apps' processes.

@@ -18,6 +18,12 @@ NETWORKS = Path("etc/systemd/network")
 UNPRIVILEGED = ("setpriv", "--bounding-set=-sys_resource", "--inh-caps=-sys_resource")
 """Overlayfs writes with the rights of its mount. With CAP_SYS_RESOURCE it would take the reserved blocks."""
 
+LOOP_DEVICES = "etc/tmpfiles.d/loop.conf"
+LOOP_NODES = "c /dev/loop-control 0600 - - - 10:237\n" + "".join(
+    f"b /dev/loop{n} 0600 - - - 7:{n}\n" for n in range(128)
+)
+"""An app's disk needs a loop device, and a machine has no udev that would make its node."""
+
 PUBLIC = "public"
 """Interface of the second network."""
 
@@ -74,6 +80,9 @@ def identify(spec: LabSpec, machine: Machine, operator: str) -> bool:
         keys.replace(root / "etc/hostname", f"{machine.name}\n", 0o644)
         if spec.name_server:
             (root / "etc/resolv.conf").write_text(f"nameserver {spec.name_server}\n")
+    if not (machine.upper / LOOP_DEVICES).exists():
+        (root / LOOP_DEVICES).parent.mkdir(exist_ok=True)
+        keys.replace(root / LOOP_DEVICES, LOOP_NODES, 0o644)
     keys.ensure_host_key(root)
     _authorize(root / keys.AUTHORIZED, operator)
     has_moved = _set_address(machine)

@@ -260,10 +260,6 @@ class App:
         return (self.name, *((self.uploads_database,) if self.uploads else ()))
 
     @property
-    def uploads_path(self) -> str | None:
-        return self.uploads.path if self.uploads else None
-
-    @property
     def uploads_database(self) -> str:
         return f"{self.name}_uploads"
 

@@ -137,6 +137,10 @@ class Component:
     def on(self, server: Server) -> bool:
         return not self.roles or bool(self.roles & server.roles)
 
+    def in_tier(self, server: Server) -> bool:
+        """Returns whether the server counts for the component's tier. A dedicated app server takes no requests."""
+        return self.on(server) and not (server.dedicated and self.roles == {Role.APP})
+
     def data_of(self, layout: Layout) -> tuple[str, ...]:
         return self.data_paths(layout) if callable(self.data_paths) else self.data_paths
 

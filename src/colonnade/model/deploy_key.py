@@ -10,6 +10,7 @@ from colonnade.model.site import Site
 COMMAND = "colonnade-deploy"
 PROTOCOL = 1
 """Raised when a request or a step changes so that the other side would misread it."""
+PLACEMENT = "servers, dedicated or once"
 
 
 def deploy_account(app: App) -> str:
@@ -29,7 +30,13 @@ def terms(site: Site, app: App) -> dict[str, Any]:
         "health": app.health,
         "warm": list(app.warm),
     }
+    placement = {
+        "dedicated": [server.name for server in site.servers if server.dedicated],
+        "servers": list(app.servers),
+        "processes": {p.name: [list(p.servers), p.once] for p in app.processes if p.servers or p.once},
+    }
     return {
+        **({PLACEMENT: placement} if any(placement.values()) else {}),
         "servers": {server.name: sorted(server.roles) for server in site.servers},
         f"the runtime of {app.name}": app.runtime,
         **{f"apps.{app.name}.{key}": value for key, value in own.items()},

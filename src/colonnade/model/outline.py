@@ -113,7 +113,7 @@ def _tier_size(site: Site, component: Component) -> TierSize | None:
     """How many a tier needs is what it has, without those it can lose."""
     if component.survives is None:
         return None
-    members = tuple(server.name for server in site.servers if component.on(server))
+    members = tuple(server.name for server in site.servers if component.in_tier(server))
     tier = component.survives(site, frozenset(members))
     if tier is None or not tier.total:
         return None

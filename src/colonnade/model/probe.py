@@ -65,6 +65,11 @@ class ProbeFacts:
     """A sentence about an app that has reached a limit, and works all the same."""
     uploads_of: str | None = None
     """The app whose uploaded files it is about."""
+    disk_of: str | None = None
+    """The app whose disk it is about."""
+    lease_of: str | None = None
+    """The process with `once` that it is about."""
+    holds_lease: bool | None = None
     certificate_of: str | None = None
     """The host name whose certificate it is about."""
     custom_domains_of: str | None = None

@@ -10,7 +10,7 @@ from typing import Literal
 class StoredData:
     """A database, a folder on some servers, or a place in a bucket."""
 
-    kind: Literal["database", "uploads", "cache", "releases", "backups", "bucket"]
+    kind: Literal["database", "uploads", "cache", "releases", "disk", "backups", "bucket"]
     name: str
     """The name of the database, the path of the folder, or the address in the bucket."""
     servers: tuple[str, ...] = ()

@@ -12,6 +12,7 @@ from colonnade.model.component import Tier
 from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.probe import PlannedOutage, Reading, Readings, Status
 from colonnade.model.site import Site
+from colonnade.observe.placement import placed_tiers, without_holder
 from colonnade.observe.releases import mixed_releases
 
 SERVING, DEGRADED, DOWN, UNKNOWN = "serving", "degraded", "down", "unknown"
@@ -88,7 +89,7 @@ def _tiers(site: Site, readings: Readings, planned: PlannedOutage) -> tuple[Tier
                 # As after `recover`.
                 tier = replace(tier, serving=True)
             tiers.append(tier and replace(tier, can_lose=min(tier.can_lose, max(0, len(in_rotation) - 1))))
-    return tuple(tier for tier in tiers if tier is not None and tier.total)
+    return (*(tier for tier in tiers if tier is not None and tier.total), *placed_tiers(site, readings))
 
 
 def primaries(readings: Readings, component: str, app: str = "") -> tuple[str, ...]:
@@ -176,6 +177,7 @@ def _degrading(
             yield f"{part.cluster.component}{part.of}: more than one primary: {', '.join(part.servers)}"
     yield from _without_primary(clusters, readings, required=False)
     yield from mixed_releases(readings)
+    yield from without_holder(readings)
     yield from (f"{r.name} from outside: {r.text}" for r in outside if r.status is not Status.OK)
     yield from _servers(readings)
 

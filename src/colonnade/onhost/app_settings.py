@@ -10,7 +10,7 @@ import os
 import re
 import shutil
 from collections.abc import Iterable, Mapping
-from typing import TypedDict, cast
+from typing import NotRequired, TypedDict, cast
 
 from colonnade.onhost.release_state import loaded, pointed, root_of, text
 from colonnade.onhost.shared import Failed, digest, file_hash, flush, rename, write_atomically
@@ -32,8 +32,10 @@ class Index(TypedDict):
     runtime: str
     """Of the releases that can run with these settings. Empty if that is not known."""
     workers: int
+    """On this server, like the processes and jobs. There may be none."""
     processes: dict[str, ProcessIndex]
     jobs: list[str]
+    has_disk: NotRequired[bool]
     files: list[str]
     """The other files of the settings."""
     also_reads: list[str]

@@ -16,7 +16,7 @@ from colonnade.onhost.worker_ports import unreachable_workers
 Units = dict[str, tuple[str, int, str]]
 """By unit: its state, its restarts since it was started, and its release.
 
-The state is systemd's ActiveState, or `waiting` for a predecessor, or `paused`.
+The state is systemd's ActiveState, or `waiting` for a predecessor, or `paused`, or `standby` without its lease.
 """
 
 
@@ -90,7 +90,9 @@ def read_logs(app: str, units: Sequence[str], since: float) -> str:
     states = _states(app, _units_in(app, units), "")
     ended = [unit for unit, (_, restarts, _) in states.items() if restarts]
     chosen = ended or list(states)
-    matches = [word for unit in chosen for word in ("+", f"_SYSTEMD_UNIT={unit}")][1:]
+    matches = [
+        word for unit in (*chosen, *map(background.supervised_unit, chosen)) for word in ("+", f"_SYSTEMD_UNIT={unit}")
+    ][1:]
     options = ["--namespace=*", "-q", "-o", "cat", "--no-pager", "-n", "20", f"--since=@{since:.0f}"]
     printed = run(["journalctl", *options, *matches]).stdout if chosen else ""
     return "".join(f"{line}\n" for line in unreachable_workers([] if ended else chosen)) + printed
@@ -109,7 +111,7 @@ def _is_whole(app: str) -> bool:
         return True
     if not (generation := _taken_over(app)) or workers.serves(app, 1 - generation.slot):
         return False
-    units = workers.worker_units(app, workers.expected_workers(app, generation))
+    units = workers.units_of(app, generation, workers.expected_workers(app, generation))
     states = {**_states(app, units, generation.release), **_processes(app)}
     return all(release and state not in ("inactive", "failed") for state, _, release in states.values())
 
@@ -123,7 +125,7 @@ def _taken_over(app: str) -> Generation | None:
 def _slot(app: str, slot: int) -> SlotState:
     _, release, settings = generation = workers.generation_in(app, slot)
     names = workers.expected_workers(app, generation) if settings else workers.workers_in(app, slot)
-    states = _states(app, workers.worker_units(app, names), release)
+    states = _states(app, workers.units_of(app, generation, names), release)
     return {"release": release, "settings": settings, "retired": workers.is_retired(app, slot), "workers": states}
 
 
@@ -141,16 +143,20 @@ def _units_in(app: str, units: Sequence[str]) -> list[str]:
         return list(units)
     slot = workers.slot_of(units[0])
     processes = [unit for unit, own in background.processes_of(app).items() if own.slot == slot]
-    return [*workers.worker_units(app, workers.workers_in(app, slot) if workers.serves(app, slot) else ()), *processes]
+    if not workers.serves(app, slot):
+        return processes
+    return [*workers.units_of(app, workers.generation_in(app, slot), workers.workers_in(app, slot)), *processes]
 
 
 def _states(app: str, units: Collection[str], release: str) -> Units:
     is_paused, states = os.path.exists(background.pause_mark(app)), {}
-    for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts,Job").items():
+    for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts,Job,StatusText").items():
         state = properties.get("ActiveState", "")
         if is_paused and not unit.startswith(f"colonnade-{app}@"):
             state = "paused"
         elif state == "inactive" and properties.get("Job"):
             state = "waiting"
+        elif state == "active" and properties.get("StatusText") == "standby":
+            state = "standby"
         states[unit] = (state, int(properties.get("NRestarts") or 0), release)
     return states

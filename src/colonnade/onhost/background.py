@@ -18,6 +18,7 @@ from colonnade.onhost.release_state import discard, root_of, text
 from colonnade.onhost.shared import Failed, run, write_atomically
 
 SUFFIXES = ("", *ascii_lowercase[1:])
+SUPERVISED = "-run"
 
 
 def pause_mark(app: str) -> str:
@@ -39,7 +40,12 @@ def instances(app: str, process: str, units: Iterable[str]) -> list[str]:
 
 def first_name(unit: str) -> str:
     """Returns the name by which the spec and `status` know an instance: `queue@1` for `queue@1c`."""
-    return re.sub(r"(@\d+)[a-z]\.", r"\1.", unit)
+    return re.sub(rf"(@\d+)[a-z]?({SUPERVISED})?\.", r"\1.", unit)
+
+
+def supervised_unit(unit: str) -> str:
+    """Returns the unit in which the program of a process with `once` runs. `unit` is that of its supervisor."""
+    return unit.replace(".service", f"{SUPERVISED}.service")
 
 
 def expected_processes(app: str, settings: str) -> list[str]:

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from colonnade.onhost import background, workers
-from colonnade.onhost.app_settings import choose_settings, folder_of, is_older, variable_names
+from colonnade.onhost.app_settings import choose_settings, folder_of, index_of, is_older, variable_names
 from colonnade.onhost.app_units import Generation, reload_systemd, start
 from colonnade.onhost.pausing import measure_pause
 from colonnade.onhost.release import point
@@ -33,7 +33,7 @@ def start_release(
     if release:
         units = background.write_processes(app, generation)
         reload_systemd()
-        start(workers.worker_units(app, workers.workers_in(app, generation.slot)))
+        start(workers.units_of(app, generation, workers.workers_in(app, generation.slot)))
         # A process that must not overlap with its predecessor waits for it.
         start(units, wait=False)
     if not workers.serves(app, 1 - generation.slot):
@@ -45,7 +45,7 @@ def start_workers(app: str, release: str, names: Sequence[str], settings: str = 
     """Starts only the workers of a generation, ahead of the server's turn."""
     generation = _place(app, release, names, True, settings)
     reload_systemd()
-    start(workers.worker_units(app, workers.workers_in(app, generation.slot)))
+    start(workers.units_of(app, generation, workers.workers_in(app, generation.slot)))
 
 
 @one_at_a_time()
@@ -102,6 +102,10 @@ def _place(app: str, release: str, names: Sequence[str], fresh: bool, settings: 
     chosen = choose_settings(app, release, settings) if has_settings else ""
     generation = Generation(workers.slot_of(names[0]), release, chosen)
     wanted = workers.expected_workers(app, generation) if chosen else names if release else ()
+    if chosen and index_of(app, chosen).get("has_disk"):
+        # Its worker cannot start beside another, and one that is killed may leave the disk's data half written.
+        for slot in (0, 1) if fresh else (1 - generation.slot,):
+            workers.stop_workers(app, slot)
     workers.place_workers(app, generation, wanted, fresh)
     _end_processes(app, generation.slot, but=None if fresh else generation)
     return generation

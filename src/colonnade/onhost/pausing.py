@@ -11,8 +11,8 @@ from colonnade.onhost.app_settings import folder_of, is_older
 from colonnade.onhost.app_units import ask_to_stop, at_work, written_units
 from colonnade.onhost.plan_steps import StopApp
 from colonnade.onhost.release import write_metrics
-from colonnade.onhost.release_state import discard, one_at_a_time
-from colonnade.onhost.shared import Failed, reply, run, write_atomically
+from colonnade.onhost.release_state import discard, one_at_a_time, root_of
+from colonnade.onhost.shared import Failed, rename, reply, run, write_atomically
 from colonnade.onhost.waiting import operator_is_gone
 
 # Seconds between two looks at units that are stopping.
@@ -34,17 +34,31 @@ def pause(app: str) -> list[str]:
 
 @one_at_a_time()
 def resume(app: str) -> int | None:
-    """Ends a pause, and returns the slot whose processes it has started. Returns None if there was no pause."""
-    if not os.path.exists(background.pause_mark(app)):
+    """Ends a pause, and returns the slot whose processes it has started.
+
+    Returns None if there was no pause, or if `finish_resume` has followed since.
+    """
+    if os.path.exists(background.pause_mark(app)):
+        # A job counts as missed from the time of its timer's file on.
+        for unit in background.job_units(app):
+            os.utime(f"{app_units.UNITS}/{unit}")
+        rename(background.pause_mark(app), _resume_mark(app))
+    if not os.path.exists(_resume_mark(app)):
         return None
-    # A job counts as missed from the time of its timer's file on.
-    for unit in background.job_units(app):
-        os.utime(f"{app_units.UNITS}/{unit}")
-    discard(background.pause_mark(app))
     measure_pause(app)
     app_units.reload_systemd()
     app_units.start(background.processes_of(app), wait=False)
     return int(workers.serves(app, 1))
+
+
+@one_at_a_time()
+def finish_resume(app: str) -> None:
+    """Notes that the processes have stayed up after a pause."""
+    discard(_resume_mark(app))
+
+
+def _resume_mark(app: str) -> str:
+    return f"{root_of(app)}/resuming"
 
 
 def measure_pause(app: str) -> None:

@@ -2,6 +2,7 @@
 
 In the app's folder, `workers/NAME` links to a worker's release and `workers/NAME.settings` to its settings.
 `workers/NAME.retired` says that the worker only finishes what it has begun.
+On a server that runs no workers of the app, the links of the first worker still stand for the slot, without a unit.
 """
 
 from __future__ import annotations
@@ -30,12 +31,18 @@ def workers_in(app: str, slot: int) -> list[str]:
 
 
 def expected_workers(app: str, generation: Generation) -> list[str]:
-    count = index_of(app, generation.settings)["workers"]
+    count = max(1, index_of(app, generation.settings)["workers"])
     return [f"{number}{SUFFIXES[generation.slot]}" for number in range(1, count + 1)]
 
 
 def worker_units(app: str, names: Sequence[str]) -> list[str]:
     return [f"colonnade-{app}@{name}.service" for name in names]
+
+
+def units_of(app: str, generation: Generation, names: Sequence[str]) -> list[str]:
+    """Returns the units of these workers of a generation, or none if the generation has no workers on this server."""
+    has_workers = not generation.settings or index_of(app, generation.settings)["workers"]
+    return worker_units(app, names if has_workers else ())
 
 
 def generation_in(app: str, slot: int) -> Generation:
@@ -70,9 +77,16 @@ def link_worker(app: str, generation: Generation, name: str) -> None:
     path = f"{root_of(app)}/workers/{name}"
     if generation.settings:
         conditions = (f"ConditionPathExists={file}" for file in (path, f"{path}.settings", f"!{path}.retired"))
-        write_unit(app, generation, worker_units(app, [name])[0], conditions)
+        for unit in units_of(app, generation, [name]):
+            write_unit(app, generation, unit, conditions)
         link(f"{path}.settings", f"../settings/{generation.settings}")
     link(path, f"../releases/{generation.release}")
+
+
+def stop_workers(app: str, slot: int) -> None:
+    """Stops the workers of a slot, and waits for that. They keep their units, so a way back can start them again."""
+    if running := at_work(worker_units(app, workers_in(app, slot))):
+        run(["systemctl", "stop", *running])
 
 
 def end_workers(app: str, slot: int, end: Sequence[str]) -> None:

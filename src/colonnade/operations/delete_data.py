@@ -51,12 +51,37 @@ class Deletion:
         return data
 
 
+@dataclass(frozen=True)
+class DiskDeletion:
+    """The disks of one app on servers that it has left."""
+
+    site: Site
+    app: str
+
+    def data(self, inventory: Inventory) -> tuple[StoredData, ...]:
+        disk = inventory.left_disks(self.site).get(self.app)
+        return (disk,) if disk else ()
+
+    def require_data(self, inventory: Inventory) -> tuple[StoredData, ...]:
+        if not (data := self.data(inventory)):
+            problem = "has left no disk behind; nothing was deleted"
+            raise UserError(self.app, problem, "colonnade doctor lists unused data", exit_code=Exit.USAGE)
+        if mounting := inventory.mounting_servers(self.app).intersection(data[0].servers):
+            hint = "git pull; if the spec is right, first: colonnade apply"
+            raise UserError(self.app, f"{min(mounting)} still mounts its disk; nothing was deleted", hint)
+        return data
+
+
 async def delete_data(
-    session: Session, name: str, *, only_uploads: bool = False, yes: bool = False
+    session: Session, name: str, *, only_uploads: bool = False, only_disk: bool = False, yes: bool = False
 ) -> tuple[StoredData, ...]:
     """List the data, ask, delete it, and check that it is gone. Returns the list."""
     site = session.site
-    deletion = Deletion(site, _stored_name(site, name, only_uploads), only_uploads)
+    deletion: Deletion | DiskDeletion
+    if only_disk:
+        deletion = DiskDeletion(site, next((app.name for app in site.apps if name in app.names), name))
+    else:
+        deletion = Deletion(site, _stored_name(site, name, only_uploads), only_uploads)
     async with open_fleet(site.servers, site.access) as fleet:
         data = deletion.require_data((await _read(session, fleet))[0])
         session.log("\n".join([f"The data of {name} on {site.name}:", *(f"  {item}" for item in data)]))
@@ -65,13 +90,17 @@ async def delete_data(
         async with lock_site(session, fleet, "delete-data", record="delete-data", subject=name):
             # A colleague may have applied or restored while the question was open.
             inventory, primary = await _read(session, fleet)
-            if {item.name for item in deletion.require_data(inventory)} - {item.name for item in data}:
+            if _places(deletion.require_data(inventory)) - _places(data):
                 raise UserError(name, "its data has changed meanwhile; nothing was deleted", "run the command again")
             await _delete(fleet, primary, deletion.app, data)
             if left := deletion.data((await _read(session, fleet))[0]):
                 detail = "\n".join(map(str, left))
                 raise UserError(name, "some of its data is still there", "run the command again", detail=detail)
     return data
+
+
+def _places(data: tuple[StoredData, ...]) -> set[tuple[str, str]]:
+    return {(item.name, server) for item in data for server in item.servers or ("",)}
 
 
 def _stored_name(site: Site, name: str, only_uploads: bool) -> str:
@@ -110,7 +139,7 @@ async def _delete(fleet: Fleet, primary: Remote, app: str, data: tuple[StoredDat
             hint = "remove the cause in `colonnade psql --admin`, and run the command again"
             await primary.require(psql("postgres"), f"the database {item.name} cannot be dropped", sql, hint)
     for item in data:
-        if item.kind in ("cache", "releases"):
+        if item.kind in ("cache", "releases", "disk"):
             await _delete_folder(fleet, item.name, item.servers)
 
 

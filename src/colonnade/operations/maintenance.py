@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import math
 from collections.abc import Iterable, Sequence
 from typing import Literal
@@ -15,8 +14,8 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.onhost import pausing
 from colonnade.onhost.background import pause_mark
-from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessFailed, ProcessGate, ProcessWatch
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
+from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
@@ -33,11 +32,11 @@ async def maintenance(
         if pause and lost:
             problem = f"{', '.join(lost)} cannot be reached, and may go on writing; nothing was changed"
             raise UserError("--pause", problem, "bring them back, or remove them", exit_code=Exit.UNREACHABLE)
-        resumed = [gate for servers in all_servers for gate in await _resume(servers)] if state == "off" else []
+        resumed = [await _resume(servers) for servers in all_servers] if state == "off" else []
         away = await switch_maintenance(session.site, fleet, state, [app.name for app in apps])
         if pause:
             await _pause(all_servers, session.log)
-        await _require_running(resumed, session.log)
+        await wait_for_all(_require_running(gates, session.log) for gates in resumed)
     for name in dict.fromkeys((*away, *(lost if state == "off" else ()))):
         session.log(f"{name} cannot be reached: run the command again when it is reachable")
 
@@ -65,14 +64,10 @@ async def _resume(servers: AppServers) -> list[ProcessGate]:
 
 
 async def _require_running(gates: Sequence[ProcessGate], log: Log) -> None:
-    with waiting_for(server_lines(log), "maintenance", "the processes to stay up"):
-        results = await asyncio.gather(*(gate.wait_until_settled() for gate in gates), return_exceptions=True)
-    for gate, result in zip(gates, results, strict=True):
-        if isinstance(result, ProcessFailed):
-            hint = f"colonnade logs --app {gate.servers.app.name}"
-            raise UserError(gate.server.name, f"maintenance is off, but {result}", hint)
-        if result:
-            raise result
+    """Watches one app's processes. Until they have stayed up, each further `maintenance off` watches them again."""
+    await require_running(gates, log, "maintenance is off")
+    if gates:
+        await gates[0].servers.run_on((gate.server for gate in gates), pausing.finish_resume)
 
 
 async def switch_maintenance(site: Site, fleet: Fleet, state: Literal["on", "off"], apps: Iterable[str]) -> list[str]:

@@ -30,3 +30,8 @@ def unused_data_findings(site: Site, inventory: Inventory) -> Iterator[Finding]:
         if name not in (inventory.applied_uploads if name in apps else inventory.applied_apps):
             problem = f"no app uses this data of {name}: {'; '.join(map(str, data))}"
             yield Finding("warning", site.name, problem, f"if you do not need it: {delete_command(site, name)}")
+    for app in site.apps:
+        disk = inventory.left_disks(site).get(app.name)
+        if disk and inventory.mounting_servers(app.name).isdisjoint(disk.servers):
+            hint = f"if you do not need it: colonnade delete-data {app.spec_name} --disk"
+            yield Finding("warning", site.name, f"no app uses this data of {app.name}: {disk}", hint)

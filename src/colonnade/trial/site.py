@@ -15,6 +15,7 @@ from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.valkey.api import ValkeyOptions
 from colonnade.model.app import App
+from colonnade.model.app_disks import disk_files
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.edge import Edge
@@ -31,7 +32,7 @@ NAME = "try"
 ROLES = frozenset(Role) - {Role.MONITOR}
 WORKERS = 2
 # An app cannot notice that they are missing.
-LEFT_OUT = ("app_metrics", "ballast", "deploy_keys", "events", "exporters", "statements")
+LEFT_OUT = ("app_metrics", "ballast", "deploy_keys", "disks", "events", "exporters", "statements")
 SSHD = "/etc/ssh/sshd_config.d/05-colonnade-try.conf"
 """Before the site's own file: sshd keeps the first value that it reads."""
 # Each traced program has a session.
@@ -88,7 +89,18 @@ def trial_session(spec: Loaded, server: Server, access: Access, operator: Operat
 
 def _in_trial(app: App) -> App:
     uploads = replace(app.uploads, bucket=None) if app.uploads else None
-    return replace(app, workers=WORKERS, uploads=uploads, deploy_keys=(), metrics=None, custom_domains=None)
+    workers, servers = (1, (NAME,)) if app.disk else (WORKERS, ())
+    return replace(
+        app,
+        workers=workers,
+        servers=servers,
+        processes=tuple(replace(process, servers=(), once=False) for process in app.processes),
+        jobs=tuple(replace(job, servers=()) for job in app.jobs),
+        uploads=uploads,
+        deploy_keys=(),
+        metrics=None,
+        custom_domains=None,
+    )
 
 
 def without_programs(session: Session) -> Session:
@@ -112,6 +124,9 @@ def _resources(site: Site, component: str, resources: tuple[Resource, ...]) -> I
         yield from (Package("strace"), Package(SHELL_PACKAGE), File(SSHD, TUNNEL))
         # The exporters' certificate has this group, which their package would create.
         yield User("prometheus")
+    for app in (app for app in site.apps if app.disk and component == "disks"):
+        # A plain folder, without the limit.
+        yield Directory(disk_files(app), account(app.name), account(app.name), 0o700)
     for resource in resources:
         match resource:
             case Directory():

@@ -110,7 +110,7 @@ def _unit(
     more: tuple[str, ...],
 ) -> TracedUnit:
     unit = f"{PREFIX}{app.name}-{name}"
-    sandbox = apps.unit_properties(app, release, secrets=False)
+    sandbox = apps.unit_properties(app, release, secrets=False, is_worker=name.startswith(f"{WORKER}-"))
     properties = (
         *(value.replace(" /etc/resolv.conf", "") for value in sandbox),
         f"BindReadOnlyPaths={RESOLVER}:/etc/resolv.conf",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from tests.lab.life.model import App, Site, Writes
+from tests.lab.life.model import CHOSEN_SERVERS, App, Site, Writes
 from tests.lab.life.project import JOB_SECONDS
 
 Seen = dict[str, dict]
@@ -28,10 +28,12 @@ def difference(site: Site, app: App, program: dict) -> str:
     )
 
 
-def count(site: Site, app: App, kind: str) -> int:
+def count(site: Site, app: App, kind: str, server: str) -> int:
     if kind == "worker":
-        return app.workers
-    return 0 if "processes" in site.without or app.is_paused else int(app.settings["processes.queue.count"])
+        return 0 if server == site.dedicated else app.workers
+    is_here = server in CHOSEN_SERVERS if app.is_placed else server != site.dedicated
+    runs = is_here and "processes" not in site.without and not app.is_paused
+    return int(app.settings["processes.queue.count"]) if runs else 0
 
 
 def started_workers(site: Site, seen: Seen) -> Iterator[str]:
@@ -40,7 +42,7 @@ def started_workers(site: Site, seen: Seen) -> Iterator[str]:
         for app in site.running:
             workers = [item for item in look["programs"] if (item["app"], item["kind"]) == (app.name, "worker")]
             differences = [difference(site, app, worker) for worker in workers]
-            if differences.count("") < app.workers:
+            if differences.count("") < count(site, app, "worker", server):
                 yield f"{server} runs {differences.count('')} of {app.workers} workers of {app.name} {differences}"
 
 
@@ -50,7 +52,7 @@ def programs(site: Site, seen: Seen, kind: str, since: float) -> Iterator[str]:
     for server, look in seen.items():
         running = [program for program in look["programs"] if program["kind"] == kind]
         actual = Counter(program["app"] for program in running)
-        if actual != (expected := Counter({name: count(site, app, kind) for name, app in apps.items()})):
+        if actual != (expected := Counter({name: count(site, app, kind, server) for name, app in apps.items()})):
             yield f"{server} runs {dict(actual)} instead of {dict(expected)}"
         for program in (program for program in running if program["app"] in apps):
             name = f"a {kind} of {program['app']} on {server}"
@@ -60,6 +62,22 @@ def programs(site: Site, seen: Seen, kind: str, since: float) -> Iterator[str]:
                 yield f"{name} does not stay up: it started {age:.0f} s ago"
             elif program["served"] < since:
                 yield f"{name} cannot use its database, cache or uploads: {program['error'] or 'no answer'}"
+
+
+def once(site: Site, seen: Seen) -> Iterator[str]:
+    for app in site.running:
+        programs = ((server, program) for server, look in seen.items() for program in look["programs"])
+        own = [(server, item) for server, item in programs if (item["app"], item["kind"]) == (app.name, "once")]
+        if len(own) != (app.is_placed and not app.is_paused) or site.dedicated in dict(own):
+            yield f"the process of {app.name} with once runs on {[server for server, _ in own]}"
+        yield from (f"the process with once has {text}" for _, item in own if (text := difference(site, app, item)))
+
+
+def disk(site: Site, seen: Seen) -> Iterator[str]:
+    for server, look in seen.items():
+        expected = {"steps": [*map(str, site.disks[server])], "runs": True} if server == site.disk_server else None
+        if look["disk"] != expected:
+            yield f"the disk of index on {server} is {look['disk']} instead of {expected}"
 
 
 def restarts(seen: Seen, expected: dict[tuple[str, str], bool], began: float) -> Iterator[str]:

@@ -71,6 +71,17 @@ def files():
     return apps
 
 
+def disk():
+    """Return the steps that have written to the disk that is mounted here, and whether its app runs from it."""
+    folder = Path("/srv/colonnade-disks/index/mount/files")
+    if not folder.is_dir():
+        return None
+    runs = False
+    with suppress(OSError):
+        runs = b"index.py" in Path("/proc", (folder / "pid").read_text(), "cmdline").read_bytes()
+    return {"steps": (folder / "steps").read_text().split() if (folder / "steps").exists() else [], "runs": runs}
+
+
 def etcd():
     """Return the hash of each member's keys at one revision."""
     if not (newest := output(*ETCD, "get", "/nothing")):

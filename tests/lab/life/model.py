@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 NAMES = ("web", "shop", "blog")
 IMAGE = "shop"
+CHOSEN_SERVERS = ("b", "c")
 # How many of an app's last versions a step can return to. The servers keep more.
 RECENT = 3
 APP_SETTINGS = {
@@ -90,6 +91,8 @@ class App:
     """The step that made its SECRET_KEY."""
     in_maintenance: bool = False
     is_paused: bool = False
+    is_placed: bool = False
+    """Its process and its job have `servers`, and it has a process with `once`."""
 
     @property
     def live(self) -> int:
@@ -125,6 +128,11 @@ class Site:
     servers: tuple[str, ...] = ("a", "b", "c")
     down: str = ""
     drained: str = ""
+    dedicated: str = ""
+    disk_server: str = ""
+    """Of the app `index`, which is not among `apps`. Empty before that app is added."""
+    disks: dict[str, tuple[int, ...]] = field(default_factory=dict)
+    """By server: the steps that have written to its disk."""
     behind: set[str] = field(default_factory=set)
     """The apps that were deployed while a server was down."""
     moments: dict[int, Moment] = field(default_factory=dict)

@@ -89,11 +89,13 @@ class Observer:
                     yield f"{app.name} takes no {kind}"
 
     def running(self, keys: dict[str, tuple[int, str]], most_migrations: int, restarts: dict) -> Problems:
-        seen = self.look("programs", "database")
+        seen = self.look("programs", "database", "disk")
         return {
             **self.serving(),
             "workers": invariants.programs(self.site, seen, "worker", self.ended),
             "processes": invariants.programs(self.site, seen, "process", self.ended),
+            "once": invariants.once(self.site, seen),
+            "disk": invariants.disk(self.site, seen),
             "restarts": invariants.restarts(seen, restarts, self.began),
             "keys": invariants.secret_keys(self.site, seen, keys),
             "jobs": invariants.jobs(self.site, seen, self.ended),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from shlex import quote
 
-from tests.lab.life.model import IMAGE, App, Site
+from tests.lab.life.model import CHOSEN_SERVERS, IMAGE, App, Site
 
 DOMAIN = "example.com"
 # Each run starts a unit for each app on each server, which takes seconds of processor time in all.
@@ -56,6 +56,13 @@ IMAGE_KEYS = {
     "port": "3000",
     "writable": '["spool"]',
 }
+PLACED_KEYS = {
+    "processes.queue.servers": json.dumps(CHOSEN_SERVERS),
+    "jobs.tick.servers": json.dumps(CHOSEN_SERVERS),
+    "processes.clock": '{ command = "python3 ledger.py once", once = true, drain = 5, settle = 2 }',
+}
+INDEX_KEYS = {"path": '"index"', "dockerfile": '"Dockerfile"', "target": '"index"', "private": "true", "canary": "0"}
+INDEX_KEYS |= {"start": str(START), "disk": '{ path = "/data", size = "1GB" }'}
 
 
 def host(name: str) -> str:
@@ -74,6 +81,7 @@ def app_keys(site: Site, app: App) -> dict[str, str]:
         **(IMAGE_KEYS if app.name == IMAGE and "dockerfile" not in site.without else PYTHON_KEYS),
         **COMMON_KEYS,
         **app.settings,
+        **(PLACED_KEYS if app.is_placed else {}),
     }
     if app.spec_name != app.name:
         keys["stored_as"] = f'"{app.name}"'
@@ -97,6 +105,11 @@ def write_app(site: Site, app: App) -> list[str]:
     ]
 
 
+def write_index(server: str) -> list[str]:
+    lines = (f"{key} = {value}" for key, value in {**INDEX_KEYS, "servers": json.dumps([server])}.items())
+    return ['cp -rT "$LIFE/app" index', _append(["[apps.index]", *lines])]
+
+
 def write_release(site: Site, name: str, version: int, flaw: str = "") -> str:
     release = {"version": version, "migrations": sorted(site.migrations_of(name, version)), "flaw": flaw}
     return f"echo {quote(json.dumps(release))} >{name}/release.json"
@@ -105,6 +118,14 @@ def write_release(site: Site, name: str, version: int, flaw: str = "") -> str:
 def set_key(app: App | None, key: str, value: str) -> str:
     """Return the command that changes a key of an app, or of the site."""
     return edit(f"{_table(app) if app else '1,/^$/'}s|^{key} = .*|{key} = {value}|")
+
+
+def add_key(app: App, key: str, value: str) -> str:
+    return edit(rf"/^\[apps.{app.spec_name}\]/a {key} = {value}")
+
+
+def remove_key(app: App, key: str) -> str:
+    return edit(f"{_table(app)}{{/^{key} = /d}}")
 
 
 def remove_table(app: App) -> str:

@@ -67,7 +67,8 @@ class OutOfService:
             await drain_servers(fleet, self.drains, lease)
             # Until here it might have been promoted once more.
             await self._wait_until_stoppable(fleet)
-        for app in self.closing:
+        # An app with a disk goes on serving: no other server could take its connections.
+        for app in (app for app in self.closing if not app.disk):
             problem = f"the connections of {app.name} cannot be closed"
             await fleet.require(close_connections(app), problem, fleet.reached([self.server]))
 

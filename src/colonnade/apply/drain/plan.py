@@ -25,7 +25,7 @@ def drains_before_stop(layout: Layout, server: Server, components: Collection[st
     drained: no other server could take over."""
     all_components = discover()
     failing = {*components, *(name for stopped in components for name in all_components[stopped].needed_by)}
-    shared = {name for name in failing if sum(map(all_components[name].on, layout.site.servers)) > 1}
+    shared = {name for name in failing if sum(map(all_components[name].in_tier, layout.site.servers)) > 1}
     return drains_of_components(drains_of(layout, server), shared)
 
 

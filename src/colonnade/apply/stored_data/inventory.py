@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from colonnade.components.app.api import RELEASES
 from colonnade.components.valkey.api import DATA as CACHE_DATA
 from colonnade.model.actual import Actual
+from colonnade.model.app_disks import DISKS, disk_unit
 from colonnade.model.site import Site
 from colonnade.model.stored_data import StoredData
 
@@ -17,6 +18,7 @@ UPLOADS = "_uploads"
 APP_UNIT = re.compile(r"(?:colonnade-(\w+)@1|valkey-server@(\w+))\.service")
 UPLOADS_UNIT = re.compile(r"colonnade-uploads-(\w+)\.service")
 CACHE_FOLDER = re.compile(rf"{CACHE_DATA}/apps/(\w+)")
+DISK_FOLDER = re.compile(rf"{DISKS}/(\w+)")
 RELEASES_FOLDER = re.compile(rf"{RELEASES}/(\w+)")
 
 
@@ -75,6 +77,23 @@ class Inventory:
     def volume_of(self, app: str) -> Volume | None:
         return self.databases.get(app + UPLOADS, Database()).volume
 
+    def mounting_servers(self, app: str) -> set[str]:
+        """Return the servers that mount a disk of the app."""
+        return {server for server, state in self.actual.items() if disk_unit(app) in state.manifest["units"]}
+
+    def disks(self) -> dict[str, StoredData]:
+        """Return the disks that servers have, mounted or not, by app."""
+        return {app: folder for app, folder in self._folders() if folder.kind == "disk"}
+
+    def left_disks(self, site: Site) -> dict[str, StoredData]:
+        """Return the disks on other servers than the spec names, by app."""
+        used = {(app.name, server) for app in site.apps for server in app.servers}
+        return {
+            app: replace(disk, servers=servers)
+            for app, disk in self.disks().items()
+            if (servers := tuple(server for server in disk.servers if (app, server) not in used))
+        }
+
     def unused(self, site: Site) -> dict[str, tuple[StoredData, ...]]:
         """Return the data that no app of the spec uses, by the name of the app that it belonged to."""
         apps, unused = {app.name for app in site.apps}, dict[str, tuple[StoredData, ...]]()
@@ -106,6 +125,8 @@ class Inventory:
                 yield match[1], StoredData("cache", path, servers[path])
             elif match := RELEASES_FOLDER.fullmatch(path):
                 yield match[1], StoredData("releases", path, servers[path])
+            elif match := DISK_FOLDER.fullmatch(path):
+                yield match[1], StoredData("disk", path, servers[path])
 
 
 def delete_command(site: Site, app: str) -> str:

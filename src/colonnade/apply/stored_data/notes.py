@@ -16,6 +16,7 @@ def data_notes(site: Site, inventory: Inventory) -> Iterator[DataNote]:
     yield from _removed(site, inventory)
     yield from _added(site, inventory)
     yield from _uploads(site, inventory)
+    yield from _disks(site, inventory)
     yield from _backups(site, inventory)
 
 
@@ -56,6 +57,21 @@ def _uploads(site: Site, inventory: Inventory) -> Iterator[DataNote]:
         if (days := days_of_deleted_files(site, app.uploads)) < volume.days:
             text = f"files that were deleted more than {days} days ago are removed for good; it was {volume.days} days"
             yield DataNote(f"{key}.days", text)
+
+
+def _disks(site: Site, inventory: Inventory) -> Iterator[DataNote]:
+    for app in (app for app in site.apps if app.name in inventory.applied_apps):
+        key, mounting = f"apps.{app.spec_name}", inventory.mounting_servers(app.name)
+        left = inventory.left_disks(site).get(app.name)
+        stays = (left,) if left and mounting.intersection(left.servers) else ()
+        is_reachable = any(server in site.by_name for disk in stays for server in disk.servers)
+        delete = f"colonnade delete-data {app.spec_name} --disk" if is_reachable else ""
+        if stays and not app.disk:
+            yield DataNote(f"{key}.disk", "the app loses access to its disk, which stays", stays, delete)
+        for server in (name for name in app.servers if name in inventory.actual and (stays or name not in mounting)):
+            has_disk = app.name in inventory.disks() and server in inventory.disks()[app.name].servers
+            text = f"the app gets {f'the disk that {server} has' if has_disk else f'an empty disk on {server}'}"
+            yield DataNote(f"{key}.servers", f"{text}, and its present data stays" if stays else text, stays, delete)
 
 
 def _backups(site: Site, inventory: Inventory) -> Iterator[DataNote]:

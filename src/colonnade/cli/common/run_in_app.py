@@ -16,6 +16,7 @@ from colonnade.cli.common.session import Session, log, open_session
 from colonnade.model.app import App
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.deploy.run_command import (
+    PROBED,
     Invocation,
     app_servers,
     exec_command,
@@ -44,13 +45,13 @@ def run_in_app(
 
 
 async def _run(session: Session, app: App, on: str | None, command: Invocation) -> int:
-    servers = app_servers(session.site, on)
+    servers = app_servers(session.site, on) if on else session.site.servers_of(app, command.job)
     async with open_fleet(servers, session.site.access) as fleet:
         if on and on in fleet.failures:
             raise fleet.failures[on]
         if on:
             return await _attended(fleet.remotes[on], app, command)
-        readings = await run_probes(session.layout(), fleet, [server.name for server in servers], ("app",))
+        readings = await run_probes(session.layout(), fleet, [server.name for server in servers], PROBED)
         return await _attended(fleet.remotes[healthy_server(app, readings)], app, command)
 
 

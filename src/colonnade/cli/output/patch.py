@@ -52,6 +52,8 @@ def _parts(turn: PlannedTurn) -> Iterable[str]:
         yield f"reboot ({reason})"
     elif turn.updates.units:
         yield f"restart of {', '.join(turn.updates.units)}"
+    if turn.alone_for:
+        yield f"may stop {', '.join(turn.alone_for)} meanwhile"
     if turn.interrupted:
         yield f"interrupts the site: no other server for {', '.join(turn.interrupted)}"
     elif "database" in turn.switchovers:

@@ -7,8 +7,10 @@ from datetime import UTC, datetime
 
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import one_server_warning
+from colonnade.model.placement import disk_warnings
 from colonnade.model.probe import Status
 from colonnade.model.site import Site
+from colonnade.observe.placement import lease_holders
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import (
     SiteStatus,
@@ -30,7 +32,7 @@ MOST_DOMAINS = 10
 
 
 def as_text(site: Site, status: SiteStatus) -> str:
-    remarks = filter(None, (*status.reasons, one_server_warning(site)))
+    remarks = filter(None, (*status.reasons, one_server_warning(site), *disk_warnings(site)))
     lines = [f"{site.name} is {status.verdict}", *(f"  {remark}" for remark in remarks), ""]
     lines += [_address(site, status, address) for address in site.addresses]
     lines += ["", *_tiers(status), "", *_servers(site, status), "", *_footer(status)]
@@ -44,9 +46,10 @@ def _address(site: Site, status: SiteStatus, address: str) -> str:
 
 
 def _tiers(status: SiteStatus) -> Iterable[str]:
+    width = max([10, *(len(tier.name) for tier in status.tiers)])
     for tier in status.tiers:
         word = f"can lose {tier.can_lose} more" if tier.serving else "does not serve"
-        yield f"  {tier.name:<10} {tier.alive} of {tier.total} healthy, {word}"
+        yield f"  {tier.name:<{width}} {tier.alive} of {tier.total} healthy, {word}"
 
 
 def _servers(site: Site, status: SiteStatus) -> Iterable[str]:
@@ -67,8 +70,11 @@ def _footer(status: SiteStatus) -> Iterable[str]:
             yield f"  {component.primary.title} primary {leader}" + (f"; replication lag {behind}" if behind else "")
     for release, names in releases_by_app(status.servers).items():
         yield f"  release {release} on {', '.join(names)}"
+    for process, holders in lease_holders(status.servers).items():
+        yield from (f"  {process} runs on {server}" for server in holders)
     yield from _memory_kills(status)
     for server, readings in status.servers.items():
+        yield from (f"  disk of {r.facts.disk_of} on {server}: {r.text}" for r in readings if r.facts.disk_of)
         yield from (f"  on {server}, {reading.facts.at_limit}" for reading in readings if reading.facts.at_limit)
     for name, text in uploaded_files(status.servers).items():
         yield f"  uploaded files of {name}: {text}"

@@ -32,7 +32,7 @@ from colonnade.model.site import Role, Server, Site
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    for app in site.apps:
+    for app in site.apps_on(server):
         for worker, generation in instances(app):
             at = port(app, worker, generation)
             yield Listener("app", app.name, server.name, at, allow=(Role.WEB,), health=app.health)
@@ -89,7 +89,7 @@ def _app_resources(layout: Layout, app: App) -> Iterable[Resource]:
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
-    for app in layout.site.apps:
+    for app in layout.site.apps_on(server):
         for worker in range(1, app.workers + 1):
             worker_path, name = f"{root(app)}/{WORKERS}/{worker}", unit(app, worker)
             # The instance that serves, as the server's shell finds it.
@@ -101,13 +101,13 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
 
 
 def survives(site: Site, alive: frozenset[str]) -> Tier | None:
-    return any_tier("app", site.with_role(Role.APP), alive) if site.apps else None
+    return any_tier("app", site.general_app_servers, alive) if site.apps else None
 
 
 COMPONENT = Component(
     name="app",
     roles=frozenset({Role.APP}),
-    after=("pgbouncer", "databases", "valkey", "uploads"),
+    after=("pgbouncer", "databases", "valkey", "uploads", "disks"),
     listen=listen,
     resources=resources,
     probes=probes,

@@ -6,6 +6,8 @@ from colonnade.components.app.ending import ENDING_UNITS, close_connections, end
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
+from colonnade.components.app.probes import release_probe_name, worker_probes
+from colonnade.components.app.programs.run_with_lease import EXPIRY as LEASE_EXPIRY
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
 from colonnade.components.app.settings import differences, fingerprints, index_path
@@ -15,6 +17,7 @@ from colonnade.components.app.workers import CROWDED, instances, port, position_
 __all__ = [
     "CROWDED",
     "ENDING_UNITS",
+    "LEASE_EXPIRY",
     "REFERENCES",
     "RELEASES",
     "ROOT",
@@ -41,6 +44,7 @@ __all__ = [
     "position_of",
     "process_units",
     "release_command",
+    "release_probe_name",
     "restrict_code",
     "root",
     "run_now",
@@ -48,4 +52,5 @@ __all__ = [
     "unit_properties",
     "unknown",
     "variables_file",
+    "worker_probes",
 ]

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from colonnade.components.app.app_servers import is_list, start_command
 from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_scheduled
+from colonnade.components.app.once import RUN_WITH_LEASE, has_once, supervisor_unit
 from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -53,6 +54,8 @@ def resources(app: App) -> Iterable[Resource]:
         yield File(RUN_JOB, program("app", "run_job.py"), mode=0o755)
     if app.jobs and app.image:
         yield File(RUN_IN_UNIT, program("app", "run_in_unit.py"), mode=0o755)
+    if has_once(app):
+        yield File(RUN_WITH_LEASE, program("app", "run_with_lease.py"), mode=0o755)
 
 
 def templates(app: App, server: Server) -> Iterable[File]:
@@ -66,6 +69,8 @@ def templates(app: App, server: Server) -> Iterable[File]:
 
 
 def _process(app: App, process: Process, server: Server) -> str:
+    if process.once:
+        return supervisor_unit(app, process, server)
     variables = f"COLONNADE_PROCESS={process.name} COLONNADE_WORKER=%i COLONNADE_SERVER={server.name}"
     description, start = f"{app.name}, {process.name} %i", start_command(app, process.command)
     return unit_file(app, Program(description, start, variables, is_list=is_list(process.command), drain=process.drain))

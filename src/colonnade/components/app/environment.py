@@ -90,23 +90,29 @@ def secret_keys(vault: Vault, app: App) -> list[str]:
     return [hashlib.sha256(key.encode()).hexdigest() if app.secret_key_length == 64 else key for key in keys]
 
 
-def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:
-    """What its workers get, or what reaches the database as another client. Its own values come last and win."""
-    vault = layout.vault
+def _passwords(vault: Vault, app: App) -> dict[str, str]:
     secret_key, *former_keys = secret_keys(vault, app)
     database = vault.login(app.name, f"postgres/app/{app.name}")
-    passwords = {
+    return {
         "database_user": database.user,
         "database": database.password,
         "cache": vault.password(f"valkey/{app.name}"),
         "secret_key": secret_key,
         "former_keys": ",".join(former_keys),
     }
-    host = layout.site.host_of(app)
-    defaults = values(app, host, passwords, client or workers_client(app))
+
+
+def runs_variable(layout: Layout, app: App) -> tuple[str, str]:
+    """Returns where servers agree on who runs a job or holds a lease, whatever database the app itself uses."""
+    return "COLONNADE_RUNS_URL", values(app, "", _passwords(layout.vault, app), Client.POOLS)["DATABASE_URL"]
+
+
+def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:
+    """What its workers get, or what reaches the database as another client. Its own values come last and win."""
+    vault = layout.vault
+    defaults = values(app, layout.site.host_of(app), _passwords(vault, app), client or workers_client(app))
     secrets = {name: vault.value(name) or "" for name in app.secrets}
-    # Where jobs of the site agree on who runs them, whatever database the application itself uses.
-    record = [("COLONNADE_RUNS_URL", values(app, host, passwords, Client.POOLS)["DATABASE_URL"])] if app.jobs else []
+    record = [runs_variable(layout, app)] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.
     former = [(FALLBACKS, defaults[FALLBACKS])] if defaults[FALLBACKS] else []
     return [

@@ -25,7 +25,7 @@ def run_now(app: App, job: Job) -> tuple[str, ...]:
 
 def run_scheduled(app: App, job: Job) -> str:
     """ExecStart of the job's unit."""
-    program = " ".join(map(_quoted, in_image(app, job))) if app.image else in_shell(job.command)
+    program = " ".join(map(quoted, in_image(app, job))) if app.image else in_shell(job.command)
     return f"/usr/bin/python3 -I {RUN_JOB} {job.name} '{job.at}' {program}"
 
 
@@ -47,6 +47,6 @@ def in_image(app: App, job: Job) -> tuple[str, ...]:
     )
 
 
-def _quoted(word: str) -> str:
+def quoted(word: str) -> str:
     """A word as a unit file has it."""
     return word if PLAIN.fullmatch(word) else f"'{word.translate(ESCAPED)}'"

@@ -18,7 +18,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
-from colonnade.onhost.background import pause_mark
+from colonnade.onhost.background import SUPERVISED, pause_mark
 
 PAUSED = "paused until colonnade maintenance off"
 # One question to systemd, which a busy server answers slowly. The values are numbers and single words.
@@ -85,38 +85,68 @@ def read_with_memory_kill(read: Callable[[Output], Result], output: Output) -> R
     return status, text, facts
 
 
+def read_release(app: str, output: Output) -> Result:
+    if release := output.text.strip().rpartition("/")[2]:
+        return Status.OK, f"release {release}", ProbeFacts(app=app, release=release)
+    return Status.OK, "no release yet", NO_FACTS
+
+
+def read_supervisor(name: str, settle: int, output: Output) -> Result:
+    """Reads a process with `once`: what the supervisor has told systemd, and then the lines of any process."""
+    told, _, rest = output.text.partition("\n")
+    status, text, _ = read_process(settle, Output(output.code, rest))
+    holds_lease = told == "StatusText=running" and rest.startswith("active")
+    text = "stands by" if status is Status.OK and not holds_lease else text
+    return status, text, ProbeFacts(lease_of=name, holds_lease=holds_lease)
+
+
+def release_probe_name(app: App) -> str:
+    return f"release of {app.name}"
+
+
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    for app in layout.site.apps:
-        name = layout.site.worker_name(app)
-        ca = layout.certificate(f"app-{app.name}", server).ca_path
-        for worker in range(1, app.workers + 1):
-            worker_path = f"{root(app)}/{WORKERS}/{worker}"
-            # Only an apply knows the ports. Without the file there is no worker, and nothing listens on port 9.
-            read_port = f"grep -s ^PORT= {environment_of(app, f'{worker}$suffix')} | tr -dc 0-9"
-            at = f"suffix=; {serves(worker_path)} || suffix={SUFFIXES[1]}; port=$({read_port}); port=${{port:-9}}"
-            ask = f"curl -s -m 2 -o /dev/null -w 'HTTP=%{{http_code}}\\n' --cacert {ca}"
-            # Frameworks refuse names that they do not know.
-            host = f"-H 'Host: {layout.site.host_of(app)}'"
-            reach = f"{host} --connect-to ::{host_port(server.address, '$port')}"
-            schemes = ("https" if tls else "http" for tls in layout.tls_variants(app))
-            urls = (shlex.quote(f"{scheme}://{name}{app.health}") for scheme in schemes)
-            # Of two answers the last counts.
-            answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
-            current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
-            kill = last_memory_kill(f"colonnade-{app.name}@{worker}$suffix.service")
-            read = partial(read_with_memory_kill, partial(read_worker, app.name))
-            yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
+    for app in layout.site.apps_on(server):
+        if not app.workers:
+            current = f"readlink {RELEASES}/{app.name}/current"
+            yield Probe("app", release_probe_name(app), current, partial(read_release, app.name))
+        elif not app.disk:
+            yield from worker_probes(layout, server, app)
         yield from _background_probes(app)
         yield bounds_probe(layout, app)
+
+
+def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:
+    name = layout.site.worker_name(app)
+    ca = layout.certificate(f"app-{app.name}", server).ca_path
+    for worker in range(1, app.workers + 1):
+        worker_path = f"{root(app)}/{WORKERS}/{worker}"
+        # Only an apply knows the ports. Without the file there is no worker, and nothing listens on port 9.
+        read_port = f"grep -s ^PORT= {environment_of(app, f'{worker}$suffix')} | tr -dc 0-9"
+        at = f"suffix=; {serves(worker_path)} || suffix={SUFFIXES[1]}; port=$({read_port}); port=${{port:-9}}"
+        ask = f"curl -s -m 2 -o /dev/null -w 'HTTP=%{{http_code}}\\n' --cacert {ca}"
+        # Frameworks refuse names that they do not know.
+        host = f"-H 'Host: {layout.site.host_of(app)}'"
+        reach = f"{host} --connect-to ::{host_port(server.address, '$port')}"
+        schemes = ("https" if tls else "http" for tls in layout.tls_variants(app))
+        urls = (shlex.quote(f"{scheme}://{name}{app.health}") for scheme in schemes)
+        # Of two answers the last counts.
+        answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
+        current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
+        kill = last_memory_kill(f"colonnade-{app.name}@{worker}$suffix.service")
+        read = partial(read_with_memory_kill, partial(read_worker, app.name))
+        yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
 
 
 def _background_probes(app: App) -> Iterable[Probe]:
     paused = f"[ ! -e {pause_mark(app.name)} ] || echo paused"
     for process in app.processes:
-        read = partial(read_with_memory_kill, partial(read_process, process.settle))
         for name in (process_unit(app, process, number) for number in range(1, process.count + 1)):
-            kill = last_memory_kill("$unit", "$NRestarts")
-            yield Probe("app", name, f"unit={running_instance(app, name)}; {SHOW_PROCESS}; {paused}; {kill}", read)
+            show, program, read = SHOW_PROCESS, "$unit", partial(read_process, process.settle)
+            if process.once:
+                show, program = f"systemctl show -p StatusText $unit; {show}", f"${{unit%.*}}{SUPERVISED}.service"
+                read = partial(read_supervisor, f"{app.spec_name}.{process.name}", process.settle)
+            command = f"unit={running_instance(app, name)}; {show}; {paused}; {last_memory_kill(program, '$NRestarts')}"
+            yield Probe("app", name, command, partial(read_with_memory_kill, read))
     for job in app.jobs:
         name = job_unit(app, job)
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"

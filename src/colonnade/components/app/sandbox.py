@@ -8,6 +8,7 @@ from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
+from colonnade.model.app_disks import disk_files
 from colonnade.model.scripts import shell_script
 
 RELEASES = "/srv/colonnade"
@@ -29,11 +30,19 @@ DEFAULT_MEMORY = "80%"
 KILLED_FIRST = "OOMScoreAdjust=1000"
 
 
-def apart(app: App, release: str) -> tuple[str, ...]:
+def apart(app: App, release: str, *, is_worker: bool = False) -> tuple[str, ...]:
     """How the sandbox of an app's process in a release differs from a daemon's. Its later lines count."""
     memory = (f"MemoryMax={app.memory or DEFAULT_MEMORY}", KILLED_FIRST)
     files = image_properties(app, release) if app.image else writable(app)
-    return (*memory, *ISOLATED, f"LogNamespace={journal_of(app)}", *files, *_bounded(app))
+    disk = _disk(app, is_worker=is_worker)
+    return (*memory, *ISOLATED, f"LogNamespace={journal_of(app)}", *files, *disk, *_bounded(app))
+
+
+def _disk(app: App, *, is_worker: bool) -> tuple[str, ...]:
+    """Returns what gives a program the app's disk. Only the worker has the lock, so all others may only read."""
+    if not app.disk:
+        return ()
+    return (f"BindPaths={disk_files(app)}" if is_worker else f"BindReadOnlyPaths=-{disk_files(app)}",)
 
 
 def temporary_folders(app: App) -> tuple[str, ...]:
@@ -85,7 +94,7 @@ def overrides_path(app: App, client: Client) -> str:
 
 
 def unit_properties(
-    app: App, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS
+    app: App, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS, is_worker: bool = False
 ) -> tuple[str, ...]:
     """Properties of a transient unit in the environment of a release, a path like `releases/4f0c…` or `current`."""
     folder = f"{root(app)}/{release}"
@@ -99,7 +108,7 @@ def unit_properties(
         f"EnvironmentFile=-{folder}/release.env",
         f"TimeoutStopSec={app.drain}",
         *SANDBOX,
-        *apart(app, folder),
+        *apart(app, folder, is_worker=is_worker),
     )
 
 

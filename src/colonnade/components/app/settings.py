@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 from hashlib import sha256
 from typing import TYPE_CHECKING
 
-from colonnade.components.app import background
+from colonnade.components.app import background, once
 from colonnade.components.app.app_servers import command_line, is_list
 from colonnade.components.app.environment import FILE, environment, overrides
 from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path
@@ -17,10 +17,10 @@ from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.generations import instance
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
-from colonnade.model.app import App
+from colonnade.model.app import App, Job, Process
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
-from colonnade.model.site import Server
+from colonnade.model.site import Server, part_on
 
 if TYPE_CHECKING:
     from colonnade.onhost.app_settings import Index
@@ -34,7 +34,11 @@ def index_path(app: App) -> str:
 
 
 def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
-    """Yields the variables, the templates of the units, and an index of both."""
+    """Yields the variables, the templates of the units, and an index of both.
+
+    A server without workers gets their files too: each app server must know which ports the app has.
+    """
+    here = part_on(server, app)
     certificate = layout.certificate(f"app-{app.name}", server)
     start = command_line(app, server, certificate)
     worker = Program(f"{app.name}, worker %i", start, numbered=True, is_list=is_list(app.command))
@@ -42,17 +46,19 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
         *(file for file in _variables(layout, app) if isinstance(file, File)),
         *_variables_of_workers(app, server),
         File(f"{templates_of(app)}/colonnade-{app.name}@.service", unit_file(app, worker)),
-        *background.templates(app, server),
+        *background.templates(here, server),
     ]
     index: Index = {
         "runtime": app.runtime,
-        "workers": app.workers,
-        "processes": {p.name: {"count": p.count, "overlap": p.overlap} for p in app.processes},
-        "jobs": [job.name for job in app.jobs],
+        "workers": here.workers,
+        "processes": {p.name: {"count": p.count, "overlap": p.overlap} for p in here.processes},
+        "jobs": [job.name for job in here.jobs],
         "files": [file.path.removeprefix(f"{APPLIED}/") for file in files],
         "also_reads": [certificate.certificate_path] if app.tls else [],
         "fingerprints": fingerprints(app, layout.vault.value),
     }
+    if app.disk and here.workers:
+        index["has_disk"] = True
     yield from files
     yield File(index_path(app), json.dumps(index, indent=1) + "\n", mode=0o600, secret=True)
 
@@ -63,6 +69,7 @@ def _variables(layout: Layout, app: App) -> Iterable[File]:
     for client in (Client.SESSIONS, Client.MIGRATIONS):
         variables = render("app", FILE, variables=overrides(layout, app, client))
         yield File(overrides_path(app, client), variables, mode=0o600, secret=True)
+    yield from once.variables(layout, app)
 
 
 def environment_file(layout: Layout, app: App) -> str:
@@ -81,16 +88,22 @@ def fingerprints(app: App, secret: Callable[[str], str | None] | None) -> dict[s
     """Returns a digest of each setting that the app's code may depend on, by its name for the operator."""
     values: dict[str, object] = {
         **{f"variable {name}": value for name, value in app.env},
-        **{f"process {p.name}": (p.command, p.count, p.drain, p.overlap) for p in app.processes},
-        **{f"job {job.name}": (job.command, job.at, job.limit) for job in app.jobs},
+        **{f"process {p.name}": (p.command, p.count, p.drain, p.overlap, *_placement(p)) for p in app.processes},
+        **{f"job {job.name}": (job.command, job.at, job.limit, *_placement(job)) for job in app.jobs},
         **{f"secret {name}": secret and secret(name) for name in app.secrets},
         "the workers' command": (app.asgi, app.wsgi, app.command, app.server, app.port),
         "workers": app.workers,
         "memory": app.memory,
         "tmp_size": app.tmp_size,
+        **({"disk": app.servers} if app.disk else {}),
     }
     digests = {name: sha256(json.dumps(value).encode()).hexdigest()[:16] for name, value in values.items()}
     return digests if secret else digests | {f"secret {name}": UNKNOWN for name in app.secrets}
+
+
+def _placement(program: Process | Job) -> tuple[object, ...]:
+    """Returns nothing for the defaults, so that the fingerprints of running sites stay as they are."""
+    return (*program.servers, *([True] if isinstance(program, Process) and program.once else []))
 
 
 def differences(wanted: Mapping[str, str], live: Mapping[str, str]) -> list[str]:

@@ -11,6 +11,7 @@ from colonnade.components.app.sandbox import APPLIED, HOME, PATH, apart, environ
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
+from colonnade.model.app_disks import disk_unit, lock_unit
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"
 SERVICES = "/etc/systemd/system/colonnade-services-of-app@.target"
@@ -40,6 +41,10 @@ def templates_of(app: App) -> str:
     return f"{APPLIED}/{app.name}.units"
 
 
+def services_of(app: App) -> str:
+    return SERVICES.removeprefix("/etc/systemd/system/").replace("@", f"@{app.name}")
+
+
 def unit_file(app: App, program: Program) -> str:
     release = f"{root(app)}/current"
     return render(
@@ -53,6 +58,7 @@ def unit_file(app: App, program: Program) -> str:
         session=overrides_path(app, Client.SESSIONS),
         programs=PATH,
         translate_port=TRANSLATE_PORT,
-        apart=apart(app, release),
-        services=SERVICES.removeprefix("/etc/systemd/system/").replace("@", f"@{app.name}"),
+        apart=apart(app, release, is_worker=program.numbered),
+        services=services_of(app),
+        disk=lock_unit(app, "%i") if program.numbered else disk_unit(app.name),
     )

@@ -27,18 +27,18 @@ UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 EMPTY_PAGE = "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: 0\r\n\r\n"
 
 
-def workers(site: Site) -> list[tuple[App, str, int]]:
+def workers(site: Site, server: Server) -> list[tuple[App, str, int]]:
     """(app, name, port) of both instances of each worker: they run side by side in a deploy, and count apart."""
     return [
         (app, instance(worker, generation), port(app, worker, generation))
-        for app in site.apps
+        for app in site.apps_on(server)
         if app.metrics
         for worker, generation in instances(app)
     ]
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    if targets := tuple((app.name, name) for app, name, _ in workers(site)):
+    if targets := tuple((app.name, name) for app, name, _ in workers(site, server)):
         clients = (Authority.MONITORING,)
         yield Listener(
             NAME, "workers", server.name, PORT, (Role.MONITOR,), metrics=PATH, workers=targets, clients=clients
@@ -47,7 +47,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    if not (scraped := workers(layout.site)):
+    if not (scraped := workers(layout.site, server)):
         return
     tls, clients = layout.certificate(NAME, server), trusted_path(Authority.MONITORING)
     text = render(
@@ -72,7 +72,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    if workers(layout.site):
+    if workers(layout.site, server):
         yield unit_probe(NAME, UNIT)
 
 

@@ -16,7 +16,7 @@ from colonnade.components.app.api import (
 )
 from colonnade.components.base.api import drain_script, drained_by_operator, leased_drain_script, undrain_script
 from colonnade.components.haproxy.api import deploy_passes
-from colonnade.components.local_proxy.api import gate_password, worker_drains
+from colonnade.components.local_proxy.api import drainable_servers, gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
@@ -76,7 +76,7 @@ def _release(app: App, runs: bool) -> dict[str, Any]:
 
 def _drains(layout: Layout, web: Server, app: App) -> Steps:
     steps: Steps = {}
-    for server in layout.with_role(Role.APP):
+    for server in drainable_servers(layout.site, app):
         for generation in (0, 1):
             drain = next(d for d in worker_drains(layout, server, app, (generation,)) if d.run_on == web.name)
             scripts = {

@@ -270,7 +270,7 @@ def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[i
         for member, app_server, _ in worker_members(layout, app)
         if app_server.name == server.name and generation(member.name) in generations
     )
-    if members:
+    if members and not app.disk:
         backend = Backend(f"app-{app.name}", members, SOCKET, DRAINED, CONFIG)
         for web in layout.with_role(Role.WEB):
             yield Drain("app", server.name, web.name, *backend.commands, app=app.name)

@@ -10,5 +10,16 @@ from colonnade.components.local_proxy import (
     gate_password,
     worker_drains,
 )
+from colonnade.components.local_proxy.worker_members import drainable_servers
 
-__all__ = ["GATE_HEADER", "LOGIN_LUA", "NAME", "NO_WORKER", "SOCKET", "USER", "gate_password", "worker_drains"]
+__all__ = [
+    "GATE_HEADER",
+    "LOGIN_LUA",
+    "NAME",
+    "NO_WORKER",
+    "SOCKET",
+    "USER",
+    "drainable_servers",
+    "gate_password",
+    "worker_drains",
+]

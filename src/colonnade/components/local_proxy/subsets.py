@@ -12,21 +12,21 @@ WEB_SERVERS = 5
 
 def subset_count(site: Site) -> int:
     """Return into how many subsets the app servers are split: 1 below ten web servers or forty app servers."""
-    webs, apps = len(site.with_role(Role.WEB)), len(site.with_role(Role.APP))
+    webs, apps = len(site.with_role(Role.WEB)), len(site.general_app_servers)
     return max(1, min(webs // WEB_SERVERS, apps // APP_SERVERS))
 
 
 def subset_of(site: Site, web: Server) -> int:
-    return _in_order(site, Role.WEB).index(web) % subset_count(site)
+    return _in_order(site.with_role(Role.WEB)).index(web) % subset_count(site)
 
 
 def subset(site: Site, number: int) -> frozenset[str]:
     """Names of the app servers of a subset."""
-    return frozenset(server.name for server in _in_order(site, Role.APP)[number :: subset_count(site)])
+    return frozenset(server.name for server in _in_order(site.general_app_servers)[number :: subset_count(site)])
 
 
-def _in_order(site: Site, role: Role) -> list[Server]:
+def _in_order(servers: tuple[Server, ...]) -> list[Server]:
     """Sort the servers so that every n-th is a fair share of each zone, of the backup servers and of the strong
     servers.
     """
-    return sorted(site.with_role(role), key=lambda server: (server.zone or "", server.backup, server.weight))
+    return sorted(servers, key=lambda server: (server.zone or "", server.backup, server.weight))

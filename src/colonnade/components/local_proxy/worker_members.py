@@ -9,7 +9,12 @@ from colonnade.components.shared.generations import instance, line_name
 from colonnade.components.shared.haproxy_admin import Member
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.site import Server, host_port
+from colonnade.model.site import Server, Site, host_port
+
+
+def drainable_servers(site: Site, app: App) -> tuple[Server, ...]:
+    """Returns the servers whose workers can be drained. No other worker could take the requests of one with a disk."""
+    return () if app.disk else site.general_app_servers
 
 
 @cache

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.deploy_key import PROTOCOL, deploy_account, terms
+from colonnade.model.deploy_key import PLACEMENT, PROTOCOL, deploy_account, terms
 from colonnade.model.layout import Facts, Layout
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
@@ -126,7 +126,8 @@ def require_same_terms(site: Site, app: App, server: str, answer: Hello) -> None
     if answer["protocol"] != PROTOCOL:
         hint = "install the version of colonnade that ran the last apply"
         raise UserError(server, "has another version of the protocol for deploy keys; nothing was changed", hint)
-    if changed := [key for key, value in terms(site, app).items() if answer["terms"].get(key) != value]:
+    own = {PLACEMENT: None, **terms(site, app)}
+    if changed := [key for key, value in own.items() if answer["terms"].get(key) != value]:
         problem = f"the spec differs from the applied one in {', '.join(changed)}; nothing was changed"
         raise UserError(server, problem, "an operator runs colonnade apply; if this checkout is behind, update it")
 

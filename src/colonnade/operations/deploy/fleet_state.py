@@ -14,6 +14,8 @@ from colonnade.model.site import Role, Server
 from colonnade.onhost.app_settings import Settings, fits
 from colonnade.onhost.app_survey import Survey, Units
 
+RUNNING = ("active", "waiting", "paused", "standby")
+
 
 @dataclass(frozen=True, slots=True)
 class Intent:
@@ -69,7 +71,7 @@ class Slot:
 
 def runs(workers: Mapping[str, Worker], release: str) -> bool:
     """Returns whether each unit has the release, and runs or has a reason not to."""
-    return all(w.state in ("active", "waiting", "paused") and w.release == release for w in workers.values())
+    return all(w.state in RUNNING and w.release == release for w in workers.values())
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +100,10 @@ class ServerAppState:
         """`runtime` is needed for a release that the server does not have yet."""
         settings = self.settings_for(runtime or self.releases.get(release, {}).get("runtime"), applied=applied)
         return Generation(release, settings["name"] if settings and release else "")
+
+    def has_workers(self, generation: Generation) -> bool:
+        named = (own for own in (self.live, self.applied) if own and own["name"] == generation.settings)
+        return all(settings["workers"] for settings in named)
 
     @property
     def taken_over(self) -> Generation:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import cast
 
 from colonnade.apply.drain.plan import by_run_on
+from colonnade.components.local_proxy.api import drainable_servers
 from colonnade.errors import UserError
 from colonnade.model.deploy_key import drain_step
 from colonnade.model.drain import Drain
@@ -26,7 +27,7 @@ class KeyServers(AppServers):
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns drains that have the names of granted scripts in place of their commands."""
         drain, undrain, drained = (drain_step(verb, server.name, slot) for verb in ("drain", "undrain", "drained"))
-        webs = self.layout.with_role(Role.WEB)
+        webs = self.layout.with_role(Role.WEB) if server in drainable_servers(self.layout.site, self.app) else ()
         return tuple(Drain("app", server.name, web.name, drain, undrain, "", drained) for web in webs)
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:

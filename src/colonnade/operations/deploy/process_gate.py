@@ -4,20 +4,26 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from time import monotonic
 
+from colonnade.components.app.api import LEASE_EXPIRY
+from colonnade.errors import UserError
 from colonnade.model.app import App, Process
-from colonnade.model.site import Server
+from colonnade.model.progress import Log, server_lines
+from colonnade.model.site import Server, runs_on
 from colonnade.operations.deploy.fleet_state import Worker
 from colonnade.operations.deploy.health_gate import Unhealthy
-from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.remote.waiting import Wait
+from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
+from colonnade.remote.waiting import Wait, waiting_for
 
 # One exit may be a database that is out for a moment.
 RESTARTS = 2
 LOOK_EVERY = 0.5
+# Seconds. A new lease takes as long as one whose holder is lost.
+LEASE_WAIT = LEASE_EXPIRY + 20
 
 
 class ProcessFailed(Unhealthy):
@@ -57,6 +63,9 @@ class ProcessWatch:
         reasons = {"waiting": "it starts when its predecessor has finished", "paused": "it is paused"}
         return [f"{unit} is not checked: {reasons[s.state]}" for unit, s in self.last.items() if s.state in reasons]
 
+    def states_of(self, process: Process) -> set[str]:
+        return {state.state for unit, state in self.last.items() if self._process(unit) == process}
+
     def _process(self, unit: str) -> Process | None:
         """Returns None for a worker. The live settings may have a process that the spec has no more."""
         if not (name := re.match(rf"colonnade-{self.app.name}-(\w+)@", unit)):
@@ -64,6 +73,8 @@ class ProcessWatch:
         return next((process for process in self.app.processes if process.name == name[1]), Process(name[1], ""))
 
     def _hint(self, process: Process) -> str:
+        if process.once:
+            return "repair it"
         return (
             f"repair it. In [apps.{self.app.spec_name}.processes.{process.name}], overlap = false is for a process "
             "that cannot run beside its predecessor, and settle = 0 for one that is meant to exit"
@@ -92,3 +103,46 @@ class ProcessGate:
         while self.watch.unsettled(monotonic()):
             await wait.pause()
             await self.look()
+
+
+async def wait_for_leases(gates: Sequence[ProcessGate], log: Log) -> None:
+    """Waits until each process with `once` has started on some server, so that its gate sees whether it stays up.
+
+    The gates are of one app. A failed process ends the wait, and its gate reports it at the next look.
+    """
+    servers, watched = gates[0].servers, {gate.server for gate in gates}
+    app, wait = servers.app, Wait(LEASE_WAIT, LOOK_EVERY)
+    # A server without a gate may hold the lease.
+    others = [server for server in servers.apps if server not in watched]
+    waiting = [own for own in app.processes if own.once and not any(runs_on(server, app, own) for server in others)]
+
+    def stands_by(process: Process) -> bool:
+        states = {state for gate in gates for state in gate.watch.states_of(process)}
+        return bool(states) and states.isdisjoint(("active", "paused"))
+
+    with suppress(ProcessFailed), waiting_for(server_lines(log), app.name, "a lease") as status:
+        while waiting:
+            status.what = f"a server to get the lease of {', '.join(process.name for process in waiting)}"
+            for gate in gates:
+                await gate.look()
+            waiting = list(filter(stands_by, waiting))
+            if waiting and not await wait.pause():
+                break
+        for process in waiting:
+            log(f"warning: {process.name} is not checked: it starts when its predecessor has given up its lease")
+
+
+async def require_running(gates: Sequence[ProcessGate], log: Log, done: str) -> None:
+    """Raises UserError unless an app's processes stay up. `done` says what the command has done all the same."""
+
+    async def settle(gate: ProcessGate) -> None:
+        try:
+            await gate.wait_until_settled()
+        except ProcessFailed as failed:
+            hint = f"colonnade logs --app {gate.servers.app.spec_name}"
+            raise UserError(gate.server.name, f"{done}, but {failed}", hint) from failed
+
+    if gates:
+        await wait_for_leases(gates, log)
+        with waiting_for(server_lines(log), gates[0].servers.app.name, "the processes to stay up"):
+            await wait_for_all(map(settle, gates))

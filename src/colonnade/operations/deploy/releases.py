@@ -53,6 +53,7 @@ class Releases:
     async def settle_unfinished(self, *, will_migrate: bool = False) -> AppState:
         """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running."""
         state = await self.servers.survey()
+        self.servers.require_applied(state.with_release(Role.APP))
         if state.intent:
             left = state.intent
             self.log(f"{left.who} left a {left.verb} of {left.target} unfinished, since {left.since}")
@@ -126,7 +127,7 @@ class Releases:
         for address in unrouted_addresses(self.servers.layout.site):
             self.log(f"{address} is not checked: this computer has no route to it")
         counts = (state.applied["workers"] for state in states if state.applied)
-        servers = self.servers.with_workers(min(counts, default=self.servers.app.workers))
+        servers = self.servers.with_workers(min(filter(None, counts), default=self.servers.app.workers))
         gate = HealthGate(servers.layout, servers.app, ssl.create_default_context(cadata=self.ca_cert))
         return ServerUpdates(servers, gate, self.log, target, base)
 

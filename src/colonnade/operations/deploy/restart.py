@@ -9,12 +9,12 @@ from dataclasses import replace
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import server_lines
-from colonnade.model.site import Server
+from colonnade.model.site import Server, runs_on
 from colonnade.onhost.generations import finish_process, start_process
 from colonnade.onhost.in_use import prune_settings
 from colonnade.operations.deploy.connect import open_apps
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
-from colonnade.operations.deploy.process_gate import ProcessFailed, ProcessGate, ProcessWatch
+from colonnade.operations.deploy.process_gate import ProcessFailed, ProcessGate, ProcessWatch, require_running
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.operations.deploy.server_update import Turn
@@ -47,6 +47,7 @@ def _with_process(apps: Sequence[App], process: str) -> list[App]:
 async def restart_app(releases: Releases, servers: Iterable[Server]) -> None:
     """Replaces the workers and processes on these servers, and changes nothing else."""
     states = await _with_release(releases, servers)
+    releases.servers.require_applied(states)
     same = {state.server.name: state.generation_of(state.current) for state in states}
     updates = replace(releases.updates(states, same, same), again=True, patient=True)
     update = RollingUpdate(updates, _turn(releases.servers.app, states), lambda generation: generation.release)
@@ -91,8 +92,12 @@ async def _with_release(releases: Releases, servers: Iterable[Server]) -> list[S
 
 async def _restart_process(releases: Releases, process: str) -> None:
     """Replaces a process on one server after the other. An instance that does not stay up replaces nothing."""
-    servers = releases.servers
-    for server in (state.server for state in await _with_release(releases, servers.apps)):
+    servers, app = releases.servers, releases.servers.app
+    chosen = next(own for own in app.processes if own.name == process)
+    if not (reached := [server for server in servers.apps if runs_on(server, app, chosen)]):
+        raise UserError(process, "none of its servers can be reached", "bring one back", exit_code=Exit.UNREACHABLE)
+    states = await _with_release(releases, reached)
+    for server in (state.server for state in states):
         since = time.time()
         gate = ProcessGate(servers, server, await servers.on(server, start_process, process), ProcessWatch(servers.app))
         try:
@@ -106,3 +111,7 @@ async def _restart_process(releases: Releases, process: str) -> None:
         for line in gate.watch.unchecked():
             releases.log(f"warning: on {server.name}, {line}")
         releases.log(f"{server.name} has restarted {process}")
+    if chosen.once:
+        # Until the old instance ended, the new one only stood by.
+        gates = [ProcessGate(servers, state.server, state.serving, ProcessWatch(app)) for state in states]
+        await require_running(gates, releases.log, f"{process} has restarted")

@@ -5,13 +5,15 @@ This is the only way by which what an app runs changes: deploy, rollback, restar
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 
 from colonnade.errors import UserError
 from colonnade.model.progress import server_lines
+from colonnade.model.site import part_on, runs_on
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
+from colonnade.operations.deploy.process_gate import wait_for_leases
+from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.deploy.server_update import NeverHealthyOnServer, ServerUpdates, Turn
 from colonnade.remote.waiting import waiting_for
 
@@ -42,17 +44,23 @@ class RollingUpdate:
             raise
 
     async def _forward(self, states: Sequence[ServerAppState]) -> None:
-        updates, turn = self.updates, replace(self.turn, hold=0)
+        updates, turn, app = self.updates, replace(self.turn, hold=0), self.updates.servers.app
         done = [state for state in states if not updates.again and state.runs(updates.target[state.server.name])]
-        waiting = [state.server for state in states if state not in done]
+        # The canary is a server with workers.
+        waiting = sorted((state.server for state in states if state not in done), key=lambda s: not runs_on(s, app))
         first = replace(self.turn, is_first=True, next=waiting[1] if self.turn.hold and waiting[1:] else None)
+        untried = set(app.processes)
         for server in waiting:
-            await updates.forward(server, first if server is waiting[0] else turn)
+            processes = untried.intersection(part_on(server, app).processes)
+            await updates.forward(server, first if server is waiting[0] else replace(turn, is_first=bool(processes)))
             updates.log(f"{server.name} runs {self.describe(updates.target[server.name])}")
-        with waiting_for(server_lines(updates.log), updates.servers.app.name, "all servers to stay healthy"):
-            await _all([updates.check(state, turn) for state in done])
-            if turn.judge_processes:
-                await _all([updates.wait_until_settled(state.server) for state in states])
+            untried -= processes
+        with waiting_for(server_lines(updates.log), app.name, "all servers to stay healthy"):
+            await wait_for_all(updates.check(state, turn) for state in done)
+        if turn.judge_processes:
+            await wait_for_leases([updates.processes[state.server] for state in states], updates.log)
+            with waiting_for(server_lines(updates.log), app.name, "all servers to stay healthy"):
+                await wait_for_all(updates.wait_until_settled(state.server) for state in states)
 
     async def _back(self, failure: UserError) -> None:
         """Brings the updated servers back, the failed server first. Workers that were never healthy are killed."""
@@ -68,10 +76,3 @@ class RollingUpdate:
             text = "; ".join(f"{error.where}: {error.problem}" for error in errors)
             hint = f"the rollback failed too ({text}): repair it, then colonnade rollback"
             raise RollbackFailed(failure.where, failure.problem, hint, detail=failure.detail) from failure
-
-
-async def _all(work: Sequence[Awaitable[None]]) -> None:
-    """Waits for all, and then raises the first error: nothing may still look at a server while it goes back."""
-    for failure in await asyncio.gather(*work, return_exceptions=True):
-        if failure:
-            raise failure

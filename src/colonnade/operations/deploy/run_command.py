@@ -7,9 +7,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from importlib import resources
 
-from colonnade.components.app.api import root, unit_properties
+from colonnade.components.app.api import release_probe_name, root, unit_properties
 from colonnade.errors import Exit, UserError
-from colonnade.model.app import App
+from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
@@ -17,6 +17,8 @@ from colonnade.onhost.app_settings import pinned
 from colonnade.remote.connection import Remote
 
 LIVE = "current"
+PROBED = ("app", "disks")
+"""The components whose probes look at workers."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +28,8 @@ class Invocation:
     command: tuple[str, ...]
     properties: tuple[str, ...]
     """Of its transient unit."""
+    job: Job | None = None
+    """It runs on a server of this job, instead of a server of the workers."""
 
 
 def in_release(app: App, command: Iterable[str]) -> Invocation:
@@ -44,7 +48,8 @@ async def in_live_generation(remote: Remote, app: App, invocation: Invocation) -
         raise UserError(remote.server.name, f"{app.name} has no release there yet", "colonnade deploy")
     release, settings = links.output.decode().removeprefix("releases/").splitlines()
     parts = (invocation.command, invocation.properties)
-    return Invocation(*(tuple(pinned(app.name, word, release, settings) for word in words) for words in parts))
+    command, properties = (tuple(pinned(app.name, word, release, settings) for word in words) for words in parts)
+    return Invocation(command, properties)
 
 
 def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
@@ -69,9 +74,13 @@ def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
 
 
 def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str:
-    """Returns the first server whose workers of the app all answer. Raises UserError if there is none."""
+    """Returns the first server whose workers of the app all answer, or that answers and is meant to have none.
+
+    Raises UserError if there is no such server.
+    """
+    worker, without_workers = f"colonnade-{app.name}@", release_probe_name(app)
     for name, server_readings in readings.items():
-        workers = [r for r in server_readings if r.component == "app" and r.name.startswith(f"colonnade-{app.name}@")]
+        workers = [r for r in server_readings if r.name.startswith(worker) or r.name == without_workers]
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
@@ -80,4 +89,4 @@ def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str
 
 
 def _best_status(readings: tuple[Reading, ...]) -> str:
-    return next((r.text or str(r.status) for r in readings if r.component == "app" and r.status is not Status.OK), "")
+    return next((r.text or str(r.status) for r in readings if r.component in PROBED and r.status is not Status.OK), "")

@@ -17,7 +17,7 @@ from colonnade.onhost.release import add_release, fill_layer, find_missing_files
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer
 from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
 from colonnade.remote.agent import send
 
 # Seconds in which nothing more arrives: a server unpacks while it receives, and flushes its disk at the end.
@@ -37,11 +37,7 @@ class Shipment:
     """Servers that lack the same get the same archive."""
 
     async def run(self, only: tuple[Server, ...] = ()) -> None:
-        servers = only or self.servers.all
-        done = await asyncio.gather(*(self._send_to(server) for server in servers), return_exceptions=True)
-        for failure in done:
-            if isinstance(failure, BaseException):
-                raise failure
+        await wait_for_all(self._send_to(server) for server in only or self.servers.all)
 
     async def _send_to(self, server: Server) -> None:
         layers = self._layers(server)

@@ -19,7 +19,7 @@ from colonnade.model.app import App
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, runs_on
 from colonnade.onhost.app_survey import read_logs, read_states, survey
 from colonnade.onhost.generations import retire_workers, start_release, start_workers
 from colonnade.operations.deploy.fleet_state import (
@@ -53,7 +53,8 @@ class AppServers:
 
     @property
     def apps(self) -> tuple[Server, ...]:
-        return self._answering(Role.APP)
+        """The app servers that answer. Those with workers come first, so one of them migrates and is the canary."""
+        return tuple(sorted(self._answering(Role.APP), key=lambda server: not runs_on(server, self.app)))
 
     @property
     def webs(self) -> tuple[Server, ...]:
@@ -93,6 +94,17 @@ class AppServers:
                 "bring them back, or continue without them, which leaves them on the release they have: --reachable",
                 exit_code=Exit.UNREACHABLE,
             )
+        if not runs_on(self.apps[0], self.app):
+            problem = "no server of its workers can be reached, so nothing could be checked; nothing was changed"
+            hint = f"bring {' or '.join(away)} back, or choose another app with --app"
+            raise UserError(self.app.name, problem, hint, exit_code=Exit.UNREACHABLE)
+
+    def require_applied(self, states: Iterable[ServerAppState]) -> None:
+        """Raises UserError if the spec has the workers on other servers than the web servers expect them."""
+        for state in states:
+            if state.applied and bool(state.applied["workers"]) != runs_on(state.server, self.app):
+                problem = f"the spec changes whether it runs workers of {self.app.name}, and that is not applied"
+                raise UserError(state.server.name, problem, "colonnade apply first")
 
     async def survey(self) -> AppState:
         return AppState(await self.survey_of(self.all))
@@ -182,6 +194,13 @@ class AppServers:
     ) -> R:
         within = self.seconds * self.layout.site.access.patience
         return await in_time(remote.server, step.__name__, within, ask(remote, step, self.app.name, *args, **kwargs))
+
+
+async def wait_for_all(work: Iterable[Awaitable[None]]) -> None:
+    """Waits for all, and then raises the first error: nothing may still act on a server while it goes back."""
+    for failure in await asyncio.gather(*work, return_exceptions=True):
+        if failure:
+            raise failure
 
 
 async def in_time(server: Server, what: str, within: float, answer: Awaitable[R]) -> R:

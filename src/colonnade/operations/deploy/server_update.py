@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
@@ -11,11 +10,11 @@ from dataclasses import dataclass, field
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.progress import Log, server_lines
-from colonnade.model.site import Server
+from colonnade.model.site import Server, runs_on
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.health_gate import HealthGate, NeverHealthy, Unhealthy
 from colonnade.operations.deploy.process_gate import RESTARTS, ProcessFailed, ProcessGate, ProcessWatch
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
 from colonnade.remote.waiting import Waiting, waiting_for
 
 # Workers that are held back get requests by themselves this long after the last moment at which their turn could end.
@@ -39,7 +38,7 @@ class Turn:
     hold: float = 0
     """Seconds that they must go on doing so."""
     is_first: bool = False
-    """Its processes settle before it takes over. Those of later servers are looked at in the end."""
+    """No server before it has tried its processes, so they settle before it takes over. Others do in the end."""
     next: Server | None = None
     """Its workers start meanwhile."""
     kill: bool = False
@@ -84,8 +83,9 @@ class ServerUpdates:
     async def check(self, state: ServerAppState, turn: Turn) -> None:
         """Raises UserError unless the target is healthy on a server that runs it already."""
         self.processes[state.server] = self._process_gate(state.server, state.serving)
-        async with self._explained(state.server, state.serving, self.target[state.server.name], self.began):
-            await self._wait_healthy(state.server, state.serving, turn, None)
+        target = self.target[state.server.name]
+        async with self._explained(state.server, state.serving, target, self.began):
+            await self._wait_healthy(state, state.serving, target, turn, None)
 
     async def wait_until_settled(self, server: Server) -> None:
         gate = self.processes[server]
@@ -112,7 +112,7 @@ class ServerUpdates:
                 live = self.gate.names(server, self.servers.slots[1 - new]) if beside else ()
                 async with self._explained(server, new, generation, since):
                     waiting.what = f"the new workers to answer {self.servers.app.health}"
-                    names = await self._wait_healthy(server, new, turn, live if turn.judge_pages else None)
+                    names = await self._wait_healthy(state, new, generation, turn, live if turn.judge_pages else None)
                     waiting.what = "the new generation to stay healthy"
                     await self._stay_healthy(server, names, turn)
             waiting.what = "the new generation to take over"
@@ -165,10 +165,12 @@ class ServerUpdates:
         return ProcessGate(self.servers, server, slot, ProcessWatch(self.servers.app))
 
     async def _wait_healthy(
-        self, server: Server, slot: int, turn: Turn, live: tuple[str, ...] | None
+        self, state: ServerAppState, slot: int, generation: Generation, turn: Turn, live: tuple[str, ...] | None
     ) -> tuple[str, ...]:
         """Waits until the slot's workers answer, and returns their names."""
-        prefix = f"colonnade-{self.servers.app.name}@"
+        server, prefix = state.server, f"colonnade-{self.servers.app.name}@"
+        if not (runs_on(server, self.servers.app) and state.has_workers(generation)):
+            return ()
 
         async def look() -> dict[str, int]:
             gate = self.processes[server]
@@ -193,9 +195,7 @@ class ServerUpdates:
             work.append(self.processes[server].wait_until_settled())
         if turn.next:
             work.append(self._start_early(turn.next, turn))
-        for failure in await asyncio.gather(*work, return_exceptions=True):
-            if isinstance(failure, BaseException):
-                raise failure
+        await wait_for_all(work)
 
     @asynccontextmanager
     async def _explained(self, server: Server, slot: int, generation: Generation, since: float) -> AsyncIterator[None]:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from colonnade.components import discover
+from colonnade.model.placement import placements
 from colonnade.model.probe import Readings
 from colonnade.model.site import Role, Server, Site
 from colonnade.operations.patch.order import next_server, primaries_on, tier_of
@@ -23,6 +24,8 @@ class PlannedTurn:
     """What it is the primary of: `database`, `cache`."""
     interrupted: tuple[str, ...]
     """Tiers that do not serve without it: visitors will notice."""
+    alone_for: tuple[str, ...] = ()
+    """Disks, processes and jobs that have no other server."""
 
 
 def plan_turns(site: Site, readings: Readings, updates: Mapping[str, ServerUpdates]) -> tuple[PlannedTurn, ...]:
@@ -33,7 +36,8 @@ def plan_turns(site: Site, readings: Readings, updates: Mapping[str, ServerUpdat
         server = next_server(site, readings, waiting)
         tier, led = tier_of(server), tuple(primary.title for primary in primaries_on(readings, server))
         interrupted = tuple(interrupted_tiers(site, server))
-        turns.append(PlannedTurn(server, tier, waiting.pop(server.name), tier not in tiers, led, interrupted))
+        alone = tuple(placement.name for placement in placements(site) if placement.servers == (server,))
+        turns.append(PlannedTurn(server, tier, waiting.pop(server.name), tier not in tiers, led, interrupted, alone))
         tiers.add(tier)
     return tuple(turns)
 

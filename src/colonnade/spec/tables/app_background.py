@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.spec.tables.values import CALENDAR, NAME, Line
+from colonnade.spec.tables.values import CALENDAR, NAME, Line, one_or_more
 
-ServerNames = Annotated[tuple[Annotated[str, Field(pattern=NAME)], ...], Field(min_length=1)]
+ServerNames = Annotated[
+    tuple[Annotated[str, Field(pattern=NAME)], ...],
+    Field(min_length=1),
+    BeforeValidator(one_or_more, json_schema_input_type=str | list[str]),
+]
 
 
 class ProcessTable(Table):

@@ -6,6 +6,12 @@ RUN mkdir -p /small/tmp /small/etc /small/usr/lib /small/usr/lib64 /small/usr/bi
     && libraries=$(ldd /usr/bin/python3 $(find $files -name '*.so') | grep -o '/lib[^ :]* (' | tr -d '(' | sort -u) \
     && cp --parents -rL $files $(printf '/usr%s ' $libraries) /small
 
+FROM scratch AS index
+COPY --from=debian /small /
+COPY index.py /
+WORKDIR /data
+CMD ["/usr/bin/python3", "/index.py"]
+
 FROM scratch AS app
 COPY --from=debian /small /
 ENV PATH=/usr/bin

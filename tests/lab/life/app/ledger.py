@@ -130,6 +130,10 @@ def process():
     sys.exit("this release's process ends")
 
 
+def once():
+    show("once")
+
+
 def record_run(kind):
     sql("INSERT INTO runs VALUES (%s, %s, %s)", kind, STARTED, json.dumps(identity(kind)))
 

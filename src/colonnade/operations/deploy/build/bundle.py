@@ -68,7 +68,7 @@ def build(
         machines = dict.fromkeys(target.machine for target in targets)
         images = {machine: build_image(app, app.image, machine, cache, secrets, log) for machine in machines}
         return _in_image(app, images, cache)
-    app_source = tree.read_source(app.path, app.uploads_path)
+    app_source = tree.read_source(app.path, *uploads.kept_folders(app))
     folder, source = front_end.built(app, app_source, cache, log)
     if app_source.private:
         log(f"{app.name}: {private_files_note(app_source.private)}")

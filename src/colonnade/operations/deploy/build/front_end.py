@@ -18,6 +18,7 @@ from colonnade.operations.deploy.build.cache import digests, link_or_copy, new_f
 from colonnade.operations.deploy.build.failed_output import shown
 from colonnade.operations.deploy.build.private_files import VARIABLES
 from colonnade.operations.deploy.build.source_tree import Source, read_source
+from colonnade.operations.deploy.build.uploads import kept_folders
 
 LIMIT = 1800
 """Seconds; to install the packages of a large front end takes minutes."""
@@ -40,7 +41,7 @@ def built(app: App, source: Source, cache: Path, log: Callable[[str], None]) -> 
         log(f"{app.name}: {app.build}")
         _fill(app, source.members, variables, path)
     os.utime(path)
-    return path, read_source(path, app.uploads_path).members
+    return path, read_source(path, *kept_folders(app)).members
 
 
 def _key(app: App, source: tuple[Member, ...]) -> str:

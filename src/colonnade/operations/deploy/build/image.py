@@ -7,7 +7,6 @@ from pathlib import Path
 from time import perf_counter
 
 from colonnade.components.app.api import ROOT, RUNTIME
-from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL, ContainerImage
@@ -20,7 +19,7 @@ from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.layer import Layer, layer
 from colonnade.operations.deploy.build.own_files import is_own
 from colonnade.operations.deploy.build.static_files import served
-from colonnade.operations.deploy.build.uploads import report_local_files
+from colonnade.operations.deploy.build.uploads import kept_folders, report_local_files
 
 ACCOUNTS = ("passwd", "group")
 USER_SWITCHERS = ("/gosu", "/su-exec")
@@ -58,9 +57,8 @@ def layers(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree
         yield layer("static", served(tuple(_static(app, app.static, config, tree))))
     for path in image.writable:
         _make_writable(app, path, config, tree)
-    if app.uploads:
-        folder = tree.resolve_folder(config.absolute(app.uploads.path))
-        tree.put(Member(folder, b"", target=uploads_mount(app)))
+    for path, target in kept_folders(app).items():
+        tree.put(Member(tree.resolve_folder(config.absolute(path)), b"", target=target))
     _replace_user_switchers(tree)
     _add_own(config, tree)
     yield layer(ROOT, tree.in_order())

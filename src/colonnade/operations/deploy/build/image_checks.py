@@ -11,6 +11,7 @@ from colonnade.model.app import App
 from colonnade.operations.deploy.build.image_start import PATH, ImageConfig, small_text
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.private_files import is_private_file, is_private_folder
+from colonnade.operations.deploy.build.uploads import kept_folders
 
 PACKAGES = frozenset({"node_modules", "vendor", "site-packages", ".venv", "venv", "gems"})
 """Folders of packages, which have keys for their tests."""
@@ -99,7 +100,7 @@ def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
     yield from start_warnings(start_lines(app, config, tree))
     writable = app.image.writable if app.image else ()
     for volume in config.volumes:
-        if volume not in writable and not (app.uploads and app.uploads.path == volume):
+        if volume not in writable and volume not in kept_folders(app):
             yield f"{volume} is a VOLUME of the image, and read-only here: name it in writable, or in uploads to keep"
 
 

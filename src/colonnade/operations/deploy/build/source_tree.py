@@ -42,7 +42,7 @@ class Source:
     """Files and folders that were left out because they look private."""
 
 
-def read_source(root: Path, excluded: str | None = None) -> Source:
+def read_source(root: Path, *excluded: str | None) -> Source:
     """Reads the app's folder without what `.colonnadeignore` names and, unless that file keeps them, without private
     files.
 
@@ -52,7 +52,7 @@ def read_source(root: Path, excluded: str | None = None) -> Source:
 
     def skip(path: Path, is_folder: bool) -> bool:
         name = _name(root, path)
-        if name == excluded:
+        if name in excluded:
             return True
         if rule := deciding(ignore_rules, name, is_folder):
             return bool(rule.include)

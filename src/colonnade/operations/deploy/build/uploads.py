@@ -1,4 +1,4 @@
-"""The folder of uploaded files in a release: a link to where the app servers have them."""
+"""The folders that outlive a release, for uploaded files and the disk: links to where the app servers have them."""
 
 from __future__ import annotations
 
@@ -9,14 +9,19 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.components.uploads.api import uploads_mount
 from colonnade.model.app import App
+from colonnade.model.app_disks import disk_files
 from colonnade.operations.deploy.build.archive import Member
 
 
+def kept_folders(app: App) -> dict[str, str]:
+    """Returns where each of these folders leads, by its path in the app."""
+    uploads = {app.uploads.path: uploads_mount(app)} if app.uploads else {}
+    return uploads | ({app.disk.path: disk_files(app)} if app.disk else {})
+
+
 def linked(app: App, source: tuple[Member, ...]) -> tuple[Member, ...]:
-    """Returns the app's tree with a link to the shared uploads in place of their folder on this computer."""
-    if not app.uploads:
-        return source
-    return (*source, Member(app.uploads.path, b"", target=uploads_mount(app)))
+    """Returns the app's tree with links in place of these folders on this computer."""
+    return (*source, *(Member(path, b"", target=target) for path, target in kept_folders(app).items()))
 
 
 def report_local_files(app: App, cache: Path, log: Callable[[str], None], workdir: str = "/") -> None:

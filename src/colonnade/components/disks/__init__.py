@@ -1,0 +1,66 @@
+"""The disks of apps: each is a file system in a file on one server, so it cannot outgrow its size.
+
+docs/design/placement.md
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import partial
+
+from colonnade.components.app.api import account, worker_probes
+from colonnade.components.shared.programs import program
+from colonnade.components.shared.rendering import render
+from colonnade.model.app import App, Disk
+from colonnade.model.app_disks import DISKS, disk_folder, disk_unit, lock_unit
+from colonnade.model.component import Component
+from colonnade.model.layout import Layout
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
+from colonnade.model.resources import Directory, File, Package, Resource, Unit
+from colonnade.model.scripts import shell_script
+from colonnade.model.site import Role, Server
+
+NAME = "disks"
+ROOT = "/etc/colonnade/disks"
+MOUNT = f"{ROOT}/mount"
+UNITS = "/etc/systemd/system"
+
+
+def disks_on(layout: Layout, server: Server) -> list[tuple[App, Disk]]:
+    return [(app, app.disk) for app in layout.site.apps if app.disk and server.name in app.servers]
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    for app, disk in disks_on(layout, server):
+        folder, unit = disk_folder(app), disk_unit(app.name)
+        context = {"app": app, "folder": folder, "unit": unit}
+        yield Package("e2fsprogs")
+        yield from (Directory(path) for path in (ROOT, DISKS, folder, f"{folder}/mount"))
+        yield File(MOUNT, program(NAME, "mount.sh"), mode=0o755)
+        yield File(
+            f"{UNITS}/{unit}",
+            render(NAME, f"{UNITS}/colonnade-disk.service", program=MOUNT, account=account(app.name), **context),
+            prepare=shell_script("components/disks", "reserve", IMAGE=f"{folder}/image", GB=disk.size),
+        )
+        yield File(f"{UNITS}/{lock_unit(app, '')}", render(NAME, f"{UNITS}/colonnade-disk-lock@.service", **context))
+        yield Unit(unit, restart_on=(f"{UNITS}/{unit}",), effect=f"{app.name} is down until it has restarted")
+
+
+def read_disk(app: str, output: Output) -> Result:
+    if output.code:
+        return Status.DOWN, f"not mounted: {app} cannot start", NO_FACTS
+    used, free = (int(number) for number in output.text.split()[-2:])
+    return Status.OK, f"{used / 2**30:.1f} GB used, {free / 2**30:.1f} GB free", ProbeFacts(disk_of=app)
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    """Yields also the probe of the app's worker. As one of the component `app` it would count against that tier."""
+    for app, _ in disks_on(layout, server):
+        mount = f"{disk_folder(app)}/mount"
+        ask = f"mountpoint -q {mount} && df -B1 --output=used,avail {mount}"
+        yield Probe(NAME, disk_unit(app.name), ask, partial(read_disk, app.spec_name))
+        yield from (replace(probe, component=NAME) for probe in worker_probes(layout, server, app))
+
+
+COMPONENT = Component(name=NAME, roles=frozenset({Role.APP}), resources=resources, probes=probes)

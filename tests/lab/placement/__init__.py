@@ -1,0 +1,1 @@
+"""Processes and jobs on chosen servers, and an app with a disk."""

@@ -1,0 +1,104 @@
+"""Processes and jobs on dedicated servers, and a process that runs once in the site."""
+
+import os
+import re
+import signal
+import subprocess
+import time
+
+import pytest
+
+from tests.lab.curl import asked
+from tests.lab.generations.shop_site import HOST
+from tests.lab.machines import lost, on
+from tests.lab.placement.programs import never_twice, running
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+
+TASKS, BOT = "python shop.py tasks", "python shop.py only-bot"
+OTHER = {"w1": "w2", "w2": "w1"}
+
+
+def holder(shop):
+    (server,) = running(shop, BOT).values()
+    return server
+
+
+def await_bot_on(shop, server):
+    until(lambda: list(running(shop, BOT).values()) == [server], f"the bot has not moved to {server}", 120)
+
+
+def test_only_the_named_servers_run_a_process_or_job_and_they_get_no_requests(shop):
+    assert sorted(running(shop, TASKS).values()) == ["w1", "w2"]
+    assert {asked(shop.site, HOST, "/")[2] for _ in range(12)} == {"a", "b", "c"}
+    assert not on(shop.site, "w1", "systemctl list-units --all --plain --no-legend 'colonnade-shop@*'")
+    timers = {name: on(shop.site, name, "find /etc/systemd/system -name '*-tick.timer'") for name in ("a", "w1", "w2")}
+    assert [name for name, found in timers.items() if found] == ["w1"]
+    assert shop.run("run-once", "tick").stderr == "on w1\n"
+    printed = shop.run("status").stdout
+    assert re.search(r"app +3 of 3 healthy, can lose 2", printed)
+    assert re.search(r"shop.tasks +2 of 2 healthy, can lose 1", printed)
+    assert f"shop.bot runs on {holder(shop)}" in printed
+    assert not shop.is_planned()
+
+
+def test_a_deploy_key_replaces_the_bot_where_it_is_and_a_crashing_bot_is_withdrawn(shop, monkeypatch):
+    key, server, since = shop.site.spec.with_name("deploy"), holder(shop), time.time()
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    shop.edit("[apps.shop]\n", f'[apps.shop]\ndeploy_keys = ["{key.with_suffix(".pub").read_text().strip()}"]\n')
+    shop.apply()
+    monkeypatch.setenv("COLONNADE_DEPLOY_KEY", str(key))
+    with never_twice(shop, BOT) as seen, shop.no_request_fails():
+        assert "warning" not in shop.deploy().stderr
+        assert list(seen.values()) == [server, server]
+        shop.write("shop/bot-crashes", "")
+        failed = shop.deploy(check=False)
+    (shop.site.spec.parent / "shop/bot-crashes").unlink()
+    assert failed.returncode == 1 and "keeps exiting" in failed.stderr and "no module named chat" in failed.stderr
+    shop.site.await_verdict()
+    assert "bot has finished its work" in on(shop.site, server, f"journalctl --namespace='*' --since=@{since:.0f}")
+
+
+def test_a_repeated_maintenance_off_waits_for_the_bot_and_a_restart_replaces_it(shop):
+    with never_twice(shop, BOT):
+        shop.run("maintenance", "on", "--pause")
+        assert not running(shop, BOT) and not running(shop, TASKS)
+        first = shop.begin("maintenance", "off")
+        until(lambda: bool(running(shop, TASKS)), "the pause has not ended")
+        first.send_signal(signal.SIGINT)
+        assert first.wait() == 130
+        assert "to stay up" in shop.run("maintenance", "off").stderr
+        (before,) = running(shop, BOT)
+        shop.run("restart", "bot")
+        (after,) = running(shop, BOT)
+    assert before != after
+
+
+def test_the_bot_moves_and_never_runs_twice_when_its_supervisor_hangs_or_its_server_is_cut_off(shop):
+    with never_twice(shop, BOT):
+        first = holder(shop)
+        (supervisor,) = (
+            process
+            for process, server in running(shop, "/usr/bin/python3 -I /etc/colonnade/apps/run-with-lease").items()
+            if server == first
+        )
+        before = running(shop, BOT).keys()
+        os.kill(supervisor, signal.SIGSTOP)
+        until(lambda: bool(running(shop, BOT).keys() - before), "no other bot has started", 120)
+        second = holder(shop)
+        shop.site.lab("cut", second)
+        try:
+            await_bot_on(shop, OTHER[second])
+        finally:
+            shop.site.lab("heal", second)
+        shop.site.await_verdict()
+
+
+def test_the_bot_moves_when_its_server_is_lost(shop):
+    server = holder(shop)
+    with never_twice(shop, BOT), lost(shop.site, server):
+        status = shop.site.status()
+        assert status["verdict"] == "degraded" and status["tiers"]["shop.tasks"]["can_lose"] == 0
+        assert "shop.bot runs on no server that answers: none of them holds its lease" in status["reasons"]
+        await_bot_on(shop, OTHER[server])
