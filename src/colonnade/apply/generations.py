@@ -33,8 +33,9 @@ def new_generations(design: Design, actual: Mapping[str, Actual], copies: Iterab
             if (name, app.name) in copied:
                 yield Change(name, GENERATION, "start", app.name, step=step)
             elif live != {"settings": settings_name(design.servers[name], app), "is_whole": True}:
-                effect = f"{app.name} is down until it has restarted" if name in app.servers else EFFECT
-                yield Change(name, GENERATION, "restart", app.name, effect, step=step)
+                has_disk = name in app.servers
+                effect = f"{app.name} is down until it has restarted" if has_disk else EFFECT
+                yield Change(name, GENERATION, "restart", app.name, effect, stops=has_disk, step=step)
 
 
 def _is_code(copy: Change) -> bool:

@@ -6,6 +6,10 @@ import threading
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from tests.lab.waiting import until
+
+BOT = "python shop.py only-bot"
+
 
 def running(shop, command):
     """Returns the server of each process whose command line begins with these words, by process id."""
@@ -16,6 +20,15 @@ def running(shop, command):
             if is_command and site in (process / "root/etc/hosts").read_text():
                 found[int(process.name)] = (process / "root/etc/hostname").read_text().strip()
     return found
+
+
+def holder(shop):
+    (server,) = running(shop, BOT).values()
+    return server
+
+
+def await_bot_on(shop, server):
+    until(lambda: list(running(shop, BOT).values()) == [server], f"the bot has not moved to {server}", 120)
 
 
 @contextmanager

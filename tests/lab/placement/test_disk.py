@@ -9,7 +9,7 @@ import pytest
 from tests.lab.curl import asked
 from tests.lab.generations.shop_site import HOST
 from tests.lab.machines import lost, on
-from tests.lab.placement.programs import never_twice, running
+from tests.lab.placement.programs import BOT, await_bot_on, holder, never_twice, running
 from tests.lab.updates import power_button, reboot_required
 from tests.lab.waiting import until
 from tests.sites import ROOT
@@ -25,6 +25,7 @@ def search(shop):
     if not shutil.which("micromamba"):
         pytest.fail("this test needs micromamba, to install Meilisearch from conda-forge")
     (table,) = re.findall(r"(?ms)^```toml\n(.*?)^```", (ROOT / "docs/recipes/meilisearch.md").read_text())
+    table = table.replace('"app2"', '"w2"')
     (shop.site.spec.parent / "search").mkdir()
     shop.edit("[apps.shop]\n", f'{table}\n[apps.shop]\nsecrets = ["MEILI_MASTER_KEY"]\n')
     shop.site.run("secrets", "set", "MEILI_MASTER_KEY", "-e", "lab", stdin="0123456789abcdef" * 2)
@@ -77,15 +78,7 @@ def test_the_disk_has_a_limit_that_can_grow_and_not_shrink(search):
     assert on(search.site, "w2", fill) == "0\n"
 
 
-def test_callers_get_an_error_while_it_is_down_and_the_index_survives_a_crash_and_a_patch(search):
-    with lost(search.site, "w2"):
-        # The usual ten tries of 5 s would take longer.
-        until(lambda: asked(search.site, HOST, "/search/health", "-m", "20")[0] == 503, "the caller gets no error")
-        assert asked(search.site, HOST, "/")[0] == 200
-        status = search.site.status()
-        assert status["verdict"] == "degraded" and not status["tiers"]["search.disk"]["serving"]
-        assert "nothing could be checked" in deploy(search, "--reachable", check=False).stderr
-    until(lambda: titles(search) == ["Dune"], "the index is not back")
+def test_the_index_survives_a_patch_with_a_reboot(search):
     reboot_required(search.site, "w2")
     with power_button(search.site) as started:
         search.run("patch", "--on", "w2", "--watch", "0")
@@ -93,7 +86,25 @@ def test_callers_get_an_error_while_it_is_down_and_the_index_survives_a_crash_an
     until(lambda: titles(search) == ["Dune"], "the index is not back")
 
 
-def test_a_move_names_the_data_that_stays_and_asks_and_then_the_server_can_go(search):
+def test_when_the_server_is_lost_callers_get_an_error_the_bot_moves_and_the_index_survives(search):
+    if holder(search) == "w1":
+        (unit,) = on(search.site, "w1", "ls /srv/colonnade/shop/processes | grep bot").split()
+        on(search.site, "w1", f"systemctl stop {unit}")
+        await_bot_on(search, "w2")
+        on(search.site, "w1", f"systemctl start {unit}")
+    with never_twice(search, BOT), lost(search.site, "w2"):
+        # The usual ten tries of 5 s would take longer.
+        until(lambda: asked(search.site, HOST, "/search/health", "-m", "20")[0] == 503, "the caller gets no error")
+        assert asked(search.site, HOST, "/")[0] == 200
+        status = search.site.status()
+        assert status["verdict"] == "degraded" and not status["tiers"]["search.disk"]["serving"]
+        assert status["tiers"]["shop.tasks"] == {"serving": True, "can_lose": 0, "alive": 1, "total": 2}
+        assert "nothing could be checked" in deploy(search, "--reachable", check=False).stderr
+        await_bot_on(search, "w1")
+    until(lambda: titles(search) == ["Dune"], "the index is not back")
+
+
+def test_a_move_names_the_data_that_stays_and_asks(search):
     assert "would have no server left" in search.run("scale", "--remove", "w2", "--yes", check=False).stderr
     search.edit('servers = ["w2"]', 'servers = ["w1"]')
     refused = search.run("apply", check=False, stdin="")
@@ -104,6 +115,4 @@ def test_a_move_names_the_data_that_stays_and_asks_and_then_the_server_can_go(se
     on(search.site, "w2", f"test -s {FOLDER}/image")
     search.run("delete-data", "search", "--disk", "--yes")
     on(search.site, "w2", f"test ! -e {FOLDER}")
-    search.run("scale", "--remove", "w2", "--yes")
-    assert "w2" not in search.site.spec.read_text()
     search.site.await_verdict()

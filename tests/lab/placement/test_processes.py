@@ -10,23 +10,14 @@ import pytest
 
 from tests.lab.curl import asked
 from tests.lab.generations.shop_site import HOST
-from tests.lab.machines import lost, on
-from tests.lab.placement.programs import never_twice, running
+from tests.lab.machines import on
+from tests.lab.placement.programs import BOT, await_bot_on, holder, never_twice, running
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
-TASKS, BOT = "python shop.py tasks", "python shop.py only-bot"
+TASKS = "python shop.py tasks"
 OTHER = {"w1": "w2", "w2": "w1"}
-
-
-def holder(shop):
-    (server,) = running(shop, BOT).values()
-    return server
-
-
-def await_bot_on(shop, server):
-    until(lambda: list(running(shop, BOT).values()) == [server], f"the bot has not moved to {server}", 120)
 
 
 def test_only_the_named_servers_run_a_process_or_job_and_they_get_no_requests(shop):
@@ -93,12 +84,3 @@ def test_the_bot_moves_and_never_runs_twice_when_its_supervisor_hangs_or_its_ser
         finally:
             shop.site.lab("heal", second)
         shop.site.await_verdict()
-
-
-def test_the_bot_moves_when_its_server_is_lost(shop):
-    server = holder(shop)
-    with never_twice(shop, BOT), lost(shop.site, server):
-        status = shop.site.status()
-        assert status["verdict"] == "degraded" and status["tiers"]["shop.tasks"]["can_lose"] == 0
-        assert "shop.bot runs on no server that answers: none of them holds its lease" in status["reasons"]
-        await_bot_on(shop, OTHER[server])
