@@ -159,9 +159,18 @@ def test_only_expired_certificates_that_haproxy_has_not_are_deleted(world):
 
 def test_a_damaged_certificate_is_copied_anew(world):
     settle(world.start("a"), world.start("b"))
-    next((world.folder / "b").glob("*.pem")).write_text("")
-    world.start("b")
-    assert world.served("b") == world.served("a")
+    next((world.folder / "a").glob("*.pem")).write_text("")
+    world.start("c")
+    world.start("a")
+    assert world.served("a") == world.served("b") == world.served("c")
+
+
+def test_a_failure_is_forgotten_when_the_certificate_has_come_from_another_load_balancer(world):
+    a = world.start("a")
+    settle(a)
+    a.registry.domains[ADA].ca_problem, a.registry.domains[ADA].looked_up_at = "the CA is down", 0
+    settle(a)
+    assert "reason" not in world.state("a", ADA)
 
 
 def test_a_name_server_that_hangs_delays_no_other_name(world, monkeypatch):

@@ -22,6 +22,7 @@ from colonnade.components.custom_domains.programs.registry import Registry, Site
 from colonnade.components.custom_domains.programs.schedule import (
     MOST_LOOKUPS,
     MOST_ORDERS,
+    NO_CERTIFICATE,
     next_lookups,
     next_orders,
     note_certificate,
@@ -107,6 +108,9 @@ class Leader:
             if domain := registry.domains.get(name):
                 domain.looked_up_at, domain.dns_problem = time.time(), job.result()
                 self.store.review(name)
+                # A former leader's order may have succeeded.
+                if time.time() < self.store.newest.get(name, NO_CERTIFICATE).renewal:
+                    note_certificate(domain)
 
     def _inspect(self, name: str, host: str, stored: Stored | None) -> str:
         """Returns what is wrong with the name's DNS. Also asks the CA whether it wants an early renewal."""

@@ -56,8 +56,10 @@ class Store:
 
     def add_chain(self, name: str, chain: str) -> None:
         """Adds a neighbour's certificate, if it is valid and for the key that load balancers derive for the name."""
-        if certificate := self.account.certificate(name, x509.load_pem_x509_certificates(chain.encode())):
-            self.add(name, certificate)
+        # The neighbour's file may be damaged.
+        with suppress(ValueError):
+            if certificate := self.account.certificate(name, x509.load_pem_x509_certificates(chain.encode())):
+                self.add(name, certificate)
 
     def wants(self, name: str, age: tuple[float, int]) -> bool:
         """Returns whether a neighbour's certificate of this age, with the current key, is better than what is here."""
