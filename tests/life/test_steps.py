@@ -28,7 +28,6 @@ from tests.life.played import model_after
 KEYS_LEFT_OUT = {
     "asgi": "excludes wsgi",
     "image": "excludes dockerfile",
-    "custom_domains": "has an area of its own",
     "private": "excludes host, and the load could not reach the app",
     "disk": "only the app of the step place-disk has one",
     "servers": "goes with disk",

@@ -35,6 +35,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", help="leave out all steps but these")
     parser.add_argument("--release", metavar="COMMIT", help="test the colonnade of this commit")
     parser.add_argument("--keep", metavar="FOLDER", type=Path, help="keep the lab; go on with the life in this folder")
+    parser.add_argument("--public-ca", action="store_true", help="order certificates from the lab's public CA")
     parser.add_argument("--patience", type=float, default=PATIENCE, help="seconds until the invariants must hold")
     return parser.parse_args()
 
@@ -59,6 +60,8 @@ def main() -> None:
     folder = options.keep.resolve() if options.keep else new_folder()
     with life_in(folder, without, colonnade, keep=bool(options.keep)) as life:
         life.patience = options.patience
+        if not life.steps:
+            life.site.has_public_ca = options.public_ca
         number = life.steps[-1].number + 1 if life.steps else 0
         if options.verb == "run":
             # A key that the spec lacks stays out. Which steps to leave out is decided for each run.

@@ -21,18 +21,27 @@ TIMEOUT = 15
 KINDS = ("rows", "files", "rows", "rows")
 
 
-def request(shell: Shell, app: str, method: str, page: str) -> tuple[int, str]:
-    """Return status and body of a page below the app's prefix. The status is 0 if there is no answer."""
+def request(
+    shell: Shell, app: str, method: str, page: str, *, name: str = "", server: str = "", verify: bool = True
+) -> tuple[int, str]:
+    """Return status and body of a page below the app's prefix. The status is 0 if there is no answer.
+
+    `name` replaces the app's host, and `server` the virtual address.
+    """
+    name = name or host(app)
     try:
         # Read each time, because a rotation replaces the CA.
         tls = ssl.create_default_context(cafile=shell.folder / ".colonnade/lab/ca.crt")
         # During the colleague's rotation only the colleague has the new CA.
-        if (colleagues := shell.folder / "colleague/.colonnade/lab/ca.crt").exists():
-            tls.load_verify_locations(colleagues)
-        with closing(HTTPSConnection(host(app), context=tls)) as connection:
+        for file in ("colleague/.colonnade/lab/ca.crt", ".colonnade/lab/internet-ca.pem"):
+            if (shell.folder / file).exists():
+                tls.load_verify_locations(shell.folder / file)
+        if not verify:
+            tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+        with closing(HTTPSConnection(name, context=tls)) as connection:
             connection.auto_open = False
-            plain = socket.create_connection((shell.virtual_address, 443), TIMEOUT)
-            connection.sock = tls.wrap_socket(plain, server_hostname=host(app))
+            address = shell.addresses[server] if server else shell.virtual_address
+            connection.sock = tls.wrap_socket(socket.create_connection((address, 443), TIMEOUT), server_hostname=name)
             connection.request(method, f"/ledger/{page}")
             response = connection.getresponse()
             return response.status, response.read().decode()[:200]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from time import monotonic, sleep, strftime
 
-from tests.lab.life import invariants
+from tests.lab.life import domains, invariants
 from tests.lab.life.load import Load, request
 from tests.lab.life.model import Site
 from tests.lab.life.project import host
@@ -111,7 +111,7 @@ class Observer:
         return {"alerts": invariants.alerts(self.site, self.look("alerts"))}
 
     def visited(self) -> Problems:
-        return {"maintenance": self._wrong_maintenance()}
+        return {"maintenance": self._wrong_maintenance(), "domains": domains.wrong_answers(self.shell, self.site)}
 
     def _wrong_maintenance(self) -> Iterator[str]:
         """Ask from a server, because the operator's computer never gets the maintenance page."""

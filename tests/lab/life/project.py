@@ -19,6 +19,7 @@ COMMON_KEYS = {
     "static": '"static"',
     "static_url": '"/ledger/static/"',
     "metrics": '"/ledger/metrics"',
+    "custom_domains": '"/ledger/domains"',
     "warm": '"/ledger/warm"',
     "migrate": '"python3 ledger.py migrate"',
     "migrate_limit": "120",
@@ -92,6 +93,9 @@ def write_site(site: Site) -> str:
     servers = ", ".join(f'{name} = "10.0.0.{11 + index}"' for index, name in enumerate(site.servers))
     lines = ['name = "life-${COLONNADE_TEST_SUFFIX:-test}"', f'domain = "{host("web")}"', 'vip = "10.0.0.100"']
     lines += [f"{key} = {value}" for key, value in {"ssh.timeout": SSH_TIMEOUT, **site.settings}.items()]
+    if site.has_public_ca:
+        # With the redirect, the lab's name server knows all names below DOMAIN, also those of later apps.
+        lines += ['certificates.from = "letsencrypt"', f'redirects."{DOMAIN}" = "{host("web")}"']
     return _append([*lines, "", "[servers]", f"all = {{ {servers} }}"])
 
 

@@ -82,6 +82,9 @@ def answer(method, page, key):
     elif page == "schema":
         for number in RELEASE["migrations"]:
             sql(f"TABLE table{number}")
+    elif page == "domains":
+        labels = ("ada", f"v{RELEASE['version']}")
+        return "200 OK", json.dumps([f"{label}.{os.environ['LEDGER']}.example.com" for label in labels])
     elif page == "metrics":
         return "200 OK", f"ledger_version {RELEASE['version']}\n"
     return "200 OK", f"{os.environ['LEDGER']} {RELEASE['version']}"
