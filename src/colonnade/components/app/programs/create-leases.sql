@@ -1,3 +1,4 @@
+-- noqa: disable=RF04
 CREATE SCHEMA IF NOT EXISTS colonnade;
 CREATE TABLE IF NOT EXISTS colonnade.leases (
     process text PRIMARY KEY,

@@ -1,3 +1,4 @@
+-- noqa: disable=RF02
 SELECT
     lease.holder,
     lease.server,
