@@ -167,7 +167,7 @@ AREAS = {
         minutes=11,
     ),
     "life": Area(_in("lab/life", "life"), "operations/opening", minutes=10),
-    "histories": Area(_in("lab/life", "histories"), minutes=16),
+    "histories": Area(_in("lab/life", "histories"), minutes=26),
     "lua": Area(
         "lua",
         "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",
