@@ -32,8 +32,9 @@ pytestmark = pytest.mark.lab
 
 # Servers with the same roles differ in names and addresses alone: one stands for all.
 SERVERS = list({(name, s.roles): (name, s.name) for name in NAMES for s in example(name).servers}.values())
-# What any server has and the image lacks: its network, and the host key of its own sshd.
+# What any server has and the image lacks: its network, its id, and the host key of its own sshd.
 BEFORE = """ip link add eth0 type bridge && ip addr add {address}/24 dev eth0 && ip link set eth0 up && \\
+systemd-id128 new >/etc/machine-id && \\
 mkdir -p /run/sshd && ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key"""
 RUN = 'for each in /payloads/*; do echo "${each##*/}"; ' + COMMAND + ' <"$each"; done'
 # OFFLINE: no systemd runs in there that could reload.
