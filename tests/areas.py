@@ -264,6 +264,16 @@ AREAS = {
         _in("lab/healing", "settings full_cache"),
         "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
     ),
+    "standby": Area(
+        _in("lab/standby", "operations"),
+        "components/standby apply/standby design/standby observe/standby operations/serving_site onhost/follower "
+        "onhost/standby_ components/shared/standby_",
+    ),
+    "takeovers": Area(
+        _in("lab/standby", "takeovers"),
+        "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "
+        "operations/deploy/release_copies",
+    ),
     "trio": Area(
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),
         "components/etcd design/ports",

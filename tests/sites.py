@@ -15,6 +15,7 @@ from colonnade.design import design
 from colonnade.model.app import Job, Uploads
 from colonnade.model.design import Design
 from colonnade.model.layout import Facts
+from colonnade.model.partner import Partner
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
@@ -99,6 +100,7 @@ def with_every_alert() -> Site:
     site = with_uploads(example("trio"))
     site = replace(site, apps=(replace(site.apps[0], jobs=(Job("tidy", "true", "daily UTC"),)),))
     site = with_options(site, ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write"}}))
+    site = replace(site, partner=Partner("trio-b", "standby", ("198.51.100.7",), False, None, "spec"))
     return with_options(with_options(site, LETSENCRYPT), MoverOptions(provider="aws"))
 
 

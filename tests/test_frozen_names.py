@@ -17,7 +17,7 @@ from colonnade.model import drain, postgres, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
-from colonnade.onhost import events, lock, manifest, release_state, ssh_keys
+from colonnade.onhost import events, lock, manifest, release_state, ssh_keys, standby_paths, takeover_record
 from colonnade.onhost.document_versions import MIGRATIONS
 from colonnade.onhost.workers import SUFFIXES, worker_units
 from colonnade.operations.patch.marks import BEGUN
@@ -27,7 +27,7 @@ from tests.sites import VAULT, design_of, file_of, with_every_alert
 UNITS = {
     "Under another name a second daemon would start beside it, with the same data and ports.": """
         etcd.service patroni.service prometheus.service prometheus-alertmanager.service valkey-sentinel.service
-        valkey-server.service valkey-server@web.service""",
+        valkey-server.service valkey-server@web.service colonnade-follower.service""",
     "The old one is stopped last: until then the new one finds its port taken and the apply fails.": """
         haproxy.service keepalived.service nginx.service pgbouncer.service colonnade-endpoints.service
         colonnade-reconnect.socket
@@ -44,7 +44,7 @@ UNITS = {
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
         colonnade-corruption.service colonnade-ballast.timer
         colonnade-statements.timer colonnade-events.service colonnade-cache-guard@web.service
-        colonnade-scheduled-job-metrics@web.timer""",
+        colonnade-scheduled-job-metrics@web.timer colonnade-standby.service""",
     "Debian's own: only Debian renames them.": """
         chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",
 }
@@ -114,6 +114,10 @@ STATE = (
         "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf",
         "Patroni never starts again after an interrupted recovery.",
     ),
+    (standby_paths.STANDS_BY, "/etc/colonnade/stands-by", "Both sites of a pair take writes."),
+    (standby_paths.TAKEOVER, "/etc/colonnade/takeover.json", "A standby that has taken over refuses each apply."),
+    (standby_paths.FOLLOWS, "/var/lib/colonnade-standby/follows", "A standby stops following."),
+    (takeover_record.NAME, "takeover.json", "A site that returns does not learn of the takeover."),
     (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
     (events.FOLDER, "/var/lib/colonnade-events", "`events` lists no earlier command."),
     (ssh_keys.OPERATOR_KEYS, "/etc/colonnade/operators", "The apply locks out the operators who have only this key."),

@@ -43,6 +43,7 @@ WITHOUT_DEADLINE = {
     "onhost/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/relay.py:run": "ends after SILENCE",
     "onhost/run_attached.py:main": "ends with the operator's command or connection",
+    "onhost/standby_watch.py:main": DAEMON,
     "onhost/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
     "patroni/apply-dynamic.sh": "its task has a time limit",
     "patroni/hang_detector.py:main": DAEMON,
@@ -55,10 +56,9 @@ WITHOUT_DEADLINE = {
     "patroni/on-role-change.sh": "each request has a timeout",
     "patroni/pages.py:stays_bad": "goes on only while the page keeps changing",
     "patroni/rewind.sh": "must not end while the primary is corrupt, and logs the reason",
-    "pgbackrest/restore.sh": (
+    "pgbackrest/alone.sh": (
         "reaps a PostgreSQL that await_replay has seen end",
         "each round raises a limit, or fails",
-        "each round fetches a history file, or ends the loop",
     ),
     "pgbackrest/sandbox.sh": "each round raises a limit, and waits with await_replay",
     "pgbouncer/reconnect.py:reconnect": "ends after LOGIN_SECONDS",
@@ -68,6 +68,7 @@ WITHOUT_DEADLINE = {
     "recover/replay.sh": (IN_UNIT, IN_UNIT),
     "rehearse/watch-locks.sql": "ends with the migration, or with the copy",
     "dumps/refresh-views.sql": "each round refreshes a view, or fails",
+    "standby/export-cache.sh": "each round exports a batch of keys, and has a timeout",
     "valkey/guard-password.sh": DAEMON,
 }
 

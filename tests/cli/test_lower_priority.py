@@ -11,10 +11,10 @@ GIVE_WAY = """
 import os
 from types import SimpleNamespace as Session
 from colonnade.cli.common.session import lower_priority
-for environment in ("lab", None, "staging"):
+for is_lab in (True, False):
     if os.fork() == 0:
         for _ in range(2):
-            lower_priority(Session(loaded=Session(environment=environment)))
+            lower_priority(Session(loaded=Session(is_lab=is_lab)))
         print(os.nice(0), flush=True)
         os._exit(0)
     os.wait()
@@ -24,4 +24,4 @@ for environment in ("lab", None, "staging"):
 def test_visitors_come_before_the_operator_in_the_lab_alone() -> None:
     done = subprocess.run([sys.executable, "-c", GIVE_WAY], capture_output=True, text=True, check=True)
     usual = os.nice(0)
-    assert [int(niceness) for niceness in done.stdout.split()] == [max(10, usual), usual, usual]
+    assert [int(niceness) for niceness in done.stdout.split()] == [max(10, usual), usual]

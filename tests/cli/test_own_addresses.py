@@ -15,6 +15,7 @@ from colonnade.model.networks import is_example_address
 from colonnade.operations import scale
 from colonnade.operations.operator import Operator
 from colonnade.operations.own_addresses import require_own_addresses
+from colonnade.remote import first_login
 from colonnade.spec import load, starter
 from colonnade.spec.lab_network import lab_network
 from colonnade.spec.scaling import parse_order, parse_target
@@ -67,6 +68,7 @@ def colonnade(spec, monkeypatch):
 
     def run(line):
         monkeypatch.setattr(session, "will_connect", False)
+        monkeypatch.setattr(first_login, "checks", [])
         monkeypatch.setattr(sys, "argv", ["colonnade", *line.split()])
         with pytest.raises(SystemExit) as end:
             main.main()

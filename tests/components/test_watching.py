@@ -124,7 +124,18 @@ def test_an_alert_says_what_is_wrong_in_words(name: str) -> None:
         assert rule.name == re.sub(r"\W", "", rule.name)
         assert rule.summary and not rule.summary.endswith(".")
         assert rule.description.rstrip().endswith((".", "{{ end }}"))
-        assert rule.tier in {"site", "server", "balancer", "web", "app", "database", "cache", "etcd", "monitor"}
+        assert rule.tier in {
+            "site",
+            "server",
+            "balancer",
+            "web",
+            "app",
+            "database",
+            "cache",
+            "etcd",
+            "monitor",
+            "standby",
+        }
         # A text that jumps on a single failed scrape wakes people for nothing.
         assert rule.severity is Severity.INFO or rule.for_ not in ("", "0s")
 

@@ -24,6 +24,13 @@ servers.lb.lb1 = { address = "10.0.0.11", public = "203.0.113.2" }
 servers.lb.lb2 = { address = "10.0.0.12", public = "203.0.113.3" }
 """
 APP = 'apps.web = { path = ".", asgi = "shop.main:app" }\n'
+BUCKET = """
+[backups]
+bucket = "backups"
+endpoint = "s3.example.com"
+access_key = "S3_ID"
+secret_key = "S3_KEY"
+"""
 KEY = Ed25519PrivateKey.generate().public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()
 SPECS = [
     pytest.param(
@@ -47,7 +54,8 @@ def load_text(text, folder):
         return load(path, drafts={path.name: text})
     has_app = any("path" in app for app in table.get("apps", {}).values())
     (folder / "colonnade.part.toml").write_text(text)
-    return load(path, "part", drafts={path.name: SITE if has_app else SITE + APP})
+    base = SITE + ("" if has_app else APP) + (BUCKET if "partner" in table else "")
+    return load(path, "part", drafts={path.name: base})
 
 
 @pytest.mark.parametrize("text", SPECS)

@@ -25,6 +25,7 @@ from tests.sites import FACTS, VAULT
 SERVER_COUNTS = (1, 3, 3, 4, 5, 10, 30)
 STARTS = ("asgi", "wsgi", "command", "dockerfile", "image")
 REFUSED_KEY = re.compile(r"^ *colonnade\.toml:\d+:\d+: ((?:[\w-]+|\"[^\"]*\")(?:\.(?:[\w-]+|\"[^\"]*\"))*): ", re.M)
+STANDBY = 'name = "standby"\npartner = "production"\n[servers]\ninherit = false\nall.s1 = "198.51.100.7"\n'
 PEM = VAULT.ca_cert
 FILES = {
     "Dockerfile": 'FROM scratch\nCMD ["serve"]\n',
@@ -46,7 +47,8 @@ class Generated:
     @cached_property
     def features(self):
         """The paths of the keys that the spec has."""
-        return frozenset(path for path, _ in stated_keys(bare_schema(), self.spec))
+        partner = ["partner"] if self.loaded.partner else []
+        return frozenset([*(path for path, _ in stated_keys(bare_schema(), self.spec)), *partner])
 
     @cached_property
     def design(self):
@@ -65,7 +67,7 @@ class Generated:
 def generate(random: Random, folder: Path, server_counts=SERVER_COUNTS, densities=(0.1, 0.5, 0.9)) -> Generated:
     """Return a spec that loads. Its file is in the folder."""
     chooser = Chooser(random, density=random.choice(densities))
-    spec = chooser.table(bare_schema(), "", leave_out=("servers", "apps", "lab"))
+    spec = chooser.table(bare_schema(), "", leave_out=("servers", "apps", "lab", "partner"))
     spec["servers"] = _servers(chooser, random.choice(server_counts))
     spec["apps"] = {name: _app(chooser) for name in random.sample(WORDS, random.randint(1, 3))}
     for number, app in enumerate(list(spec["apps"].values())[1:], 2):
@@ -73,7 +75,19 @@ def generate(random: Random, folder: Path, server_counts=SERVER_COUNTS, densitie
     _place(chooser, spec)
     if random.random() < chooser.density:
         spec["lab"] = {"suites": {"s1": "trixie"}}
-    return _made_valid(spec, folder, random)
+    generated = _made_valid(spec, folder, random)
+    return _with_standby(generated, folder) if random.random() < chooser.density else generated
+
+
+def _with_standby(generated, folder):
+    """Return the spec with a standby of one server beside it, if its keys allow that."""
+    overlay = folder / "colonnade.standby.toml"
+    overlay.write_text(STANDBY)
+    try:
+        return loaded_from(generated.spec, folder)
+    except UserError:
+        overlay.unlink()
+        return generated
 
 
 def is_refused_for_a_name(generated):

@@ -100,7 +100,7 @@ def test_a_drain_has_no_lease(steps):
 @pytest.fixture
 def patching(steps):
     site = load_session(steps.spec, None).site
-    status = SimpleNamespace(servers=all_well(site))
+    status = SimpleNamespace(servers=all_well(site), stands_by_for=None)
     steps.connect(patch)
     steps.around(patch, "Connections", SimpleNamespace(fleet=Fleet({})))
     steps.around(patch, "recorded_run")

@@ -34,7 +34,7 @@ CHANGING = """
     init apply deploy rollback restore recover scale drain undrain patch maintenance exec run-once lab delete-data
     backup:now backup:verify db:import db:follow db:copy db:start-jobs db:make-room uploads:import drill:run
     secrets:set secrets:pull secrets:unset secrets:share secrets:unshare secrets:rotate secrets:accept-older
-    secrets:merge secrets:import operators:remove restart"""
+    secrets:merge secrets:import operators:remove restart stand-by take-over"""
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from colonnade.spec.tables.values import RULES
 def test_the_schema_knows_every_table() -> None:
     schema = json_schema()
     own = {"name", "domain", "vip", "servers", "ssh", "secrets", "lab", "apps", "redirects", "access", "rate_limits"}
-    assert {*own, "operators", *sections()} == set(schema["properties"])
+    assert {*own, "operators", "partner", *sections()} == set(schema["properties"])
     assert set(schema["required"]) == {"name", "domain", "servers", "apps"}
     assert json.loads(json.dumps(schema)) == schema
 

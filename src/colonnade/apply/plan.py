@@ -12,6 +12,7 @@ from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
 from colonnade.apply.older_sites.app_units import adopt_apps
 from colonnade.apply.older_sites.shared_cache import convert_shared_cache
+from colonnade.apply.standby import standby_markers, while_standing_by
 from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.components import discover
 from colonnade.model.actual import Actual, Description
@@ -31,9 +32,9 @@ from colonnade.onhost.plan_steps import (
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
 
 
-def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
+def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = False) -> Plan:
     """What must be done on the servers that were read."""
-    changes: list[Change] = []
+    changes = list(standby_markers(design.layout.site, actual) if stands_by else ())
     for name, server in design.servers.items():
         if name in actual:
             adoptions, state = adopt_apps(design.layout.site, name, actual[name])
@@ -44,9 +45,11 @@ def make_plan(design: Design, actual: Mapping[str, Actual]) -> Plan:
             changes += _leftovers(server, state, list(removed_apps(design, name, state)))
             hashes = {file.path: file.sha256 for _, file in server.all(File)}
             for component, resources in server.components:
-                changes += _component(name, component, resources, hashes, state)
-    copies = list(missing_releases(design.layout.site, actual))
-    changes += [*copies, *new_generations(design, actual, copies)]
+                wanted = while_standing_by(component, resources) if stands_by else resources
+                changes += _component(name, component, wanted, hashes, state)
+    if not stands_by:
+        copies = list(missing_releases(design.layout.site, actual))
+        changes += [*copies, *new_generations(design, actual, copies)]
     changes += missing_state_files(design.layout.site, actual)
     changes += marker_changes(design.layout.site, actual)
     marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components import discover
 from colonnade.model.component import Objection, healthy_servers, stop_ends_tier
 from colonnade.model.plan import Change
-from colonnade.model.probe import Reading, Readings, Status
+from colonnade.model.probe import Reading, Readings, Status, stands_by_for
 from colonnade.model.site import Server, Site
 
 
@@ -23,7 +23,7 @@ def stop_objection(site: Site, readings: Readings, server: Server, components: I
 
 def _component_objection(site: Site, readings: Readings, server: Server, name: str) -> Objection | None:
     component = discover().get(name)
-    if component is None:
+    if component is None or (component.rests_on_standby and stands_by_for(readings.get(server.name, ()))):
         return None
     if component.stop_objection is not None:
         return component.stop_objection(site, readings, server)

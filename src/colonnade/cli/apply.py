@@ -9,7 +9,7 @@ import typer
 
 from colonnade.cli.common.completion import app_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
-from colonnade.cli.common.session import Session, open_session
+from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.output.plan import as_text
 from colonnade.model.plurals import counted
 from colonnade.operations import apply as operation
@@ -57,7 +57,21 @@ def apply(
         new_apps=new_app or (),
         copied_uploads=uploads_copied or (),
     )
-    show_applied(asyncio.run(applying))
+    show_applied(applied := asyncio.run(applying))
+    if applied.stands_by:
+        _begin_to_follow(session)
+    elif session.site.partner and applied.plan.changes:
+        log(f"next: apply {session.site.partner.option} too, so that {session.site.partner.name} has the same spec")
+
+
+def _begin_to_follow(session: Session) -> None:
+    """Restores the partner's backup on a standby that has no database to lose."""
+    # Here, not above: few sites have a partner.
+    from colonnade.cli.standby import follow
+    from colonnade.operations.standby.stand_by import awaits_database
+
+    if asyncio.run(awaits_database(session)):
+        follow(session, yes=True)
 
 
 async def converge(session: Session, yes: bool) -> None:

@@ -39,7 +39,6 @@ from colonnade.model.fault import Fault
 from colonnade.model.site import Role
 from colonnade.observe.html.text import clean
 from colonnade.spec.checks.problems import nearest
-from colonnade.spec.environments import LAB
 
 NamesArgument = Annotated[
     list[str],
@@ -138,7 +137,7 @@ def run_drills(
 def drill_target(session: Session) -> DrillTarget:
     design = session.known_design()
     loaded = session.loaded
-    lab = spec_of(session) if loaded.environment == LAB else None
+    lab = spec_of(session) if loaded.is_lab else None
     words = ("-f", str(loaded.path), *(("-e", loaded.environment) if loaded.environment else ()))
     return DrillTarget(design.layout, loaded.state, words, lab)
 

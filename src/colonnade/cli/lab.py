@@ -63,9 +63,11 @@ def spec_of(session: Session) -> lab.LabSpec:
 
 def _without_packages(loaded: Loaded) -> lab.LabSpec:
     """Returns the machines and their network, which is enough for commands that boot no machine. Needs no secret."""
-    site, network = loaded.site, lab_network(loaded.site.name)
-    machines = tuple((server.name, server.address) for server in site.servers)
-    public = tuple((server.name, address) for server in site.servers for address in server.public)
+    site, network = loaded.first.site, lab_network(loaded.first.site.name)
+    others = (own.site for own in (loaded, loaded.partner) if own and own is not loaded.first)
+    servers = (*site.servers, *(server for standby in others for server in standby.servers))
+    machines = tuple((server.name, server.address) for server in servers)
+    public = tuple((server.name, address) for server in servers for address in server.public)
     outside = bool(ordered_names(site))
     if provider.is_needed(site):
         machines = (*machines, (provider.NAME, network.provider))
@@ -78,7 +80,7 @@ def _without_packages(loaded: Loaded) -> lab.LabSpec:
         gateway=network.gateway,
         machines=(*machines, (internet.NAME, network.internet)) if outside else machines,
         packages=(),
-        state=loaded.state,
+        state=loaded.first.state,
         name_server=network.internet if outside else None,
         public_gateways=network.public_gateways(address for _, address in public),
         public=public,
@@ -133,19 +135,19 @@ def up(
     print(f"{session.site.name} is up in {perf_counter() - started:.0f} s: {addresses}")
 
 
-def rescale(file: Path) -> None:
+def rescale(file: Path, environment: str | None) -> None:
     """For a spec that was edited a moment ago: machines come before the apply, and go after it."""
-    session = _converge(open_session(file, LAB))
+    session = _converge(open_session(file, LAB), environment)
     spec = spec_of(session)
     # New servers get the size of the others.
     if cores := max(quota.cores_of(machine) or 0.0 for machine in spec.all):
         lab.limit_cores(spec, session.site.by_name, cores)
 
 
-def _converge(session: Session) -> Session:
+def _converge(session: Session, environment: str | None = LAB) -> Session:
     """Machines that have left the spec run until their servers are removed. Returns what is known of the site now."""
     session = _start_machines(session)
-    asyncio.run(converge(session, yes=True))
+    asyncio.run(converge(session if environment == LAB else open_session(session.loaded.path, environment), yes=True))
     if lab.removed_machines(spec := spec_of(session), host_numbers_of(session)):
         lab.up(spec, log)
     return session

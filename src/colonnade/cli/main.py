@@ -134,7 +134,7 @@ def main() -> None:
         _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
     _connect_warnings(name)
     if connects(sys.argv[1:]):
-        _guard_addresses()
+        _guard_site()
     _exit(_run_with_event(name))
 
 
@@ -168,11 +168,13 @@ def _connect_warnings(verb: str) -> None:
     waiting.on_slow_login = lambda server, text: print(f"{server}: {text}", file=sys.stderr)
 
 
-def _guard_addresses() -> None:
+def _guard_site() -> None:
     # Here, not above: as in _connect_warnings.
-    from colonnade.cli.common import session
+    from colonnade.cli.common import session, standby_commands
+    from colonnade.remote import first_login
 
     session.will_connect = True
+    first_login.checks.append(partial(standby_commands.check_role, sys.argv[1:]))
 
 
 def _exit(code: int) -> NoReturn:

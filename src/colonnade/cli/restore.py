@@ -83,6 +83,8 @@ def restore(
             restored = asyncio.run(restore_in_place(session, request, yes=yes))
             print(f"{session.site.name} is back at {describe_moment(restored.moment)}, after {restored.seconds:.0f} s")
             log("to return to the state before: colonnade restore --undo")
+    if (partner := session.site.partner) and not (beside or end_beside):
+        log(f"warning: {partner.name} still has the former database: run stand-by {partner.option}")
 
 
 @contextmanager

@@ -14,7 +14,6 @@ from colonnade.cli.common.session import check_addresses, open_session, terminal
 from colonnade.errors import Exit, UserError
 from colonnade.operations.scale import scale_spec, with_fitting_workers
 from colonnade.spec import Loaded, load
-from colonnade.spec.environments import LAB
 from colonnade.spec.scaling import Target, parse_order, parse_target
 
 TargetsArgument = Annotated[
@@ -50,7 +49,7 @@ def scale(
     path, has_changed = scale_spec(file, loaded, order, terminal(), yes=yes)
     if not has_changed:
         print(f"{loaded.site.name}: nothing to change in {path.name}")
-    _converge(file, environment, yes)
+    _converge(file, loaded, yes)
 
 
 def _parse_targets(loaded: Loaded, words: list[str], remove: list[str]) -> list[Target]:
@@ -65,14 +64,14 @@ def _pair(word: str) -> tuple[str, str]:
     return name, address
 
 
-def _converge(file: Path, environment: str | None, yes: bool) -> None:
+def _converge(file: Path, loaded: Loaded, yes: bool) -> None:
     # Here, not above: a refusal needs neither SSH nor the lab.
-    if environment == LAB:
+    if loaded.is_lab:
         from colonnade.cli.lab import rescale
 
-        rescale(file)
+        rescale(file, loaded.environment)
     else:
         from colonnade.cli.apply import converge
 
         # Asks again: the plan may have more in it than was scaled.
-        asyncio.run(converge(open_session(file, environment), yes))
+        asyncio.run(converge(open_session(file, loaded.environment), yes))

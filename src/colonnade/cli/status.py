@@ -13,12 +13,11 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.status import as_text
 from colonnade.errors import Exit
 from colonnade.observe.dns_lookup import dns_problems
-from colonnade.observe.status import DEGRADED, SERVING, SiteStatus
+from colonnade.observe.status import DEGRADED, HEALTHY, SiteStatus
 from colonnade.observe.status_json import as_document
 from colonnade.operations.opening.secrets_revision import revision_error
 from colonnade.operations.status import read_site_status
 from colonnade.remote.fleet import open_fleet
-from colonnade.spec.environments import LAB
 
 # A person reads about one screen in this time.
 REFRESH_SECONDS = 2.0
@@ -35,7 +34,7 @@ def status(
     """Print the site's health. Shows how many servers each tier can lose. Exits 1 if it is down or unknown."""
     session = open_session(file, environment)
     status = asyncio.run(_watch(session, output) if watch else _once(session, output))
-    raise typer.Exit(Exit.OK if status.verdict in (SERVING, DEGRADED) else Exit.FAILED)
+    raise typer.Exit(Exit.OK if status.verdict in (*HEALTHY, DEGRADED) else Exit.FAILED)
 
 
 async def _once(session: Session, output: str) -> SiteStatus:
@@ -46,7 +45,7 @@ async def _once(session: Session, output: str) -> SiteStatus:
     show(session, status, output)
     if error:
         log(f"warning: {error}")
-    if session.loaded.environment != LAB:
+    if not session.loaded.is_lab and not status.stands_by_for:
         for problem in await dns_problems(session.site):
             log(f"warning: {problem}")
     return status

@@ -14,6 +14,7 @@ from colonnade.components import discover
 from colonnade.design.monitored_units import monitored_units
 from colonnade.design.plan_notes import plan_notes
 from colonnade.design.ports import with_ports
+from colonnade.design.standby import quiet_on_standby, with_conditions
 from colonnade.design.tier_alerts import tier_rules
 from colonnade.errors import UserError
 from colonnade.model.component import Component
@@ -48,13 +49,14 @@ def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
         site, vault, facts, _only(Listener, offers), _only(Certificate, offers), _only(OutboundPort, offers)
     )
     components = tuple(discover().values())
-    return replace(
+    layout = replace(
         offered,
         first_app=first_app,
         manual_upgrades=tuple(sorted({package for component in components for package in component.manual_upgrades})),
         monitored_units=monitored_units(offered, components),
         rules=_rules(offered, components),
     )
+    return replace(layout, rules=quiet_on_standby(layout, components)) if site.partner else layout
 
 
 def _rules(layout: Layout, components: Iterable[Component]) -> tuple[Rule, ...]:
@@ -90,7 +92,10 @@ def _servers(layout: Layout, ranked: Iterable[Component]) -> dict[str, ServerDes
     # One component at a time is faster than one server at a time: the same code runs again and again.
     for component in ranked:
         for server in filter(component.on, servers):
-            parts[server.name].append((component.name, _sorted(component.resources(layout, server))))
+            resources = component.resources(layout, server)
+            if layout.site.partner and component.rests_on_standby:
+                resources = with_conditions(resources)
+            parts[server.name].append((component.name, _sorted(resources)))
     return {server.name: ServerDesign(server, without_repeats(server, parts[server.name])) for server in servers}
 
 

@@ -57,8 +57,9 @@ def worker_notes(layout: Layout, values: Values) -> Iterator[Note]:
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:
     if warning := one_server_warning(site):
+        when = "after a takeover, " if site.partner and site.partner.is_first else ""
         return (
-            Note("warning", f"{warning}; `colonnade scale all=3` makes it highly available"),
+            Note("warning", f"{warning}; {when}`colonnade scale all=3` makes it highly available"),
             *placement_notes(site),
         )
     notes = (*single_points_of_failure(site, discover().values()), *placement_notes(site))

@@ -133,6 +133,8 @@ class Component:
     """It lets other servers in. A server that is removed still applies it, so that its successor can join."""
     runs_after_removal: bool = False
     """The server had it before it was part of the site, and needs it afterwards."""
+    rests_on_standby: bool = False
+    """While the site stands by, its units do not start, and nobody looks at its probes and diagnostics."""
 
     def on(self, server: Server) -> bool:
         return not self.roles or bool(self.roles & server.roles)

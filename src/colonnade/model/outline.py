@@ -57,6 +57,9 @@ class Outline:
     """By role: the components that only servers with this role have."""
     warning: str = ""
     """What is wrong with the site even while all is well."""
+    partner: str = ""
+    resting: tuple[str, ...] = ()
+    """The components that rest while the site stands by for its partner."""
 
     def with_role(self, role: Role) -> tuple[OutlineServer, ...]:
         return tuple(server for server in self.servers if role in server.roles)
@@ -80,6 +83,8 @@ def make_outline(site: Site, components: Iterable[Component], warning: str = "")
         tuple(cluster for component in ordered if (cluster := _cluster(site, component))),
         {str(role): tuple(component.name for component in ordered if role in component.roles) for role in Role},
         warning,
+        site.partner.name if site.partner else "",
+        tuple(component.name for component in ordered if site.partner and component.rests_on_standby),
     )
 
 
@@ -97,6 +102,8 @@ def from_json(data: Mapping[str, Any]) -> Outline:
         tuple(Cluster(**cluster) for cluster in data["clusters"]),
         {role: tuple(names) for role, names in data["components"].items()},
         data.get("warning", ""),
+        data.get("partner", ""),
+        tuple(data.get("resting", ())),
     )
 
 

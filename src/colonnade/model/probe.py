@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Literal
@@ -96,6 +96,12 @@ class ProbeFacts:
     sheet: Literal[False] | None = None
     """False while a recovery sheet is needed and not kept."""
 
+    # Of a site that stands by.
+    stands_by_for: str | None = None
+    """The partner's name."""
+    commit_age: int | None = None
+    """Seconds since the last replayed commit."""
+
     details: Mapping[str, str] = field(default_factory=dict)
     """More keys for that JSON. No code decides by them."""
 
@@ -120,6 +126,11 @@ class Reading:
 
 # By server.
 Readings = Mapping[str, tuple[Reading, ...]]
+
+
+def stands_by_for(readings: Iterable[Reading]) -> str | None:
+    """Returns the partner's name if a reading says that the site stands by."""
+    return next((reading.facts.stands_by_for for reading in readings if reading.facts.stands_by_for), None)
 
 
 def by_exit_code(output: Output) -> Result:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from colonnade.onhost.standby_paths import STANDS_BY, TAKEOVER
+
 HAS_DATABASE = "/etc/colonnade/has-database"
 """On all servers of a site that has had a database. With it, etcd starts no new cluster, so Patroni runs no initdb."""
 LOST = "/etc/colonnade/lost-servers"
@@ -12,5 +14,5 @@ UNFINISHED_RESTORE = "/etc/colonnade/unfinished-restore"
 """On database servers while a restore replaces their data. It has the command that finishes the restore."""
 UNFINISHED_RECOVERY = "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf"
 """On database servers while `recover` promotes one of them. With it, Patroni does not start."""
-MARKERS = (HAS_DATABASE, LOST, ONLY_SERVER)
+MARKERS = (HAS_DATABASE, LOST, ONLY_SERVER, STANDS_BY, TAKEOVER)
 """What an apply looks for."""

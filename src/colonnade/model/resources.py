@@ -106,6 +106,8 @@ class Task:
     on: tuple[str, ...] = ()
     """Paths whose content belongs to the task's identity."""
     within: int = 120
+    needs_primary: bool = False
+    """On a site that stands by, it waits until the site has taken over."""
 
 
 Resource = Package | User | Directory | File | Program | Unit | Task

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from colonnade.model.app import App, Job, Process
 from colonnade.model.edge import Edge
 from colonnade.model.operator_keys import OperatorKeys
+from colonnade.model.partner import Partner
 
 Options = TypeVar("Options")
 
@@ -118,6 +119,7 @@ class Site:
     edge: Edge = field(default_factory=Edge)
     operator_keys: tuple[OperatorKeys, ...] = ()
     """Those of `[operators]`."""
+    partner: Partner | None = None
 
     @cached_property
     def by_name(self) -> dict[str, Server]:

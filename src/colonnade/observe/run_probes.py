@@ -6,9 +6,11 @@ import asyncio
 from collections.abc import Collection, Mapping
 
 from colonnade.components import discover
+from colonnade.components.standby.api import role_probe
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
-from colonnade.model.probe import TIMED_OUT, Output, Probe, Reading, Status
+from colonnade.model.partner import STANDBY
+from colonnade.model.probe import TIMED_OUT, Output, Probe, Reading, Status, stands_by_for
 from colonnade.model.site import Server
 from colonnade.onhost.probe import run_commands
 from colonnade.remote.agent import ask
@@ -25,7 +27,10 @@ Readings = dict[str, tuple[Reading, ...]]
 
 def probes_of(layout: Layout, server: Server, components: Collection[str] | None = None) -> tuple[Probe, ...]:
     probes = (probe for c in discover().values() if c.on(server) for probe in c.probes(layout, server))
-    return tuple(probe for probe in probes if components is None or probe.component in components)
+    chosen = tuple(probe for probe in probes if components is None or probe.component in components)
+    # The other readings mean something else on a site that stands by.
+    needs_role = components is not None and STANDBY not in components
+    return (*chosen, role_probe(layout.site.partner.name)) if layout.site.partner and needs_role else chosen
 
 
 async def run_probes(
@@ -66,7 +71,8 @@ async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -
         )
     except TimeoutError:
         return unknown(probes, NO_ANSWER)
-    return tuple(as_reading(probe, Output(*output)) for probe, output in zip(probes, answer, strict=True))
+    read = tuple(as_reading(probe, Output(*output)) for probe, output in zip(probes, answer, strict=True))
+    return tuple(r for r in read if not discover()[r.component].rests_on_standby) if stands_by_for(read) else read
 
 
 def as_reading(probe: Probe, output: Output) -> Reading:

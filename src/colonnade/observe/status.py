@@ -10,12 +10,14 @@ from colonnade.components import discover
 from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.model.component import Tier
 from colonnade.model.outline import Cluster, Outline, make_outline
-from colonnade.model.probe import PlannedOutage, Reading, Readings, Status
+from colonnade.model.probe import PlannedOutage, Reading, Readings, Status, stands_by_for
 from colonnade.model.site import Site
 from colonnade.observe.placement import placed_tiers, without_holder
 from colonnade.observe.releases import mixed_releases
 
 SERVING, DEGRADED, DOWN, UNKNOWN = "serving", "degraded", "down", "unknown"
+STANDING_BY = "standing by"
+HEALTHY = (SERVING, STANDING_BY)
 ORDER = (Status.OK, Status.DEGRADED, Status.DOWN, Status.UNKNOWN)
 NO_OUTAGE = PlannedOutage()
 
@@ -29,6 +31,11 @@ class SiteStatus:
     servers: Readings
     outside: tuple[Reading, ...]
     planned: PlannedOutage = NO_OUTAGE
+
+    @property
+    def stands_by_for(self) -> str | None:
+        """The partner's name, while the site stands by."""
+        return stands_by_for(_all(self.servers))
 
 
 def judge(
@@ -49,12 +56,31 @@ def verdict(
     """The same from the outline of a site, which is all that a monitor knows."""
     if all(reading.status is Status.UNKNOWN for server_readings in readings.values() for reading in server_readings):
         return SiteStatus(UNKNOWN, ("no server answered",), tiers, readings, outside, planned)
+    if stands_by_for(_all(readings)):
+        return _standby_verdict(outline, tiers, readings, planned)
     answers = tuple(reading for reading in outside if _says_something(reading, planned))
     clusters = cluster_primaries(outline, readings)
     fatal = tuple(_fatal(tiers, clusters, readings, answers))
     degrading = (*_planned(planned), *_degrading(outline, tiers, clusters, readings, answers))
     word = DOWN if fatal else DEGRADED if degrading else SERVING
     return SiteStatus(word, fatal + degrading, tiers, readings, outside, planned)
+
+
+def _standby_verdict(
+    outline: Outline, tiers: tuple[Tier, ...], readings: Readings, planned: PlannedOutage
+) -> SiteStatus:
+    """Judges a site that stands by, without what rests there. It is down if it could not take over."""
+    readings = {name: tuple(r for r in own if r.component not in outline.resting) for name, own in readings.items()}
+    running = {size.tier for size in outline.tiers if size.component not in outline.resting}
+    tiers = tuple(tier for tier in tiers if tier.name in running)
+    reasons = (*_planned(planned), *_degrading(outline, tiers, cluster_primaries(outline, readings), readings, ()))
+    word = DOWN if commit_age(readings) is None else DEGRADED if reasons else STANDING_BY
+    return SiteStatus(word, reasons, tiers, readings, (), planned)
+
+
+def commit_age(readings: Readings) -> int | None:
+    """Returns the seconds since the newest commit that a standby has replayed, or None without a follower."""
+    return min((r.facts.commit_age for r in _all(readings) if r.facts.commit_age is not None), default=None)
 
 
 def _says_something(reading: Reading, planned: PlannedOutage) -> bool:

@@ -15,6 +15,7 @@ from colonnade.observe.status import (
     address_holders,
     apps_of,
     certificate_days,
+    commit_age,
     last_verification,
     primaries,
     recoverable_since,
@@ -54,9 +55,15 @@ def as_document(site: Site, status: SiteStatus, ca_path: str) -> dict[str, Any]:
         "uploads": uploaded_files(status.servers),
         "drained": sorted({server for _, server in status.planned.drained}),
         "maintenance": list(status.planned.maintenance),
+        "standby": _standby(status),
         "outside": [_reading(r) for r in status.outside],
         "servers": {name: [_reading(r) for r in readings] for name, readings in status.servers.items()},
     }
+
+
+def _standby(status: SiteStatus) -> dict[str, Any] | None:
+    partner = status.stands_by_for
+    return {"partner": partner, "commit_age_seconds": commit_age(status.servers)} if partner else None
 
 
 def _backups(status: SiteStatus) -> dict[str, Any] | None:

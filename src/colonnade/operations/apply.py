@@ -17,6 +17,7 @@ from colonnade.apply.preconditions import (
     require_supported_debian,
     require_voters_stay,
 )
+from colonnade.apply.standby import require_partner_known, require_same_servers
 from colonnade.apply.stored_data.refusals import Intent
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
@@ -58,6 +59,8 @@ from colonnade.spec.secrets.store import store_vault
 class Applied(Preview):
     """`seconds` are those of the whole apply. An empty plan has changed nothing."""
 
+    stands_by: bool = False
+
 
 async def apply(
     session: Session,
@@ -88,6 +91,7 @@ async def apply(
         require_database_known(state.design, state.actual)
         require_voters_stay(site, state.actual)
         require_same_addresses(site, state.actual)
+        _require_pair(session, state, overwrite)
         plan = state.plan()
         if plan.changes:
             _require_current(session, state, overwrite)
@@ -113,7 +117,13 @@ async def apply(
         elif not state.failures:
             await _close_unfinished(session, state)
         await admit_operators(session, state)
-    return Applied(site, plan, perf_counter() - started, len(state.actual))
+    return Applied(site, plan, perf_counter() - started, len(state.actual), state.stands_by)
+
+
+def _require_pair(session: Session, state: SiteState, overwrite: bool) -> None:
+    require_partner_known(session.site, state.actual, stands_by=state.stands_by, overwrite=overwrite)
+    if state.stands_by:
+        require_same_servers(session.site, state.actual)
 
 
 def _stored_names(site: Site, names: Iterable[str]) -> frozenset[str]:
@@ -158,6 +168,7 @@ async def apply_under_lock(session: Session) -> None:
     """An apply within an operation that has the site's lock and was agreed to."""
     async with read_site_state(session) as state:
         require_all(session, state, "bring them back")
+        _require_pair(session, state, overwrite=False)
         # An operation that is resumed can meet a spec that was edited since it began.
         plan, refusals = await review_data(session, state, state.plan(), Intent())
         _raise_first(session, refusals)

@@ -35,13 +35,18 @@ async def maintenance(
         resumed = [await _resume(servers) for servers in all_servers] if state == "off" else []
         away = await switch_maintenance(session.site, fleet, state, [app.name for app in apps])
         if pause:
-            await _pause(all_servers, session.log)
+            await pause_apps(all_servers, session.log)
         await wait_for_all(_require_running(gates, session.log) for gates in resumed)
     for name in dict.fromkeys((*away, *(lost if state == "off" else ()))):
         session.log(f"{name} cannot be reached: run the command again when it is reachable")
 
 
-async def _pause(all_servers: Sequence[AppServers], log: Log) -> None:
+async def resume(all_servers: Sequence[AppServers], log: Log) -> None:
+    """Ends a pause, and raises UserError unless the processes stay up."""
+    await wait_for_all([_require_running(await _resume(servers), log) for servers in all_servers])
+
+
+async def pause_apps(all_servers: Sequence[AppServers], log: Log) -> None:
     """Waits until no process or job runs. Each has its `drain` seconds to finish."""
     wait = Wait(math.inf, LOOK_EVERY)
     with waiting_for(server_lines(log), "pause", "processes and jobs to end") as waiting:

@@ -8,14 +8,13 @@ from colonnade.apply.facts import known_facts
 from colonnade.errors import Exit, UserError
 from colonnade.model.networks import is_example_address
 from colonnade.spec import Loaded
-from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import lab_network
 
 
 def require_own_addresses(loaded: Loaded) -> None:
     """Raise UserError for a lab that does not run, and for a spec that still has the addresses of an example."""
-    if loaded.environment == LAB:
-        _require_lab(loaded.site.name)
+    if loaded.is_lab:
+        _require_lab(loaded.first.site.name)
     else:
         _refuse_examples(loaded)
 

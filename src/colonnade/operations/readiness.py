@@ -27,7 +27,6 @@ from colonnade.operations.site_state import SiteState, read_site_state, require_
 from colonnade.operations.try_alerts import is_tested
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.checks.networks import ONE_RESERVED_IP
-from colonnade.spec.environments import LAB
 from colonnade.spec.loading import EVERYBODY
 from colonnade.spec.secrets.operators import operators
 
@@ -42,6 +41,8 @@ async def read_readiness(session: Session) -> list[Item]:
         if not any(server.manifest["units"] for server in state.actual.values()):
             raise UserError(site.name, "is not set up yet", "colonnade check --connect, then colonnade apply")
         fleet = state.fleet
+        if state.stands_by:
+            return await _of_standby(session, state)
         facts = await _backup_facts(session, fleet)
         measured = await asyncio.gather(
             _item("dns", _dns(session)),
@@ -52,6 +53,17 @@ async def read_readiness(session: Session) -> list[Item]:
             _item("doctor", _doctor(session, fleet)),
         )
     return [_applied(state), *measured, _sheet(site, facts), _key(session), _ssh(site), _redundancy(session)]
+
+
+async def _of_standby(session: Session, state: SiteState) -> list[Item]:
+    """Returns the lines that concern a site which stands by. `doctor` knows what would fail at a takeover."""
+    measured = await asyncio.gather(
+        _item("certificate", _certificate(session)),
+        _item("bucket", _bucket(session, state.fleet)),
+        _item("alerts", _alerts(session.site, state.fleet)),
+        _item("doctor", _doctor(session, state.fleet)),
+    )
+    return [_applied(state), *measured, _key(session), _ssh(session.site)]
 
 
 async def _item(name: str, measurement: Awaitable[tuple[str, str]]) -> Item:
@@ -69,7 +81,7 @@ def _applied(state: SiteState) -> Item:
 
 
 async def _dns(session: Session) -> tuple[str, str]:
-    if session.loaded.environment == LAB:
+    if session.loaded.is_lab:
         return "not checked: a lab is in no public DNS", "run it on the real site"
     if problems := await name_problems(session.site):
         return "; ".join(problems), "correct the records at your DNS provider"

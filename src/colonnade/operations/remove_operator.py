@@ -204,7 +204,7 @@ def manual_steps(session: Session, leaver: OperatorKeys, other_keys: dict[str, s
     if ordered_names(site) or site.option(CertificateOptions).files:
         yield "Ask your CA to revoke the former certificates: they stay valid until they expire."
     environments = [None, *(name for name in known_environments(loaded.path) if name != LAB)]
-    for environment in environments if loaded.environment != LAB else ():
+    for environment in environments if not loaded.is_lab else ():
         if environment != loaded.environment:
             option = f"with -e {environment}" if environment else "without -e"
             yield f"Run this command {option} too: each environment has its own servers and secrets."

@@ -19,7 +19,6 @@ from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session
 from colonnade.spec import Loaded, load
 from colonnade.spec import atomic_files as files
-from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import lab_host_numbers, lab_network
 from colonnade.spec.scaling import Order, Target, edited_text, require_enough, without_placements
 from colonnade.spec.toml.document import read_text
@@ -69,11 +68,11 @@ def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Ta
 
 def _addressed(loaded: Loaded, order: Order) -> Order:
     """In the lab every address is the lab's. Elsewhere it must be given."""
-    if loaded.environment == LAB and len(free := _free_example_addresses(loaded)) >= len(order.adds):
+    if loaded.is_lab and len(free := _free_example_addresses(loaded)) >= len(order.adds):
         return replace(order, adds=tuple((r, n, address or free.pop(0)) for r, n, address in order.adds))
-    if loaded.environment == LAB:
+    if loaded.is_lab:
         names = [*loaded.site.by_name, *(name for _, name, _ in order.adds)]
-        network, numbers = lab_network(loaded.site.name), lab_host_numbers(loaded.state, names)
+        network, numbers = lab_network(loaded.first.site.name), lab_host_numbers(loaded.first.state, names)
         return replace(order, adds=tuple((r, n, address or network.server(numbers[n])) for r, n, address in order.adds))
     for role, name, address in order.adds:
         if not address:

@@ -17,7 +17,6 @@ from colonnade.observe.visitor_cas import visitor_cas
 from colonnade.operations.operator import Operator
 from colonnade.spec import Loaded, load
 from colonnade.spec.atomic_files import rewrite
-from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import save_lab_host_numbers
 from colonnade.spec.secrets.store import open_vault, read_vault
 
@@ -74,8 +73,10 @@ def load_session(
 ) -> Session:
     """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
     loaded = load(file, environment, needs_code=needs_code)
-    if environment == LAB:
-        save_lab_host_numbers(loaded.state, loaded.site)
+    if loaded.is_lab:
+        # In the order in which they got their addresses.
+        for own in (loaded.first, loaded, loaded.partner or loaded):
+            save_lab_host_numbers(loaded.first.state, own.site)
     # A lab's secrets are not shared, and its machines need them before the first apply.
-    is_new_lab = environment == LAB and not loaded.secrets_path.exists()
+    is_new_lab = loaded.is_lab and not loaded.secrets_path.exists()
     return Session(loaded, (open_vault if is_new_lab else read_vault)(loaded, datetime.now(UTC)), operator).with_ca()

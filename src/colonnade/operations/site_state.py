@@ -32,10 +32,10 @@ from colonnade.model.design import Design
 from colonnade.model.plan import Plan
 from colonnade.model.spec_history import History, only_finished
 from colonnade.operations.opening.last_apply import last_apply, newest_history
+from colonnade.operations.serving_site import stands_by
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.room import require_room_for_uploads
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.spec.environments import LAB
 from colonnade.spec.secrets.store import doubtful_certificates
 
 
@@ -54,6 +54,7 @@ class SiteState:
     removals: tuple[Removal, ...]
     spec: str
     """Digest of what the spec says."""
+    stands_by: bool = False
 
     @property
     def history(self) -> History:
@@ -61,7 +62,7 @@ class SiteState:
 
     def plan(self) -> Plan:
         """Everything that an apply will do, with removals."""
-        plan = make_plan(self.design, self.actual)
+        plan = make_plan(self.design, self.actual, self.stands_by)
         additions = plan_additions(self.transition, self.design, self.actual).changes if self.removals else ()
         changes = tuple(change for removal in self.removals for change in removal_changes(removal))
         admissions = tuple(change for change in additions if change.server not in self.design.servers)
@@ -90,7 +91,7 @@ async def read_warnings(session: Session, state: SiteState) -> list[str]:
         *await database_notes(layout, state.fleet, state.actual),
         *([change] if change else []),
         # Machines of a lab share this computer's memory.
-        *(memory_warnings(layout) if session.loaded.environment != LAB else ()),
+        *(memory_warnings(layout) if not session.loaded.is_lab else ()),
     ]
 
 
@@ -118,6 +119,7 @@ async def read_site_state(session: Session) -> AsyncIterator[SiteState]:
             transition,
             plan_removals(transition, target, actual),
             session.loaded.digest,
+            await stands_by(session, fleet, actual),
         )
 
 
@@ -133,5 +135,5 @@ def require_all(session: Session, state: SiteState, hint: str, reachable: bool =
 
 async def require_room(session: Session, state: SiteState, plan: Plan) -> None:
     # Machines of a lab have no disks of their own.
-    if session.loaded.environment != LAB:
+    if not session.loaded.is_lab:
         await require_room_for_uploads(session.site, state.fleet, state.actual, plan)

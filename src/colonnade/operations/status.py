@@ -11,7 +11,6 @@ from colonnade.observe.run_probes import run_probes, run_probes_in_batches
 from colonnade.observe.status import SiteStatus, judge
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
-from colonnade.spec.environments import LAB
 
 # Lab machines share one computer. With thirty at once on two cores, probes timed out and a healthy site looked down.
 LARGE_LAB, LAB_BATCH = 16, 2
@@ -20,7 +19,7 @@ LARGE_LAB, LAB_BATCH = 16, 2
 async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
     """One look at every server and, as a user would, at every virtual address."""
     layout = session.layout()
-    is_large_lab = session.loaded.environment == LAB and len(session.site.servers) >= LARGE_LAB
+    is_large_lab = session.loaded.is_lab and len(session.site.servers) >= LARGE_LAB
     readings, outside, planned = await asyncio.gather(
         run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
         check_from_outside(session.site, session.visitor_cas, own_headers(session.site, session.vault)),

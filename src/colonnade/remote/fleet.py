@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.remote import command_event
+from colonnade.remote import command_event, first_login
 from colonnade.remote.connection import AGAIN, Remote, connect
 
 Answer = TypeVar("Answer")
@@ -85,7 +85,10 @@ async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator
         named = [(server.name, result) for server, result in zip(all_servers, results, strict=True)]
         if command_event.current:
             command_event.current.begin([result.server for result in results if isinstance(result, Remote)], access)
-        yield Fleet(
+        fleet = Fleet(
             {name: result for name, result in named if isinstance(result, Remote)},
             {name: result for name, result in named if isinstance(result, UserError)},
         )
+        while first_login.checks and fleet.remotes and not access.deploy_key:
+            await first_login.checks.pop()(fleet)
+        yield fleet

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.model.spec_history import Values, values_of
-from colonnade.spec.environments import LAB, read_spec
+from colonnade.spec.environments import is_lab, read_spec
 
 MOST = 200
 """Commits of the spec that are looked at."""
@@ -26,7 +26,7 @@ class Checkout:
     def commits(self) -> dict[str, int]:
         """Those of HEAD that changed the spec, with their Unix times; the newest first."""
         # A lab has one operator, who may switch branches.
-        if self.environment == LAB:
+        if is_lab(self.path, self.environment):
             return {}
         log = self._git("log", f"--max-count={MOST}", "--no-show-signature", "--format=%H %ct", "--", *self._files)
         return {commit: int(time) for commit, time in map(str.split, (log or "").splitlines())}

@@ -26,10 +26,31 @@ def read_spec(path: Path, environment: str | None, drafts: Mapping[str, str]) ->
     if not re.fullmatch(r"[a-z][a-z0-9-]*", environment) or environment == PRODUCTION:
         hint = "leave -e out for production; other names are lower-case letters, digits and hyphens"
         raise UserError("", f"no environment can be called {environment!r}", hint, exit_code=Exit.USAGE)
-    overlay = path.with_name(f"{path.stem}.{environment}.toml")
+    if standby := standby_in_lab(path, environment):
+        return _with_overlay(read_spec(path, LAB, drafts), _overlay(path, overlay_path(path, standby), drafts))
+    overlay = overlay_path(path, environment)
     if environment == LAB and not overlay.exists():
         return base
-    own = _overlay(path, overlay, drafts)
+    return _with_overlay(base, _overlay(path, overlay, drafts))
+
+
+def overlay_path(path: Path, environment: str) -> Path:
+    return path.with_name(f"{path.stem}.{environment}.toml")
+
+
+def standby_in_lab(path: Path, environment: str | None) -> str | None:
+    """Returns NAME for `lab-NAME`, which is the standby NAME on machines of the lab. An overlay of that name wins."""
+    name = environment.removeprefix(f"{LAB}-") if environment else None
+    if not (environment and name) or name == environment or overlay_path(path, environment).exists():
+        return None
+    return name if overlay_path(path, name).exists() else None
+
+
+def is_lab(path: Path, environment: str | None) -> bool:
+    return environment == LAB or standby_in_lab(path, environment) is not None
+
+
+def _with_overlay(base: Document, own: Document) -> Document:
     servers = own.data.get("servers")
     if isinstance(servers, dict) and servers.get("inherit") is False:
         # Other servers would take the virtual addresses away from those of the spec.

@@ -24,17 +24,20 @@ LAB_MEMORY = 768 << 20
 """Bytes for a lab server: every role at once still fits, and ten of them fit into an ordinary computer."""
 
 
-def to_lab(site: Site, state: Path) -> Site:
-    """The site on this computer: lab addresses, the lab's own key, everything else as it is."""
-    network = lab_network(site.name)
-    seats = lab_host_numbers(state, (server.name for server in site.servers))
+def to_lab(site: Site, state: Path, first: Site | None = None) -> Site:
+    """The site on this computer: lab addresses, the lab's own key, everything else as it is.
+
+    A standby shares the lab of its partner, the `first` site, and gets the addresses after that site's.
+    """
+    network, taken = lab_network((first or site).name), len(first.vips) if first else 0
+    seats = lab_host_numbers(state, (server.name for server in (*(first.servers if first else ()), *site.servers)))
     servers = tuple(_in_lab(server, network, seats[server.name]) for server in site.servers)
     gateways = (network.gateway, *network.public_gateways(address for server in servers for address in server.public))
     operators = tuple(str(ip_network(gateway)) for gateway in gateways)
     via = tuple(server for server in servers if site.access.via and server.has(Role.LB))
     return replace(
         site,
-        vips=tuple(replace(vip, address=_virtual(site, network, j, vip)) for j, vip in enumerate(site.vips)),
+        vips=tuple(replace(vip, address=_virtual(site, network, j, vip)) for j, vip in enumerate(site.vips, taken)),
         servers=servers,
         operators=operators,
         access=Access(

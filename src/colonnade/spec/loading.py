@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nginx.api import NginxOptions
+from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
+from colonnade.model.partner import environment_option
 from colonnade.model.site import Access, Role, Server, Site
 from colonnade.model.spec_history import Values, values_of
-from colonnade.spec import apps, edge, servers
+from colonnade.spec import apps, edge, partners, servers
 from colonnade.spec import virtual_addresses as addresses
 from colonnade.spec.checks import (
     caches,
@@ -32,7 +34,7 @@ from colonnade.spec.checks import edge as edge_checks
 from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
-from colonnade.spec.environments import LAB, PRODUCTION, read_spec
+from colonnade.spec.environments import LAB, PRODUCTION, is_lab, read_spec
 from colonnade.spec.lab_site import to_lab
 from colonnade.spec.operators import build_operators, operator_problems
 from colonnade.spec.paths import resolve
@@ -73,6 +75,22 @@ class Loaded:
     """What it says."""
     secret_commands: Mapping[str, str] = field(default_factory=dict)
     """By the name of the secret."""
+    partner: Loaded | None = field(default=None, repr=False, compare=False)
+    """The other site of a pair."""
+
+    @property
+    def first(self) -> Loaded:
+        """Of a pair, the site that serves until the first takeover. Both sites have its secrets, and share its lab."""
+        return self.partner if self.partner and self.site.partner and self.site.partner.is_first else self
+
+    @cached_property
+    def is_lab(self) -> bool:
+        return is_lab(self.path, self.environment)
+
+    @property
+    def option(self) -> str:
+        """How a command is aimed at this site."""
+        return environment_option(self.environment)
 
     @cached_property
     def values(self) -> Values:
@@ -91,18 +109,51 @@ def load(
     Raises UserError with the position of the first problem, the others in its detail.
     """
     path = path.absolute()
+
+    def load_alone(name: str | None, first: Loaded | None = None) -> Loaded:
+        return _load_alone(path, name, drafts, needs_code and name == environment, first)
+
+    if not (pair := partners.pair_of(path, environment, drafts)):
+        return load_alone(environment)
+    first = load_alone(pair[0])
+    if first.is_lab and not first.site.option(BackupOptions).bucket:
+        if environment == LAB:
+            return first
+        hint = "give the lab a bucket on this computer: docs/standby.md#try-it-in-the-lab"
+        raise UserError(str(environment), "a standby follows a bucket, and the lab reaches none", hint)
+    own, other = _paired(first, load_alone(pair[1], first))[:: 1 if environment == pair[0] else -1]
+    return replace(own, partner=other)
+
+
+def _paired(first: Loaded, standby: Loaded) -> tuple[Loaded, Loaded]:
+    """Returns both sites, each of which knows the other. Raises UserError if the standby could not follow."""
+    fail_on(partners.problems(standby.site, first.site, in_lab=first.is_lab), standby.positions)
+    digest = partners.common_digest(first.written, first.site, standby.site)
+
+    def knowing(own: Loaded, other: Loaded) -> Loaded:
+        partner = partners.partner_of(other.site, other.environment, is_first=other is first, spec=digest)
+        return replace(own, site=replace(own.site, partner=partner), secrets_path=first.secrets_path)
+
+    return knowing(first, standby), knowing(standby, first)
+
+
+def _load_alone(
+    path: Path, environment: str | None, drafts: Mapping[str, str], needs_code: bool, first: Loaded | None
+) -> Loaded:
+    """`first` is the partner of a standby."""
     document = read_spec(path, environment, drafts)
     if not document.data:
         hint = f"remove it, and `colonnade init {path.name}` writes one to begin with"
         raise UserError(path.name, "the file is empty", hint)
     spec = validate(document)
+    fail_on(partners.misplaced(spec.partner, path, environment, is_standby=bool(first)), document.positions)
     try:
         site, notes, listed = _site(spec, document, path.parent, needs_code)
     except OSError as error:
         raise UserError(path.name, f"cannot look at {error.filename}: {error.strerror}", "correct that path") from None
     state = path.parent / ".colonnade" / (environment or PRODUCTION)
-    if environment == LAB:
-        site = to_lab(site, state)
+    if is_lab(path, environment):
+        site = to_lab(site, first.state, first.site) if first else to_lab(site, state)
     else:
         # The lab has addresses and networks of its own.
         notes = (*notes, *networks.notes(site), *certificate_accounts.notes(site))

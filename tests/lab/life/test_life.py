@@ -8,7 +8,7 @@ from tests.lab.life.generator import generate
 from tests.lab.life.lives import life_in, live
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(3000)]
-SEED, STEPS = 575, 7
+SEED, STEPS = 5355, 7
 
 
 def test_a_short_life_keeps_all_invariants(tmp_path):

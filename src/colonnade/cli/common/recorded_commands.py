@@ -16,7 +16,7 @@ RECORDED = (
     *("apply", "scale", "drain", "undrain", "patch", "secrets rotate", "operators remove", "alerts test"),
     *("deploy", "rollback", "restart", "exec", "run-once", "maintenance", "psql", "restore", "recover", "delete-data"),
     *("backup now", "backup verify", "backup sheet", "uploads import", "uploads export", "lab up", "drill run"),
-    *("db import", "db follow", "db export", "db copy", "db start-jobs", "db make-room"),
+    *("db import", "db follow", "db export", "db copy", "db start-jobs", "db make-room", "stand-by", "take-over"),
 )
 """They change the site, or open its data."""
 NOT_RECORDED = (

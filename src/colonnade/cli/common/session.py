@@ -19,7 +19,6 @@ from colonnade.operations.operator import Operator
 from colonnade.operations.own_addresses import require_own_addresses
 from colonnade.operations.session import Session, load_session
 from colonnade.spec import Loaded
-from colonnade.spec.environments import LAB
 
 __all__ = ["Session", "check_addresses", "log", "lower_priority", "open_session", "print_json", "terminal"]
 
@@ -70,7 +69,7 @@ def _transfer_progress() -> Iterator[TransferProgress]:
 
 def lower_priority(session: Session) -> None:
     """In the lab the site runs on this computer: its requests take priority over the operator's commands."""
-    if session.loaded.environment == LAB:
+    if session.loaded.is_lab:
         os.nice(max(0, NICENESS - os.nice(0)))
 
 

@@ -51,6 +51,10 @@ TOPICS = {
         "uploads": "uploads:app",
         "delete-data": "delete_data:delete_data",
     },
+    "Keep a standby site": {
+        "stand-by": "standby:stand_by",
+        "take-over": "standby:take_over",
+    },
     "Test failures": {
         "lab": "lab:app",
         "drill": "drill:app",

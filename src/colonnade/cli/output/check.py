@@ -20,7 +20,8 @@ def as_text(site: Site, notes: Iterable[Note], findings: Sequence[Finding] | Non
     lines = [f"{note.severity}: {note.text}" for note in notes]
     lines += [f"{s.name:<12} {s.address:<16} {', '.join(sorted(s.roles))}" for s in site.servers]
     if records := dns_records(site):
-        lines.append("DNS records to set, with a TTL of 60 seconds:")
+        when = f" while {site.name} serves" if site.partner else ""
+        lines.append(f"DNS records to set{when}, with a TTL of 60 seconds:")
         lines += [f"  {name:<30} {kind:<4} {address}" for name, kind, address in records]
     lines += [_line(finding) for finding in findings or ()]
     count = counted(len(site.servers), "server")

@@ -32,7 +32,8 @@ MOST_DOMAINS = 10
 
 
 def as_text(site: Site, status: SiteStatus) -> str:
-    remarks = filter(None, (*status.reasons, one_server_warning(site), *disk_warnings(site)))
+    warnings = () if status.stands_by_for else (one_server_warning(site), *disk_warnings(site))
+    remarks = filter(None, (*status.reasons, *warnings))
     lines = [f"{site.name} is {status.verdict}", *(f"  {remark}" for remark in remarks), ""]
     lines += [_address(site, status, address) for address in site.addresses]
     lines += ["", *_tiers(status), "", *_servers(site, status), "", *_footer(status)]
@@ -65,7 +66,7 @@ def _servers(site: Site, status: SiteStatus) -> Iterable[str]:
 def _footer(status: SiteStatus) -> Iterable[str]:
     behind = ", ".join(f"{name} {bytes_} B" for name, bytes_ in replication_lag(status.servers).items())
     for name, component in discover().items():
-        if component.primary and component.primary.required:
+        if component.primary and component.primary.required and not status.stands_by_for:
             leader = ", ".join(primaries(status.servers, name)) or "none"
             yield f"  {component.primary.title} primary {leader}" + (f"; replication lag {behind}" if behind else "")
     for release, names in releases_by_app(status.servers).items():

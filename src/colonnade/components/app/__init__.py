@@ -116,4 +116,5 @@ COMPONENT = Component(
     journals=(restarts_journal("colonnade-*@*.service"),),
     survives=survives,
     loss_budget=server_lost,
+    rests_on_standby=True,
 )

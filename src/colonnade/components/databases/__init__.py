@@ -32,9 +32,14 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
     yield File(READ_DUMP, program("databases", "read_dump.py"), mode=0o755)
     yield from shell_programs("databases", FOLDER, "apply-roles", ROLES=SQL, SOCKETS=SOCKETS)
-    yield Task("roles and databases", APPLY, on=(SQL, APPLY))
+    yield Task("roles and databases", APPLY, on=(SQL, APPLY), needs_primary=True)
 
 
 COMPONENT = Component(
-    name="databases", roles=frozenset({Role.DB}), after=("patroni",), resources=resources, alerts=alerts
+    name="databases",
+    roles=frozenset({Role.DB}),
+    after=("patroni",),
+    resources=resources,
+    alerts=alerts,
+    rests_on_standby=True,
 )

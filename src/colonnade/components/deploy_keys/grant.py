@@ -21,6 +21,7 @@ from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
+from colonnade.components.standby.api import PARTNER
 from colonnade.model import events
 from colonnade.model.app import App
 from colonnade.model.deploy_key import PROTOCOL, drain_step, terms
@@ -30,6 +31,7 @@ from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
 from colonnade.onhost.deploy_requests import ARGUMENT, RELEASE
+from colonnade.onhost.standby_paths import STANDS_BY
 
 Steps = dict[str, tuple[str, str]]
 """By name: a script, and the pattern of its argument."""
@@ -94,11 +96,13 @@ def _for_good_or_leased(drain: Drain) -> str:
 
 
 def _database(layout: Layout, app: App) -> Steps:
-    steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes", "")}
+    # An older colonnade takes any answer for an unfinished restore, and changes nothing either.
+    stands_by = f"; [ ! -e {STANDS_BY} ] || cat {PARTNER}" if layout.site.partner else ""
+    steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes{stands_by}", "")}
     if layout.site.option(BackupOptions).bucket:
-        own = rf"{app.name}(\.json|-[0-9a-f]{{16}})"
+        own = rf"{app.name}(\.json|-[0-9a-f]{{16}}|-[0-9a-f]{{12}}(\.[0-9a-f]{{16}}){{1,4}}\.json)"
         steps["keep ls"] = (f"{BACKUPS}/keep ls", "")
-        steps |= {f"keep {verb}": (f"{BACKUPS}/keep {verb} {ARGUMENT}", own) for verb in ("put", "rm")}
+        steps |= {f"keep {verb}": (f"{BACKUPS}/keep {verb} {ARGUMENT}", own) for verb in ("put", "rm", "live")}
     return steps
 
 

@@ -63,4 +63,4 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
         yield from (replace(probe, component=NAME) for probe in worker_probes(layout, server, app))
 
 
-COMPONENT = Component(name=NAME, roles=frozenset({Role.APP}), resources=resources, probes=probes)
+COMPONENT = Component(name=NAME, roles=frozenset({Role.APP}), resources=resources, probes=probes, rests_on_standby=True)

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from colonnade.components.custom_domains import api as domains
-from colonnade.components.haproxy import balancer_health
+from colonnade.components.haproxy import balancer_health, partner
 from colonnade.components.haproxy import latency_buckets as latency
 from colonnade.components.haproxy.acl_file import make_files
 from colonnade.components.haproxy.alerts import alerts
@@ -158,6 +158,7 @@ def config(layout: Layout) -> str:
         domains_digest=domains.configuration_digest(layout) if custom_apps else None,
         nginx_host=nginx_host,
         state_path=state_path,
+        partner=partner.partner_rules(layout, layout.certificate("haproxy", layout.with_role(Role.LB)[0]).ca_path),
     )
 
 
@@ -180,14 +181,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from pages
     bought = list(bought_files(layout))
     yield from bought
-    logins = login_files(layout)
-    yield from logins
+    secrets = [*login_files(layout), *partner.password_files(layout)]
+    yield from secrets
     if has_public(layout.site):
         internal_bundle = certificates[0].bundle_path
         yield File(CRT_LIST, crt_list(layout.site, internal_bundle), prepare=STAND_IN.format(own=internal_bundle))
     files = [FILE, balancer_health.FILE] if balancer_health.has_health_path(layout.site) else [FILE]
     if apps_with_custom_domains(layout.site):
         files += [domains.CRT_LIST, domains.ROUTES, domains.STATES]
+    if layout.site.partner:
+        files.append(partner.FILE)
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
     most_files = open_files(layout, server).value
     yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS, files=most_files))
@@ -197,7 +200,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         reload_on=(
             CONFIG,
             *((CRT_LIST,) if has_public(layout.site) else ()),
-            *(file.path for file in (*bought, *logins)),
+            *(file.path for file in (*bought, *secrets)),
             trusted_path(*MONITORS),
             *(file.path for file in pages),
             *(path for certificate in certificates for path in certificate.paths),

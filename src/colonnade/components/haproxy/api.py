@@ -7,6 +7,7 @@ from colonnade.components.haproxy.latency_buckets import HISTOGRAM
 from colonnade.components.haproxy.maintenance import FILE, turn_off, turn_on
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.own_requests import deploy_passes, own_headers
+from colonnade.components.haproxy.partner import Route, route_visitors
 
 __all__ = [
     "ALIVE_PORT",
@@ -15,9 +16,11 @@ __all__ = [
     "HISTOGRAM",
     "RECENT",
     "HaproxyOptions",
+    "Route",
     "balancer_targets",
     "deploy_passes",
     "own_headers",
+    "route_visitors",
     "turn_off",
     "turn_on",
 ]

@@ -104,7 +104,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     )
     yield from guards(layout, server)
     yield from corruption.resources(layout, server)
-    yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC), within=900)
+    yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC), within=900, needs_primary=True)
 
 
 def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -228,4 +228,5 @@ COMPONENT = Component(
     serves_while_drained=True,
     loss_budget=loss_budget,
     reserved_names=("postgres", "template0", "template1", "public", "none", "prometheus", "replicator", "rewind"),
+    rests_on_standby=True,
 )

@@ -1,7 +1,15 @@
 """What other code may import of this component."""
 
 from colonnade.components.patroni import RESET, ROOT
-from colonnade.components.patroni.configuration import COMMIT_ALONE, CONFIG, POSTGRES_PORT, REST_PORT, rest_url
+from colonnade.components.patroni.configuration import (
+    COMMIT_ALONE,
+    CONFIG,
+    POSTGRES_PORT,
+    REST_PORT,
+    pg_hba,
+    pg_ident,
+    rest_url,
+)
 from colonnade.components.patroni.drains import LINK
 from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
 from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
@@ -23,6 +31,8 @@ __all__ = [
     "ROOT",
     "UNIT",
     "is_unknown",
+    "pg_hba",
+    "pg_ident",
     "rest_url",
     "role_of",
     "start_command",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.pgbackrest import partner
 from colonnade.components.pgbackrest.alerts import alerts
 from colonnade.components.pgbackrest.configuration import (
     BACKUP_CONFIG,
@@ -38,7 +39,7 @@ from colonnade.model.site import Role, Server, Site, apps_with_uploads
 ROOT = "/etc/colonnade/backups"
 SERVER = "/etc/systemd/system/colonnade-backup-server.service"
 BACKUP, TIMER = (f"/etc/systemd/system/colonnade-backup.{kind}" for kind in ("service", "timer"))
-HBA = f"{ROOT}/pg_hba.conf"
+HBA, KEEP = f"{ROOT}/pg_hba.conf", f"{ROOT}/keep"
 DAYS = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
@@ -77,9 +78,11 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "pgbackrest",
         ROOT,
         "replay",
+        "alone",
         "fetch-wal",
         *PROGRAMS,
         *(("verify-uploads",) if apps_with_uploads(layout.site) else ()),
+        *(("follow",) if layout.site.partner else ()),
         STANZA=STANZA,
         CONFIG=BACKUP_CONFIG,
         DATA=layout.postgres.data,
@@ -100,7 +103,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         CHOICE=f"{SPOOL}/repositories",
         # Segments: a quarter of what may wait.
         BACKLOG=reserve(layout) // 4 >> 24,
+        **(partner.SETTINGS if layout.site.partner else {}),
     )
+    yield from partner.partner_files(layout, server)
     yield File(f"{ROOT}/choose-backup", program("pgbackrest", "choose_backup.py"), mode=0o755)
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
@@ -122,6 +127,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
             f"{first}; systemctl start colonnade-backup-watch || true",
             on=(BACKUP_CONFIG,),
             within=600,
+            needs_primary=True,
         )
 
 
@@ -158,4 +164,5 @@ COMPONENT = Component(
     alerts=alerts,
     faults=faults,
     manual_upgrades=("pgbackrest",),
+    rests_on_standby=True,
 )

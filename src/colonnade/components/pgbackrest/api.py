@@ -1,6 +1,7 @@
 """What other code may import of this component."""
 
-from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.pgbackrest import COPY_SOCKETS, INFO, KEEP, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.pgbackrest.bucket import bucket_access
 from colonnade.components.pgbackrest.configuration import (
     BACKUP_CONFIG,
     CONFIG,
@@ -21,13 +22,17 @@ from colonnade.components.pgbackrest.options import (
     one_server_warning,
     repositories,
 )
+from colonnade.components.pgbackrest.partner import FOLLOW, PARTNER_CONFIG
 
 __all__ = [
     "BACKUP_CONFIG",
     "CONFIG",
     "COPY_SOCKETS",
+    "FOLLOW",
     "FULL_DUE",
     "INFO",
+    "KEEP",
+    "PARTNER_CONFIG",
     "PASSPHRASE",
     "PUSH_WAL",
     "REHEARSAL_PORT",
@@ -40,6 +45,7 @@ __all__ = [
     "STATE",
     "BackupOptions",
     "backup_servers",
+    "bucket_access",
     "bucket_lines",
     "has_own_backups",
     "one_server_warning",

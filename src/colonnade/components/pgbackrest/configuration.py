@@ -42,13 +42,16 @@ COMMON = (
 Lines = Iterator[str]
 
 
-def archive_configuration(layout: Layout, server: Server, only: Server | None = None) -> str:
-    """For this server's own WAL, which goes to every repository or `only` to one, and for restores from them."""
+def archive_configuration(layout: Layout, server: Server, only: Server | None = None, folder: str = "") -> str:
+    """For this server's own WAL, which goes to every repository or `only` to one, and for restores from them.
+
+    `folder` is that of another site in the bucket.
+    """
     options = [
         line
         for number, keeper in enumerate(repositories(layout.site, server), 1)
         if only in (None, keeper)
-        for line in _repository(layout, server, keeper, f"repo{number}")
+        for line in _repository(layout, server, keeper, f"repo{number}", folder)
     ]
     options += [*COMMON, *_tls_server(layout, server), *_archiving(layout, server), *_restoring(layout, server)]
     return _text(options, _member(layout, server, server, 1))
@@ -92,12 +95,12 @@ def _tls_server(layout: Layout, server: Server) -> Lines:
     yield from (f"tls-server-auth={member.name}={STANZA}" for member in layout.with_role(Role.DB))
 
 
-def _repository(layout: Layout, server: Server, keeper: Server, repository: str) -> Lines:
+def _repository(layout: Layout, server: Server, keeper: Server, repository: str, folder: str = "") -> Lines:
     if keeper != server:
         yield from _connection(layout, server, keeper, f"{repository}-host")
         return
     options = layout.site.option(BackupOptions)
-    yield from bucket_lines(layout, options) if options.bucket else (f"{repository}-path={REPOSITORY}",)
+    yield from bucket_lines(layout, options, folder) if options.bucket else (f"{repository}-path={REPOSITORY}",)
     # Nothing leaves the site that is not encrypted.
     yield f"{repository}-cipher-type=aes-256-cbc"
     yield f"{repository}-cipher-pass={layout.vault.value(PASSPHRASE)}"
@@ -108,10 +111,10 @@ def _repository(layout: Layout, server: Server, keeper: Server, repository: str)
     yield f"{repository}-block=y"
 
 
-def bucket_lines(layout: Layout, options: BackupOptions) -> Lines:
+def bucket_lines(layout: Layout, options: BackupOptions, folder: str = "") -> Lines:
     vault = layout.vault
     yield "repo1-type=s3"
-    yield f"repo1-path=/{layout.site.name}"
+    yield f"repo1-path=/{folder or layout.site.name}"
     yield f"repo1-s3-bucket={options.bucket}"
     yield f"repo1-s3-endpoint={options.host}"
     yield f"repo1-storage-port={options.port}"

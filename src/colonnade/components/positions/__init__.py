@@ -70,4 +70,5 @@ COMPONENT = Component(
     probes=probes,
     faults=faults,
     journals=(restarts_journal(NAME),),
+    rests_on_standby=True,
 )

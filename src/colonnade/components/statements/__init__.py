@@ -23,4 +23,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Unit("colonnade-statements.timer", reload_on=(TIMER,))
 
 
-COMPONENT = Component(name="statements", roles=frozenset({Role.DB}), after=("databases",), resources=resources)
+COMPONENT = Component(
+    name="statements", roles=frozenset({Role.DB}), after=("databases",), resources=resources, rests_on_standby=True
+)

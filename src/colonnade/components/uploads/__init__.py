@@ -98,5 +98,5 @@ COMPONENT = Component(
     alerts=alerts,
     faults=faults,
     journals=(restarts_journal("colonnade-uploads-*.service"),),
-    # The socket of the file servers has this name, among those of the apps.
+    rests_on_standby=True,
 )

@@ -43,7 +43,7 @@ def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterab
     yield Unit(
         uploads_unit(app), restart_on=restart_on, ready_within=100, effect="uploaded files are unavailable for a second"
     )
-    yield Task(f"size of {app.name}'s uploads", f"{FORMAT} {settings}", on=(settings,))
+    yield Task(f"size of {app.name}'s uploads", f"{FORMAT} {settings}", on=(settings,), needs_primary=True)
 
 
 def metadata(app: App) -> str:

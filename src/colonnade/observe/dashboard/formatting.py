@@ -13,6 +13,7 @@ WORDS = {Status.OK: "healthy", Status.DEGRADED: "degraded", Status.DOWN: "down",
 SHAPES = {Status.OK: "pass", Status.DEGRADED: "degraded", Status.DOWN: "fail", Status.UNKNOWN: "unseen"}
 VERDICTS = {
     "serving": Status.OK,
+    "standing by": Status.OK,
     "degraded": Status.DEGRADED,
     "down": Status.DOWN,
     "unknown": Status.UNKNOWN,

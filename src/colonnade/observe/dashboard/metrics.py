@@ -9,7 +9,10 @@ from typing import Any
 from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active, worker_name
 from colonnade.components.shared.readings import CERTIFICATE_METRIC, describe_certificate, describe_use
+from colonnade.components.shared.standby_readings import PREFIX as STANDBY_PREFIX
+from colonnade.components.shared.standby_readings import STANDS_BY_METRIC, describe_follower, describe_role
 from colonnade.model.outline import Outline
+from colonnade.model.partner import STANDBY
 from colonnade.model.probe import NO_FACTS, ProbeFacts, Reading, Status
 from colonnade.observe.dashboard.snapshot import Link, Load
 from colonnade.observe.dashboard.sources.haproxy_stats import TIERS, endpoint
@@ -23,6 +26,7 @@ NOW = {
     "addresses": "node_network_address_info",
     "certificates": "min by (server) (colonnade_certificate_end_timestamp_seconds) - time()",
     "public": f'{{__name__=~"{CERTIFICATE_METRIC}.+"}}',
+    "standby": f'{{__name__=~"{STANDBY_PREFIX}.+"}}',
     "releases": "colonnade_release_info",
     "uploads": '{__name__=~"juicefs_(used|total)_space"}',
     "cpu": '100 * (1 - avg by (server) (rate(node_cpu_seconds_total{mode="idle"}[1m])))',
@@ -66,7 +70,19 @@ def readings(outline: Outline, units: Mapping[str, Mapping[str, str]], answers: 
         server, server_units = _server(place.name, answers), units.get(place.name, {})
         heard = tuple(_of(server, server_units, outline, answers)) if server.heard else ()
         readings[place.name] = heard or _missing_servers(server_units, "no monitor reaches it")
-    return readings
+    return {name: tuple(_on_standby(outline, name, own, answers)) for name, own in readings.items()}
+
+
+def _on_standby(outline: Outline, name: str, own: Sequence[Reading], answers: Answers) -> Iterable[Reading]:
+    """Yield a server's readings. While the site stands by, the follower's reading replaces those of what rests."""
+    if not any(s.labels["__name__"] == STANDS_BY_METRIC and s.value for s in answers.get("standby") or ()):
+        yield from own
+        return
+    yield from (reading for reading in own if reading.component not in outline.resting)
+    if samples := _server_answers(answers, "standby", name):
+        gauges = {sample.labels["__name__"].removeprefix(STANDBY_PREFIX): sample.value for sample in samples}
+        yield Reading(STANDBY, "role", *describe_role(outline.partner))
+        yield Reading(STANDBY, "follower", *describe_follower(outline.partner, gauges, samples[0].values[-1][0]))
 
 
 def _missing_servers(units: Mapping[str, str], why: str) -> tuple[Reading, ...]:

@@ -11,10 +11,12 @@ from colonnade.errors import UserError
 from colonnade.model.diagnostic import Diagnostic, Histories, Series
 from colonnade.model.finding import Finding, soonest_first
 from colonnade.model.layout import Layout
+from colonnade.model.partner import STANDBY
 from colonnade.model.probe import Output
 from colonnade.model.site import Role, Server
 from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
 from colonnade.observe.prometheus import curl, query, samples
+from colonnade.observe.standby import serving_partner
 from colonnade.onhost.probe import run_commands as run_on_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -28,8 +30,9 @@ ANSWER_SECONDS = 60.0
 SPAN, STEP = "15d", "6h"
 
 
-def diagnostics_of(layout: Layout, server: Server) -> tuple[Diagnostic, ...]:
-    return tuple(d for c in discover().values() if c.on(server) for d in c.diagnostics(layout, server))
+def diagnostics_of(layout: Layout, server: Server, stands_by: bool = False) -> tuple[Diagnostic, ...]:
+    asked = (c for c in discover().values() if not (c.rests_on_standby if stands_by else c.name == STANDBY))
+    return tuple(d for c in asked if c.on(server) for d in c.diagnostics(layout, server))
 
 
 async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
@@ -37,7 +40,8 @@ async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
 
     This takes one round trip to each server, and one to a monitor.
     """
-    diagnostics = {server.name: diagnostics_of(layout, server) for server in layout.site.servers}
+    stands_by = bool(layout.site.partner and await serving_partner(fleet))
+    diagnostics = {server.name: diagnostics_of(layout, server, stands_by) for server in layout.site.servers}
     queries = sorted({d.promql for server_diagnostics in diagnostics.values() for d in server_diagnostics if d.promql})
 
     async def run(remote: Remote) -> dict[str, Output]:

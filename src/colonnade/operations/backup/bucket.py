@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import certifi
 
-from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.components.pgbackrest.api import BackupOptions, bucket_access
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
@@ -25,18 +25,8 @@ async def bucket_error(site: Site, vault: Vault, remote: Remote) -> UserError | 
     Its exit code is UNREACHABLE if the storage gave no answer.
     """
     options = site.option(BackupOptions)
-    bucket: Bucket = {
-        "name": str(options.bucket),
-        "folder": site.name,
-        "host": options.host,
-        "port": options.port,
-        "region": options.region,
-        "style": options.style,
-        "access_key": (vault.value(options.access_key or "") or "").strip(),
-        "secret_key": (vault.value(options.secret_key or "") or "").strip(),
-        # A new server may have none yet.
-        "cas": options.ca or certifi.contents(),
-    }
+    # A new server may have no CAs yet.
+    bucket: Bucket = {**bucket_access(site, vault), "cas": options.ca or certifi.contents()}
     failure = await ask(remote, try_bucket, bucket)
     if failure is None:
         return None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 
-from colonnade.components.pgbackrest.api import STANZA
+from colonnade.components.pgbackrest.api import CONFIG, STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.components.shared.programs import program
 from colonnade.errors import UserError
@@ -15,10 +15,11 @@ from colonnade.remote.connection import Remote
 PROGRESS, WARNING = "progress: ", "warning: "
 
 
-async def find_target(remote: Remote, goal: Goal | None) -> RecoveryTarget:
+async def find_target(remote: Remote, goal: Goal | None, config: str = CONFIG) -> RecoveryTarget:
     """Chooses the backup for a goal, or for the end of the archive. Raises UserError if no backup leads there."""
     # The program is sent, because a site has no copy of it until this version's first apply.
-    command = f"{AS_POSTGRES} python3 -IS - {shlex.join((STANZA, *(goal.request if goal else ())))}"
+    words = shlex.join((STANZA, *(goal.request if goal else ())))
+    command = f"PGBACKREST_CONFIG={config} {AS_POSTGRES} python3 -IS - {words}"
     result = await remote.run(command, program("pgbackrest", "choose_backup.py").encode())
     if result.status:
         problem = result.errors.decode(errors="replace").strip() or "the connection was lost"

@@ -8,7 +8,6 @@ from colonnade.apply.facts import known_facts
 from colonnade.model.site import Role
 from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
 from colonnade.operations.session import Session
-from colonnade.spec.environments import LAB
 
 
 def build_targets(session: Session) -> tuple[Target, ...]:
@@ -18,6 +17,6 @@ def build_targets(session: Session) -> tuple[Target, ...]:
     """
     measured = known_facts(session.loaded.state, {})
     facts = [measured[server.name] for server in session.site.with_role(Role.APP) if server.name in measured]
-    machine = platform.machine() if session.loaded.environment == LAB else DEBIAN_13.machine
+    machine = platform.machine() if session.loaded.is_lab else DEBIAN_13.machine
     targets = {Target(server.python, server.machine) for server in facts} or {Target(DEBIAN_13.python, machine)}
     return tuple(sorted(targets, key=lambda target: (target.python, target.machine)))

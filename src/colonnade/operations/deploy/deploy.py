@@ -3,28 +3,22 @@
 from __future__ import annotations
 
 import secrets
-import tempfile
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
-from pathlib import Path
 from time import perf_counter
 
 from colonnade.components.app.api import differences, fingerprints
-from colonnade.components.pgbackrest.api import BackupOptions
-from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import TransferProgress, server_lines, silent
+from colonnade.model.progress import TransferProgress, silent
 from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.connect import Deployer, bucket_servers, open_apps
-from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.deploy.connect import Deployer, open_apps
 from colonnade.operations.deploy.migration import Migration
+from colonnade.operations.deploy.release_copies import save_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_update import Turn
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.session import Session
-from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import waiting_for
 
 OnDifferences = Callable[[App, list[str]], None]
 """Takes the names of an app's settings that the deploy leaves out, before anything changes. It may raise an error."""
@@ -69,10 +63,8 @@ async def deploy(
                 live = await make_live(releases, bundle, sending, again=again, applied=applied)
                 run.subject = f"release {live}" if live else "its release was live already"
             seconds = round(perf_counter() - started, 1)
-            # Without a bucket, a copy of the release would be lost with the site's own servers.
-            if live and site.option(BackupOptions).bucket:
-                with waiting_for(server_lines(deployer.operator.log), app.name, "the release's copy in the bucket"):
-                    await _save_in_bucket(deployer, fleet, app, bundle)
+            # Also a release that was live already: the bucket may be newer, or a deploy was interrupted here.
+            await save_in_bucket(deployer, releases, replace(bundle, release=live or bundle.release))
             on_live(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
 
 
@@ -111,16 +103,3 @@ async def make_live(
         turn = Turn(app.start, app.canary if intent.base else 0, judge_pages=True, judge_processes=True)
         await releases.roll_out(state, intent, turn, applied=applied)
     return bundle.release
-
-
-async def _save_in_bucket(deployer: Deployer, fleet: Fleet, app: App, bundle: Bundle) -> None:
-    """Saves the release through the first database server that can. A failure is only a warning."""
-    failure = "no database server can be reached"
-    for remote in await bucket_servers(deployer, fleet):
-        try:
-            with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-                await ReleaseStore(remote, Path(folder)).save(app.name, bundle)
-            return
-        except UserError as error:
-            failure = str(error)
-    deployer.operator.log(f"warning: the release is live, but not in the backups: {failure}")

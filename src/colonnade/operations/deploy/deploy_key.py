@@ -15,6 +15,7 @@ from colonnade.model.deploy_key import PLACEMENT, PROTOCOL, deploy_account, term
 from colonnade.model.layout import Facts, Layout
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
+from colonnade.observe.standby import parse_partner, standing_by
 from colonnade.onhost.deploy_requests import Hello
 from colonnade.operations.deploy.build.wheels import Target
 from colonnade.operations.deploy.key_servers import KeyServers, require_step
@@ -97,7 +98,10 @@ class DeployKey:
                 self.operator.log(f"warning: {error}")
             await stack.enter_async_context(majority_lock(self.site, fleet, verb))
             databases, problem = fleet.reached(self.site.with_role(Role.DB)), "does not say whether it is restored"
-            if any((await require_step(fleet, databases, "restoring", problem)).values()):
+            answer = max((await require_step(fleet, databases, "restoring", problem)).values(), default=b"").decode()
+            if answer and not answer.startswith("yes\n"):
+                raise standing_by(*parse_partner(answer))
+            if answer:
                 raise UserError(
                     self.site.name, "a restore is unfinished; nothing was changed", "an operator finishes it"
                 )

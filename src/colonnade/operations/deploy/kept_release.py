@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import json
 import re
+from collections.abc import Collection
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from colonnade.components.pgbackrest.api import ROOT
+from colonnade.components.pgbackrest.api import KEEP
 from colonnade.errors import UserError
 from colonnade.onhost.layers import FOLDER, KEY
 from colonnade.operations.deploy.build.archive import Member, extract
@@ -17,7 +19,6 @@ from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer, Part
 from colonnade.remote.connection import KeyRemote, Remote
 
-KEEP = f"{ROOT}/keep"
 LAYER = ("kind", "name", "entries", "python", "machine")
 """What the index says of each layer."""
 
@@ -28,37 +29,51 @@ class ReleaseStore:
 
     remote: Remote
     scratch: Path
+    keep: str = KEEP
+    """The program on the server."""
 
-    async def save(self, app: str, bundle: Bundle) -> None:
-        """Saves a release in the bucket.
+    async def save(self, app: str, bundle: Bundle, kept: Collection[str] = ()) -> None:
+        """Saves a release in the bucket as the live one.
 
-        Sends only the layers that are missing, and deletes those that no release needs.
+        Sends only the layers that are missing, and deletes what neither this release nor a `kept` release needs.
 
         Raises UserError when the bucket has backups of another database: that one's release may still be needed.
         """
-        status, output, errors = await self._keep("ls")
-        if status:
-            hint = "after the loss of all servers: colonnade restore --from-nothing"
-            raise UserError(self.remote.server.name, errors.decode(errors="replace").strip(), hint)
-        there = set(output.decode().split())
-        needed = {f"{app}-{layer.name}": layer for layer in bundle.layers}
-        for name, layer in needed.items():
-            if name not in there:
+        there = await self._names()
+        for layer in bundle.layers:
+            if (name := f"{app}-{layer.name}") not in there:
                 path = await asyncio.to_thread(layer.pack, self.scratch / name, [*layer.sizes])
                 await self._put(name, path)
         index = self.scratch / f"{app}.json"
         index.write_text(json.dumps(_index(bundle)))
         await self._put(index.name, index)
-        for name in there - needed.keys():
-            if name.rpartition("-")[0] == app:
-                await self._keep("rm", name)
+        own = ".".join([f"{app}-{bundle.release}", *(layer.name for layer in bundle.layers), "json"])
+        # A server that an earlier colonnade has set up refuses this name from a deploy key.
+        with suppress(UserError):
+            await self._put(own, index)
+        for name in unneeded(app, there | {own}, {bundle.release, *kept}):
+            await self._keep("rm", name)
+
+    async def choose(self, app: str, release: str) -> None:
+        """Makes a release that was saved earlier the live one. Raises UserError if the bucket does not have it."""
+        name = next((name for name in await self._names() if name.startswith(f"{app}-{release}.")), None)
+        if name is None or (await self._keep("live", name))[0]:
+            hint = "check that release's commit out, then colonnade deploy"
+            raise UserError(release, "the bucket has another release, which a restore or a takeover would start", hint)
+
+    async def _names(self) -> set[str]:
+        status, output, errors = await self._keep("ls")
+        if status:
+            hint = "after the loss of all servers: colonnade restore --from-nothing"
+            raise UserError(self.remote.server.name, errors.decode(errors="replace").strip(), hint)
+        return set(output.decode().split())
 
     async def load(self, app: str) -> Bundle | None:
         """Fetches the app's saved release. Returns None if the app was never deployed."""
         problem, hint = "the saved releases cannot be read", f"colonnade deploy --app {app}"
-        if f"{app}.json" not in (await self.remote.require(f"{KEEP} ls", problem, hint=hint)).decode().split():
+        if f"{app}.json" not in (await self.remote.require(f"{self.keep} ls", problem, hint=hint)).decode().split():
             return None
-        index = json.loads(await self.remote.require(f"{KEEP} get {app}.json", problem, hint=hint))
+        index = json.loads(await self.remote.require(f"{self.keep} get {app}.json", problem, hint=hint))
         _require_plain_names(app, index)
         layers = [await self._layer(app, layer) for layer in index["layers"]]
         return Bundle(index["release"], tuple(layers), index["revision"], tuple(index["requirements"]))
@@ -66,7 +81,7 @@ class ReleaseStore:
     async def _layer(self, app: str, layer: dict[str, Any]) -> Layer:
         name = f"{app}-{layer['name']}"
         archive, folder = self.scratch / name, self.scratch / f"{name}.files"
-        status, errors = await self.remote.save(f"{KEEP} get {name}", archive, lambda size: None)
+        status, errors = await self.remote.save(f"{self.keep} get {name}", archive, lambda size: None)
         if status:
             detail = errors.decode(errors="replace")
             raise UserError(self.remote.server.name, f"{name} cannot be read from the backups", detail=detail)
@@ -83,8 +98,15 @@ class ReleaseStore:
     async def _keep(self, verb: str, name: str = "", source: Path | None = None) -> tuple[int, bytes, bytes]:
         if isinstance(self.remote, KeyRemote):
             return await self.remote.run_step(f"keep {verb}", name, source)
-        words = f"{KEEP} {verb} {name}".rstrip()
+        words = f"{self.keep} {verb} {name}".rstrip()
         return await (self.remote.feed(words, b"", source, lambda size: None) if source else self.remote.run(words))
+
+
+def unneeded(app: str, names: Collection[str], releases: Collection[str]) -> set[str]:
+    """Returns the app's files that none of the releases needs. A release's own index is APP-RELEASE.LAYER….json."""
+    own = {name: name.rpartition("-")[2].split(".") for name in names if name.rpartition("-")[0] == app}
+    needed = {part for parts in own.values() if parts[0] in releases for part in parts}
+    return {name for name, parts in own.items() if parts[0] not in needed}
 
 
 def _require_plain_names(app: str, index: dict[str, Any]) -> None:

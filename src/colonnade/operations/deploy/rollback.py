@@ -7,6 +7,7 @@ from colonnade.model.app import App
 from colonnade.model.site import Role
 from colonnade.operations.deploy.connect import Deployer, open_apps
 from colonnade.operations.deploy.fleet_state import AppState, irreversible_since, last_live, previous
+from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import ProcessFailedOnServer, Turn
@@ -29,6 +30,7 @@ async def rollback(
     ):
         live = await return_to(releases, release, across=across, judge_processes=judge_processes)
         run.subject = f"release {live}"
+        await choose_in_bucket(deployer, releases, live)
     return live
 
 

@@ -50,7 +50,9 @@ class RollingUpdate:
         waiting = sorted((state.server for state in states if state not in done), key=lambda s: not runs_on(s, app))
         first = replace(self.turn, is_first=True, next=waiting[1] if self.turn.hold and waiting[1:] else None)
         untried = set(app.processes)
-        for server in waiting:
+        if turn.all_at_once:
+            await wait_for_all(updates.forward(server, turn) for server in waiting)
+        for server in () if turn.all_at_once else waiting:
             processes = untried.intersection(part_on(server, app).processes)
             await updates.forward(server, first if server is waiting[0] else replace(turn, is_first=bool(processes)))
             updates.log(f"{server.name} runs {self.describe(updates.target[server.name])}")

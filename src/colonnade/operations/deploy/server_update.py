@@ -46,6 +46,8 @@ class Turn:
     judge_pages: bool = False
     """Pages of `warm` that answer with an error fail the generation."""
     judge_processes: bool = False
+    all_at_once: bool = False
+    """No server waits for another. For a site on which nothing serves yet."""
 
 
 @dataclass(frozen=True)

@@ -18,6 +18,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.postgres import RECORD, require_supported
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
+from colonnade.observe.standby import require_serving
 from colonnade.onhost.lock import Holder, hold_lock
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.unfinished_restore import require_no_restore
@@ -27,6 +28,8 @@ from colonnade.remote.fleet import Fleet
 
 # They start no database and run no migration.
 DURING_RESTORE = ("restore", "maintenance", "drain", "undrain")
+# They need no primary and no app.
+ON_STANDBY = ("apply", "patch", "stand-by", "take-over", "take-over --rehearse")
 
 
 def holder(verb: str) -> str:
@@ -39,9 +42,11 @@ def holder(verb: str) -> str:
 async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
     """Hold the lock, and then check that the site may be changed.
 
-    Until now another operator may have rotated the secrets or begun a restore.
+    Until now another operator may have rotated the secrets, begun a restore, or let the partner take over.
     """
     async with majority_lock(site, fleet, verb, wait):
+        if site.partner and verb not in ON_STANDBY:
+            await require_serving(fleet)
         await require_newest(site, vault, fleet)
         await require_supported_postgres(fleet)
         if verb not in DURING_RESTORE:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from colonnade.components.app.api import RELEASES
 from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.standby_paths import UNFINISHED_TAKEOVER
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session
@@ -22,6 +23,7 @@ READ = shell_script(
     "unfinished",
     RESTORE=UNFINISHED_RESTORE,
     RECOVERY=UNFINISHED_RECOVERY,
+    TAKEOVER=UNFINISHED_TAKEOVER,
     PATCH=BEGUN,
     APPS=RELEASES,
 )
@@ -47,6 +49,9 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
             unfinished.append(Unfinished("a restore", rest, ("restore",)))
         elif kind == "recovery":
             unfinished.append(Unfinished("a recovery", "colonnade recover", ("recover",)))
+        elif kind == "takeover" and (partner := session.site.partner):
+            command = f"run take-over {partner.option}" if rest == "hands-over" else "colonnade take-over"
+            unfinished.append(Unfinished("a takeover", command, ("take-over", "stand-by")))
         elif kind == "patch":
             unfinished.append(Unfinished(f"the patch of {server}", "colonnade patch", ("patch",)))
         elif kind == "deploy" and rest in apps:

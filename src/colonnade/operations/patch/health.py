@@ -13,7 +13,7 @@ from colonnade.model.probe import Reading, Status
 from colonnade.model.progress import Report, silent
 from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
-from colonnade.observe.status import SERVING, SiteStatus
+from colonnade.observe.status import HEALTHY, SERVING, SiteStatus
 from colonnade.operations.patch.alerts import critical_alerts
 from colonnade.operations.patch.reboots import Connections
 from colonnade.remote.fleet import Fleet
@@ -50,7 +50,7 @@ class Health:
     async def wait_for_site(self) -> None:
         """Wait until replicas stream, all voters are there, and each virtual address is held once."""
         wait = Wait(HEALTHY_SECONDS, POLL_SECONDS, self.report)
-        while (status := await self.check_status(self.connections.fleet)).verdict != SERVING:
+        while (status := await self.check_status(self.connections.fleet)).verdict not in HEALTHY:
             await wait.pause_or_raise(
                 site_is_worse(status.reasons), progress_of(status.servers), "; ".join(status.reasons[:1])
             )
@@ -65,7 +65,7 @@ class Health:
             await asyncio.sleep(min(WATCH_EVERY, seconds))
             status = await self.check_status(self.connections.fleet)
             # Once may be one answer that came too late.
-            if SERVING not in (previous, status.verdict):
+            if previous not in HEALTHY and status.verdict not in HEALTHY:
                 raise site_is_worse(status.reasons)
             if alerts := await critical_alerts(self.layout, self.connections.fleet, elapsed):
                 raise site_is_worse(alerts)

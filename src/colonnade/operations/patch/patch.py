@@ -95,7 +95,8 @@ async def patch(
         on_end(turns, outcome)
         if outcome.stopped:
             raise stop_message(outcome)
-        await update_extensions(site, connections.fleet, await find_primary(session, connections.fleet), report)
+        if not plan.status.stands_by_for:
+            await update_extensions(site, connections.fleet, await find_primary(session, connections.fleet), report)
     await _report(session, design, SUCCEEDED, summary(site, outcome))
     return outcome
 

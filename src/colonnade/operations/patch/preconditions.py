@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from colonnade.errors import UserError
 from colonnade.model.probe import Status
-from colonnade.observe.status import SERVING, SiteStatus
+from colonnade.observe.status import HEALTHY, SiteStatus
 from colonnade.operations.patch.server_updates import ServerUpdates
 
 BROKEN = (Status.DOWN, Status.UNKNOWN)
@@ -20,7 +20,7 @@ def require_healthy_site(name: str, status: SiteStatus, alerts: Collection[str],
     reasons = list(_others(status, begun) if begun else status.reasons)
     if not begun:
         reasons += [f"critical alert: {alert}" for alert in alerts]
-    if reasons or (status.verdict != SERVING and not begun):
+    if reasons or (status.verdict not in HEALTHY and not begun):
         problem = "the site is not healthy, so no server was drained"
         raise UserError(name, problem, "repair it first; see colonnade status", detail="\n".join(reasons))
 

@@ -53,7 +53,7 @@ async def rehearse_migration(layout: Layout, app: App, release: str, server: Rem
     """Run a release's migration on `server`, against the copy of the database that runs on `copy`."""
     unit = f"colonnade-{app.name}-rehearsal"
     command = exec_command(unit, _migration(app, release), terminal=False)
-    async with _proxy(layout, server, copy), _watched_locks(copy, app) as locks:
+    async with proxy_to_copy(layout, server, copy), _watched_locks(copy, app) as locks:
         started = perf_counter()
         result = await server.run(command)
         seconds = round(perf_counter() - started, 1)
@@ -63,18 +63,22 @@ async def rehearse_migration(layout: Layout, app: App, release: str, server: Rem
 
 
 def _migration(app: App, release: str) -> Invocation:
-    live = (line.partition("=") for line in unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS))
-    properties = (
-        *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
-        f"NetworkNamespacePath=/run/netns/{PROXY}",
-        f"RuntimeMaxSec={app.migrate_limit}",
-        "Nice=10",
-    )
+    properties = (*confined(app, release), f"RuntimeMaxSec={app.migrate_limit}", "Nice=10")
     return Invocation(tuple(release_command(app, str(app.migrate))), properties)
 
 
+def confined(app: App, release: str) -> tuple[str, ...]:
+    """Return the properties of a unit of the release that reaches only the proxy, and writes no uploaded file."""
+    live = (line.partition("=") for line in unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS))
+    return (
+        *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
+        f"NetworkNamespacePath=/run/netns/{PROXY}",
+    )
+
+
 @asynccontextmanager
-async def _proxy(layout: Layout, server: Remote, copy: Remote) -> AsyncIterator[None]:
+async def proxy_to_copy(layout: Layout, server: Remote, copy: Remote, cache_port: int = 0) -> AsyncIterator[None]:
+    """Make the namespace that leads to the copy, and with `cache_port` also to an app's Valkey."""
     certificate = layout.certificate(Client.MIGRATIONS, server.server)
     script = shell_script(
         "operations/rehearse",
@@ -82,6 +86,7 @@ async def _proxy(layout: Layout, server: Remote, copy: Remote) -> AsyncIterator[
         UNIT=PROXY,
         COPY=host_port(copy.server.address, REHEARSAL_PORT),
         PORT=PORTS[Client.MIGRATIONS],
+        CACHE_PORT=cache_port,
         ACCOUNT=USER,
         LOGIN=LOGIN_LUA,
         CA=certificate.ca_path,

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.progress import Log
 from colonnade.operations.backup.server_programs import run_with_progress
 from colonnade.operations.database_servers import find_replica
 from colonnade.operations.deploy.build.bundle import Bundle
@@ -57,10 +58,17 @@ async def _copy(session: Session, fleet: Fleet) -> AsyncIterator[Remote]:
     # Without this program the copy would reach other databases.
     await replica.require(f"test -x {ROOT}/fetch-wal", "was set up by an older colonnade", hint="colonnade apply")
     await archive_wal(session, fleet)
-    session.log(f"restores the database on {replica.server.name}, beside the running one")
+    async with running_copy(replica, session.log):
+        yield replica
+
+
+@asynccontextmanager
+async def running_copy(replica: Remote, log: Log) -> AsyncIterator[Remote]:
+    """Restore all of the archive on a database server for the duration of the block."""
+    log(f"restores the database on {replica.server.name}, beside the running one")
     try:
         start = f"{REHEARSAL} start {replica.server.address}"
-        await run_with_progress(replica, start, session.log, NO_COPY, "colonnade backup list")
+        await run_with_progress(replica, start, log, NO_COPY, "colonnade backup list")
         yield replica
     finally:
         await replica.run(f"{REHEARSAL} stop")

@@ -22,13 +22,3 @@ def require_within(moment: datetime, backups: tuple[Backup, ...], now: datetime)
     if not backups[0].end <= moment <= now:
         since = f"the database can be restored to any second since {describe_moment(backups[0].end)}"
         raise UserError("--to", f"{moment.astimezone():%Y-%m-%d %H:%M:%S %Z} is not in the backups", since)
-
-
-def describe_length(seconds: float) -> str:
-    """Format a duration in the largest unit that leaves two digits: `3 h 12 min`."""
-    minutes, days = int(seconds // 60), int(seconds // 86400)
-    if minutes == 0:
-        return f"{seconds:.0f} s"
-    if minutes < 60:
-        return f"{minutes} min"
-    return f"{minutes // 60} h {minutes % 60} min" if days < 2 else f"{days} days"

@@ -114,8 +114,12 @@ class DatabaseReplacement:
         """
         await self._run(STOP, self.replicas)
         await self._run(STOP, (self.primary,))
-        await self._replace(commands)
-        await self._run(RESET, (self.primary,))
+        await self.replace(commands)
+        await self.start_anew()
+
+    async def start_anew(self, reset: str = RESET) -> None:
+        """Start the cluster on the replaced data, after a command that makes Patroni forget the former data."""
+        await self._run(reset, (self.primary,))
         await self.start((self.primary,))
         self.log(f"{self.primary} is the primary")
         await self._follow()
@@ -162,7 +166,7 @@ class DatabaseReplacement:
             )
         return waiting
 
-    async def _replace(self, commands: Mapping[str, str]) -> None:
+    async def replace(self, commands: Mapping[str, str], done: str = "is restored") -> None:
         """Run each server's command in a unit of its own, which goes on if the operator's connection is lost."""
 
         async def replace(remote: Remote) -> None:
@@ -174,7 +178,7 @@ class DatabaseReplacement:
                 detail = (await remote.run(f"{JOURNAL} -n 12")).text
                 raise UserError(remote.server.name, "the restore failed", self.way_back, detail=detail)
             await self._log_last(remote, WARNING)
-            self.log(f"{remote.server.name} is restored")
+            self.log(f"{remote.server.name} {done}")
 
         await self.fleet.run_or_raise(replace, commands)
 

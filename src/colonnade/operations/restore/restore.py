@@ -8,6 +8,7 @@ from time import perf_counter
 from typing import Literal
 
 from colonnade.errors import UserError
+from colonnade.model.durations import describe_length
 from colonnade.model.progress import server_lines
 from colonnade.operations.backup.listing import read_all_backups
 from colonnade.operations.backup.recovery_target import (
@@ -20,13 +21,14 @@ from colonnade.operations.backup.recovery_target import (
 )
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
+from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.maintenance import paused_apps, switch_maintenance
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.operations.patch.extensions import update_extensions
-from colonnade.operations.restore.moments import describe_length, describe_moment, require_within
+from colonnade.operations.restore.moments import describe_moment, require_within
 from colonnade.operations.restore.past_restores import read_past_restores, record_restore
 from colonnade.operations.restore.replace_database import UNPROTECTED, DatabaseReplacement, restore_commands
 from colonnade.operations.restore.restore_releases import (
@@ -184,6 +186,8 @@ class _Restore:
         await forget_migrations(_app_servers(self.session, self.fleet))
         for releases, change in self.plan.changes:
             await match_release(releases, change, self.request.release)
+            if change.fitting(self.request.release) is Choice.THEN:
+                await choose_in_bucket(self.session, releases, change.then)
 
     async def record_undone(self, begun: PastRestore | None) -> None:
         """Record the end of `--undo`. This comes last: once it is recorded, the same command would undo itself."""

@@ -6,7 +6,8 @@ The secrets file is written before each apply. So whatever ends the command, a r
 from __future__ import annotations
 
 import math
-from collections.abc import Collection
+from collections.abc import AsyncIterator, Collection
+from contextlib import asynccontextmanager, nullcontext
 from datetime import UTC, datetime, timedelta
 
 from colonnade.errors import Exit, UserError
@@ -14,14 +15,15 @@ from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Role, Site
 from colonnade.onhost.processes_with_passwords import find_units_with
 from colonnade.operations.apply import apply_under_lock
-from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.opening.opening import lock_site, open_operation
 from colonnade.operations.rotate.texts import command, effect, name, step
 from colonnade.operations.selection import selected_app
+from colonnade.operations.serving_site import partner_session
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import read_site_state, require_all
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
-from colonnade.remote.fleet import Fleet
+from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.waiting import Wait
 from colonnade.spec.secrets.contents import Contents, Rotation, Secret
 from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
@@ -42,13 +44,29 @@ async def rotate(
     if not yes:
         session.log(effect(session.site, rotation, session.vault, session.ca_path, now))
         session.operator.confirm("Go on?")
-    async with open_operation(session, "secrets rotate", record="rotate") as fleet:
+    async with open_operation(session, "secrets rotate", record="rotate") as fleet, _standby(session) as standby:
         if open_contents(session.loaded).rotation is None:
             await _require_nothing_pending(session)
+            if standby:
+                await apply_under_lock(standby)
             change(session.loaded, lambda old: begin(old, rotation, session.site, datetime.now(UTC)))
         while contents := _unfinished(session):
-            await _step(session, contents, fleet, now)
+            await _step(session, contents, fleet, now, standby)
     return rotation
+
+
+@asynccontextmanager
+async def _standby(session: Session) -> AsyncIterator[Session | None]:
+    """Lock the site's standby, which takes each step too. Gives None without a standby that answers."""
+    if not (partner := session.site.partner):
+        yield None
+        return
+    standby = partner_session(session)
+    async with open_fleet(standby.site.servers, standby.site.access) as fleet:
+        if not fleet.remotes:
+            session.log(f"warning: {partner.name} cannot be reached, and keeps the old secrets: apply {partner.option}")
+        async with lock_site(standby, fleet, "apply") if fleet.remotes else nullcontext():
+            yield standby if fleet.remotes else None
 
 
 def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
@@ -86,13 +104,14 @@ def _unfinished(session: Session) -> Contents | None:
     return contents if contents.rotation else None
 
 
-async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool) -> None:
+async def _step(session: Session, contents: Contents, fleet: Fleet, now: bool, standby: Session | None) -> None:
     """Applies one step on every server, then records the start of the next."""
     rotation = contents.rotation
     assert rotation  # noqa: S101 - the caller has looked
     session.log(step(rotation, now))
     try:
-        await apply_under_lock(session.with_vault(contents.vault(datetime.now(UTC))))
+        for site in filter(None, (session, standby)):
+            await apply_under_lock(site.with_vault(contents.vault(datetime.now(UTC))))
     except UserError as error:
         # In the last step the old ones have ended on the servers that are done.
         valid = "the new secrets are valid" if rotation.step == "revoke" else "old and new secrets are both valid"

@@ -93,7 +93,10 @@ def _unusable(loaded: Loaded, vault: Vault) -> Iterator[Problem]:
 
 def is_inherited(loaded: Loaded, name: str) -> bool:
     """Return whether an environment has the secret's command from the spec, where it prints production's value."""
-    return bool(loaded.environment) and loaded.positions.value(("secrets", name, "command")).file == loaded.path.name
+    # A standby has the secrets of its partner.
+    return (
+        bool(loaded.first.environment) and loaded.positions.value(("secrets", name, "command")).file == loaded.path.name
+    )
 
 
 def named_secrets(loaded: Loaded) -> set[str]:

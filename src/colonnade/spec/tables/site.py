@@ -76,6 +76,11 @@ class SpecTable(Table):
         description="addresses that a load balancer always holds: one for active-passive, more for active-active; "
         "without any, DNS names every load balancer",
     )
+    partner: Annotated[str, Field(pattern=NAME)] | None = Field(
+        default=None,
+        examples=["production"],
+        description="only in an environment's overlay: makes this environment the standby of that environment",
+    )
     servers: ServersTable = Field(description="servers by role and name")
     ssh: SshTable = Field(default_factory=SshTable, description="how the operator logs in, and who may")
     operators: dict[Annotated[str, Field(pattern=OPERATOR)], OperatorTable] = Field(

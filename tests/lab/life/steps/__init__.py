@@ -31,6 +31,8 @@ LEFT_OUT = {
     "backup sheet": "records only that the operator has kept the sheet",
     "db follow": "needs a database outside the site",
     "db copy": "needs a second site",
+    "stand-by": "needs a second site; the areas `takeovers` and `standby` are the life of a pair",
+    "take-over": "as `stand-by`",
     "db start-jobs": "follows `db copy`",
     "db make-room": "needs a full disk",
     "lab down": "ends the life",

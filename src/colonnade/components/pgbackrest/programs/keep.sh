@@ -2,11 +2,17 @@
 # managed by colonnade: change colonnade.toml and apply, not this file
 # keep put|get|rm NAME, or keep ls: files beside the backups, encrypted with the same passphrase. Before the first put, ls
 # finds out whether the bucket is this database's.
+# keep live APP-….json: makes a copy of that file APP.json. keep partner ls|get NAME: reads the partner's files.
 set -eu
 . "${0%/*}/settings"
 PGBACKREST_CIPHER_PASS=$(sed -n 's/^repo1-cipher-pass=//p' "$CONFIG")
 export PGBACKREST_CIPHER_PASS
 ask() { setpriv --reuid=postgres --regid=postgres --init-groups pgbackrest --config="$CONFIG" "$@"; }
+if [ "$1" = partner ]; then
+    CONFIG=$PARTNER_CONFIG
+    ask "repo-$2" "releases${3:+/$3}"
+    exit
+fi
 case $1 in
 ls)
     # After the loss of all servers, the release that was live then stays until its database is back.
@@ -18,6 +24,10 @@ ls)
         exit 1
     fi
     ask repo-ls releases
+    ;;
+live)
+    index=$(ask repo-get "releases/$2")
+    printf %s "$index" | ask repo-put "releases/${2%-*}.json"
     ;;
 rm) ask repo-rm "releases/$2" ;;
 *) ask "repo-$1" "releases/$2" ;;

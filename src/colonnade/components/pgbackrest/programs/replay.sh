@@ -3,6 +3,8 @@
 # Sourced by programs that restore a backup into FOLDER and replay WAL there.
 # Commands show the operator each line that begins with `progress: ` or `warning: `.
 . "${0%/*}/settings"
+# A site that stands by reads its partner's backups.
+[ ! -e "${STANDS_BY-}" ] || export PGBACKREST_CONFIG="$PARTNER_CONFIG"
 as_postgres() { setpriv --reuid=postgres --regid=postgres --init-groups "$@"; }
 control() { LC_ALL=C "$BIN/pg_controldata" "$FOLDER" | sed -n "s/^$1: *//p"; }
 fail() { echo "$1" >&2; exit 1; }

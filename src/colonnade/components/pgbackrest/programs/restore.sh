@@ -5,37 +5,11 @@
 # --target-action=promote makes data for the next primary, --target-action=shutdown the same for a replica.
 # --reach fails unless replay gets to that segment. --new-identity shuts all other servers out of the repository.
 set -eu
-. "${0%/*}/replay"
-# shellcheck disable=SC2034
-FOLDER=$DATA
+. "${0%/*}/alone"
 identity=old segment='' expected="shut down"
 [ "$1" != --new-identity ] || { identity=new && shift; }
 [ "$1" != --reach ] || { segment=$2 && shift 2; }
 case $* in *--target-action=shutdown*) expected="shut down in recovery" ;; esac
-
-# The state alone says nothing before recovery has ended: it is that of the backup.
-is_promoted() { [ ! -e "$DATA/recovery.signal" ] && [ "$(control "Database cluster state")" = "in production" ]; }
-
-# Runs PostgreSQL until it is promoted, or has shut down at the target. Fails if it ends otherwise.
-# It runs alone: nobody can connect, and no replica has to confirm a commit. What it would archive is left to the primary:
-# with a lost server that takes minutes.
-# A promotion writes the limits into the WAL, and a replica that allows less stops there. So they are Patroni's lowest.
-run_postgres() {
-    setpriv --reuid=postgres --regid=postgres --init-groups "$BIN/postgres" -D "$DATA" -c listen_addresses= \
-        -c unix_socket_directories="$DATA" -c hba_file="$HBA" -c hot_standby=off -c ssl=off -c archive_command= \
-        -c restore_command="${0%/*}/fetch-wal get $DATA $SPOOL %f %p" -c update_process_title=on \
-        -c synchronous_standby_names= -c shared_preload_libraries="$PRELOAD" -c cron.launch_active_jobs=off \
-        -c max_logical_replication_workers=0 -c shared_buffers="$SHARED_BUFFERS" -c huge_pages=try \
-        -c max_connections=25 -c superuser_reserved_connections=0 -c reserved_connections=0 -c max_worker_processes=2 \
-        -c max_wal_senders=3 -c max_locks_per_transaction=32 -c max_prepared_transactions="$prepared" &
-    postmaster=$!
-    trap 'kill -QUIT $postmaster' EXIT
-    ! await_replay $postmaster is_promoted || kill -INT $postmaster
-    # The last checkpoint.
-    await_replay $postmaster false || true
-    trap - EXIT
-    wait $postmaster
-}
 
 # Gives the database a new system identifier, as pg_createsubscriber does, and makes it the repository's current database.
 # pgBackRest then refuses WAL and backups from servers with the former identifier, whichever programs they run.
@@ -54,28 +28,22 @@ renew_identity() {
     as_postgres pgbackrest --stanza="$STANZA" --lock-path="$SPOOL/identity" --no-online stanza-upgrade
 }
 
-! systemctl --quiet is-active patroni || fail "Patroni runs"
+require_no_patroni
 # Left by a PostgreSQL that was killed: only Patroni would have started another.
 rm -f "$DATA/postmaster.pid"
 restore_files --delta "$@"
 # Patroni would put the settings of that time in force.
 rm -f "$DATA/patroni.dynamic.json"
-# Only this limit matters to replay, and only if the WAL has prepared transactions.
-prepared=0
-until run_postgres; do
-    demanded=$(control "max_prepared_xacts setting")
-    [ "$demanded" -gt "$prepared" ] || fail "PostgreSQL has ended before the target"
-    prepared=$demanded
-done
+recover
 [ "$(control "Database cluster state")" = "$expected" ] || fail "PostgreSQL has ended before the target"
 
 if [ "$expected" = "shut down" ]; then
     [ -z "$segment" ] || require_replayed "$segment"
     # Replicas ask the primary for the history of every timeline, also of those that restores have left behind.
-    timeline=2
-    while name=$(printf '%08X.history' $timeline) && [ -e "$DATA/pg_wal/$name" ] ||
-        as_postgres pgbackrest --stanza="$STANZA" archive-get "$name" "$DATA/pg_wal/$name"; do
-        timeline=$((timeline + 1))
+    # The archive lacks those from the time when a partner served.
+    for timeline in $(seq 2 "$(control "Latest checkpoint's TimeLineID")"); do
+        name=$(printf %08X.history "$timeline")
+        [ -e "$DATA/pg_wal/$name" ] || as_postgres pgbackrest --stanza="$STANZA" archive-get "$name" "$DATA/pg_wal/$name" || true
     done
     [ $identity = old ] || renew_identity
 else

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Makes a network namespace in which the app's database URL leads to the copy at COPY, and nothing else can be reached.
+# Makes a network namespace in which the app's database URL leads to the copy at COPY, and nothing else can be reached
+# but the Valkey at CACHE_PORT, unless that is 0.
 # Without COPY it only removes all that.
 set -eu
 systemctl stop "$UNIT" 2>/dev/null || true
@@ -22,5 +23,14 @@ listen copy
     tcp-request content lua.login
     tcp-request content reject unless { var(txn.login) -m found }
     server copy $COPY ssl alpn postgresql verify required ca-file $CA verifyhost $NAME crt $CERTIFICATE
+END
+[ "$CACHE_PORT" = 0 ] || cat >>"/run/$UNIT.cfg" <<END
+listen cache
+    bind 127.0.0.1:$CACHE_PORT namespace $UNIT
+    maxconn 100
+    timeout connect 10s
+    timeout client 2d
+    timeout server 2d
+    server cache 127.0.0.1:$CACHE_PORT
 END
 systemd-run --quiet --collect --unit="$UNIT" -p Type=notify -p RuntimeMaxSec=2d haproxy -Ws -f "/run/$UNIT.cfg"

@@ -1,0 +1,67 @@
+"""`colonnade stand-by` and `colonnade take-over`: which of two sites serves."""
+
+from __future__ import annotations
+
+import asyncio
+from time import perf_counter, time
+from typing import Annotated
+
+import typer
+
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
+from colonnade.cli.common.session import Session, log, open_session
+from colonnade.errors import Exit, UserError
+from colonnade.model.durations import describe_length
+from colonnade.operations.serving_site import require_partner
+from colonnade.operations.standby import rehearsal, texts
+from colonnade.operations.standby import stand_by as standing_by
+from colonnade.operations.standby import take_over as taking_over
+
+LostOption = Annotated[
+    bool, typer.Option("--lost", help="without the other site; loses its last writes and its Valkey")
+]
+RehearseOption = Annotated[
+    bool, typer.Option("--rehearse", help="only start the apps on a throwaway copy, and say how long a takeover takes")
+]
+
+
+def stand_by(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None, yes: YesOption = False) -> None:
+    """Let this site follow its partner. Replaces its database by the partner's backups, after exporting its own."""
+    follow(open_session(file, environment), yes=yes)
+
+
+def follow(session: Session, *, yes: bool) -> None:
+    replayed = asyncio.run(standing_by.stand_by(session, yes=yes))
+    age = describe_length(max(0, time() - replayed))
+    print(f"{session.site.name} follows {require_partner(session).name}; the last replayed commit is {age} old")
+
+
+def take_over(
+    lost: LostOption = False,
+    rehearse: RehearseOption = False,
+    yes: YesOption = False,
+    file: FileOption = DEFAULT_FILE,
+    environment: EnvironmentOption = None,
+) -> None:
+    """Let this standby serve instead of its partner. Without --lost, no write is lost."""
+    if lost and rehearse:
+        raise UserError("--rehearse", "cannot be combined with --lost", "leave --lost out", exit_code=Exit.USAGE)
+    session, started = open_session(file, environment), perf_counter()
+    name, partner = session.site.name, require_partner(session)
+    if rehearse:
+        print("\n".join(texts.after_rehearsal(name, asyncio.run(rehearsal.rehearse_takeover(session)))))
+        return
+
+    def on_serving() -> None:
+        print(
+            f"{name} serves, after {perf_counter() - started:.0f} s",
+            *texts.dns_steps(session.site),
+            sep="\n",
+            flush=True,
+        )
+
+    if asyncio.run(taking_over.take_over(session, lost=lost, yes=yes, on_serving=on_serving)):
+        print(f"{name} has taken over. Commands reach it {session.loaded.option}.")
+        log(f"To make {partner.name} its standby, run stand-by {partner.option}.")
+    else:
+        print(f"{name} is the site that serves")

@@ -1,0 +1,107 @@
+"""For a site with a partner: what lets it stand by, follow the partner's archive, and stop after a takeover."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+
+from colonnade.components.haproxy.api import route_visitors
+from colonnade.components.patroni.api import pg_hba, pg_ident
+from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
+from colonnade.components.shared.haproxy_admin import FOLDER as HAPROXY_STATE
+from colonnade.components.shared.postgres.paths import SOCKETS
+from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.rendering import render
+from colonnade.components.standby.alerts import alerts
+from colonnade.components.standby.diagnostics import LOOK_UP, diagnostics
+from colonnade.components.standby.paths import CONDITION, METRICS, PARTNER, ROLE, ROOT, UNITS, WATCH, resting_condition
+from colonnade.components.standby.probes import probes
+from colonnade.components.standby.record import applied_digest, record_place
+from colonnade.model.component import Component
+from colonnade.model.layout import Layout
+from colonnade.model.partner import STANDBY, Partner
+from colonnade.model.resources import Directory, File, Resource, Unit
+from colonnade.model.site import Role, Server
+from colonnade.model.sources import source_files
+from colonnade.model.textfile import FOLDER
+from colonnade.onhost import standby_paths as state
+
+
+def resources(layout: Layout, server: Server) -> Iterable[Resource]:
+    if not (partner := layout.site.partner):
+        return
+    yield Directory(ROOT)
+    # For a checkout that does not know the partner.
+    yield File(PARTNER, f"{partner.name}\n{partner.option}\n")
+    yield from shell_programs(
+        STANDBY,
+        ROOT,
+        "role",
+        UNITS=UNITS,
+        CONDITION=CONDITION,
+        STANDS_BY=state.STANDS_BY,
+        DISPENSABLE=state.DISPENSABLE,
+        FOLLOWS=state.FOLLOWS,
+        FROZEN=state.FROZEN,
+        PASS_VISITORS_ON=route_visitors("pass") if server.has(Role.LB) else "",
+    )
+    # The units of a generation are not in the design.
+    for app in layout.site.apps if server.has(Role.APP) else ():
+        names = ("@", *(f"-{process.name}@" for process in app.processes), *(f"-{job.name}" for job in app.jobs))
+        yield from (resting_condition(f"colonnade-{app.name}{name}.service") for name in names)
+    if server.has(Role.DB):
+        yield Directory(state.STATE)
+        yield Directory(FOLDER)
+        yield File(LOOK_UP, program(STANDBY, "look_up.py"), mode=0o755)
+        yield from _watch(layout, server, partner)
+        yield from _follower(layout)
+
+
+def _watch(layout: Layout, server: Server, partner: Partner) -> Iterable[Resource]:
+    site = layout.site
+    app = min(site.apps, key=lambda app: app.private)
+    settings = {
+        "site": site.name,
+        "place": record_place(site, layout.vault),
+        "role": ROLE,
+        "programs": layout.postgres.bin,
+        "data": layout.postgres.data,
+        "sockets": SOCKETS,
+        "spec": applied_digest(partner, layout.vault),
+        "metrics": METRICS,
+        "partner_addresses": partner.addresses or [site.host_of(app)],
+        "host": site.host_of(app),
+        "health": app.health,
+    }
+    writes = [state.STATE, FOLDER, *([HAPROXY_STATE] if server.has(Role.LB) else [])]
+    files = [
+        File(f"{ROOT}/watch.json", json.dumps(settings, indent=1) + "\n", mode=0o600, secret=True),
+        File(f"{UNITS}/{WATCH}", render(STANDBY, f"{UNITS}/{WATCH}", root=ROOT, writes=writes)),
+        *(File(f"{ROOT}/{path}", text) for path, text in source_files("colonnade.onhost.standby_watch").items()),
+    ]
+    yield from (Directory(f"{ROOT}/{path}") for path in ("colonnade", "colonnade/onhost"))
+    yield from files
+    yield Unit(WATCH, restart_on=tuple(file.path for file in files), interrupts=False)
+
+
+def _follower(layout: Layout) -> Iterable[Resource]:
+    paths = {"stands_by": state.STANDS_BY, "follows": state.FOLLOWS, "sockets": state.FOLLOWER_SOCKETS}
+    unit = f"{UNITS}/{state.FOLLOWER}"
+    files = [
+        File(f"{ROOT}/pg_hba.conf", "".join(f"{line}\n" for line in pg_hba(layout))),
+        File(f"{ROOT}/pg_ident.conf", "".join(f"{line}\n" for line in pg_ident(layout))),
+        File(unit, render(STANDBY, unit, root=ROOT, data=layout.postgres.data, follow=FOLLOW, **paths)),
+    ]
+    yield from files
+    restart_on = (*(file.path for file in files), FOLLOW, PARTNER_CONFIG)
+    yield Unit(state.FOLLOWER, restart_on=restart_on, conditional=True, interrupts=False)
+
+
+COMPONENT = Component(
+    name=STANDBY,
+    after=("pgbackrest", "haproxy"),
+    resources=resources,
+    probes=probes,
+    diagnostics=diagnostics,
+    alerts=alerts,
+)

@@ -1,0 +1,7 @@
+"""What other code may import of this component."""
+
+from colonnade.components.standby.paths import PARTNER, ROLE, resting_condition
+from colonnade.components.standby.probes import role_probe
+from colonnade.components.standby.record import applied_digest, first_site, record_place
+
+__all__ = ["PARTNER", "ROLE", "applied_digest", "first_site", "record_place", "resting_condition", "role_probe"]

@@ -1,0 +1,20 @@
+"""Where the programs for a site with a partner are, and the condition with which a unit rests on a standby."""
+
+from __future__ import annotations
+
+from colonnade.components.shared.rendering import render
+from colonnade.model.resources import File
+from colonnade.model.textfile import path_of
+from colonnade.onhost.standby_paths import STANDS_BY
+
+ROOT = "/etc/colonnade/standby"
+ROLE, PARTNER = f"{ROOT}/role", f"{ROOT}/partner"
+UNITS = "/etc/systemd/system"
+WATCH = "colonnade-standby.service"
+CONDITION = "60-stands-by.conf"
+METRICS = path_of("standby")
+
+
+def resting_condition(unit: str) -> File:
+    """Returns the drop-in of a service, or of a template, that does not start while the site stands by."""
+    return File(f"{UNITS}/{unit}.d/{CONDITION}", render("standby", f"{UNITS}/{CONDITION}", mark=STANDS_BY, watch=WATCH))

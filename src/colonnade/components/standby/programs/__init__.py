@@ -1,0 +1,1 @@
+"""Programs that colonnade installs on the servers of a site with a partner."""

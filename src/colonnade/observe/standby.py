@@ -1,0 +1,35 @@
+"""Asks the servers whether their site stands by."""
+
+from __future__ import annotations
+
+from colonnade.components.standby.api import PARTNER
+from colonnade.errors import UserError
+from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.remote.fleet import Fleet
+
+ASK = f"[ ! -e {STANDS_BY} ] || {{ cat {PARTNER} || echo its partner; }}"
+
+
+async def serving_partner(fleet: Fleet) -> tuple[str, str] | None:
+    """Returns the partner's name and how a command is aimed at it, or None while the site serves.
+
+    The servers know both, so the answer is also right for a checkout that is behind.
+    """
+    answers, _ = await fleet.run_on(lambda remote: remote.run(ASK))
+    return next((parse_partner(answer.text) for answer in answers.values() if answer.text), None)
+
+
+def parse_partner(text: str) -> tuple[str, str]:
+    name, _, option = text.strip().partition("\n")
+    return name, option or "in the partner's environment"
+
+
+async def require_serving(fleet: Fleet) -> None:
+    """Raises UserError, which says where the site is now, if these servers stand by."""
+    if partner := await serving_partner(fleet):
+        raise standing_by(*partner)
+
+
+def standing_by(partner: str, option: str) -> UserError:
+    problem = f"this site stands by, and runs no app and no primary: {partner} serves; nothing was changed"
+    return UserError("", problem, f"run the command {option}")

@@ -1,0 +1,21 @@
+"""The files by which a server knows whether its site serves, or stands by for a partner. No `apply` removes them."""
+
+STANDS_BY = "/etc/colonnade/stands-by"
+"""While this file exists, the database, the uploads and the apps do not start."""
+TAKEOVER = "/etc/colonnade/takeover.json"
+"""The last takeover that this server knows of."""
+UNFINISHED_TAKEOVER = "/etc/colonnade/unfinished-takeover"
+"""On the servers of both sites during a takeover. It has a word of `operations/standby/stages.py`."""
+
+STATE = "/var/lib/colonnade-standby"
+FOLLOWS = f"{STATE}/follows"
+"""The data of this database server is a restored backup of the partner, and replays the partner's archive."""
+DISPENSABLE = f"{STATE}/dispensable"
+"""The data of this database server has no commit that exists nowhere else."""
+FROZEN = f"{STATE}/frozen"
+"""The archive has ended for this server: it fetches no more WAL."""
+EXPORTS = f"{STATE}/exports"
+"""Dumps of the databases that `stand-by` has replaced."""
+
+FOLLOWER = "colonnade-follower.service"
+FOLLOWER_SOCKETS = "/run/colonnade-follower"

@@ -1,0 +1,49 @@
+"""Keeps the bucket's copy of an app's live release current. A failure is only a warning."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+
+from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.errors import UserError
+from colonnade.model.progress import server_lines
+from colonnade.operations.deploy.build.bundle import Bundle
+from colonnade.operations.deploy.connect import Deployer, bucket_servers
+from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.deploy.releases import Releases
+from colonnade.remote.waiting import waiting_for
+
+
+async def save_in_bucket(deployer: Deployer, releases: Releases, bundle: Bundle) -> None:
+    """Saves a release that has become live. The bucket keeps the releases that the servers keep for a rollback."""
+
+    async def save(store: ReleaseStore) -> None:
+        await store.save(releases.servers.app.name, bundle, (await releases.servers.survey()).kept)
+
+    await _change_bucket(deployer, releases, save)
+
+
+async def choose_in_bucket(deployer: Deployer, releases: Releases, release: str) -> None:
+    """Notes in the bucket that an earlier release is live again."""
+    await _change_bucket(deployer, releases, lambda store: store.choose(releases.servers.app.name, release))
+
+
+async def _change_bucket(
+    deployer: Deployer, releases: Releases, change: Callable[[ReleaseStore], Awaitable[None]]
+) -> None:
+    """Makes the change through the first database server that can."""
+    # Without a bucket, a copy of the release would be lost with the site's own servers.
+    if not deployer.site.option(BackupOptions).bucket:
+        return
+    log, failure = deployer.operator.log, "no database server can be reached"
+    with waiting_for(server_lines(log), releases.servers.app.name, "the release's copy in the bucket"):
+        for remote in await bucket_servers(deployer, releases.servers.fleet):
+            try:
+                with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+                    await change(ReleaseStore(remote, Path(folder)))
+                return
+            except UserError as error:
+                failure = str(error)
+    log(f"warning: the release is live, but not in the backups: {failure}")

@@ -1,0 +1,62 @@
+"""Finds out which site of a pair serves, and opens a session for the other site."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from colonnade.apply.markers import has_had_database
+from colonnade.components.patroni.api import UNIT as PATRONI
+from colonnade.components.standby.api import first_site, record_place
+from colonnade.errors import UserError
+from colonnade.model.actual import Actual
+from colonnade.model.partner import Partner
+from colonnade.onhost import takeover_record
+from colonnade.onhost.standby_paths import STANDS_BY, TAKEOVER
+from colonnade.onhost.takeover_record import Takeover
+from colonnade.operations.session import Session, load_session
+from colonnade.remote.agent import ask
+from colonnade.remote.fleet import Fleet
+
+
+def require_partner(session: Session) -> Partner:
+    if session.site.partner:
+        return session.site.partner
+    hint = f'write partner = "production" into {session.loaded.path.stem}.standby.toml: docs/standby.md'
+    raise UserError(session.site.name, "has no partner", hint)
+
+
+def partner_session(session: Session) -> Session:
+    """Returns the session of the other site. Both sites have the same secrets."""
+    environment = require_partner(session).environment
+    return load_session(session.loaded.path, environment, session.operator, needs_code=False)
+
+
+async def read_takeover(session: Session, fleet: Fleet, *others: Fleet) -> tuple[Takeover | None, UserError | None]:
+    """Returns the last takeover that the bucket or any server knows, and the error if the bucket does not say."""
+    place = record_place(session.site, session.vault)
+    # Every server asks, because only some have a way out before the first apply.
+    fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place))
+    local = [await own.run_or_raise(lambda remote: ask(remote, takeover_record.read_local)) for own in (fleet, *others)]
+    error = None if fetched else next(iter(errors.values()), None)
+    newest = takeover_record.newest(*fetched.values(), *(record for answers in local for record in answers.values()))
+    return newest, error and UserError("backups.bucket", error.problem, "check [backups], and the bucket's provider")
+
+
+def serving_name(session: Session, takeover: Takeover | None) -> str:
+    return takeover["serving"] if takeover else first_site(session.site)
+
+
+async def stands_by(session: Session, fleet: Fleet, actual: Mapping[str, Actual]) -> bool:
+    """Returns whether the site stands by. Servers that have had a database know; blank servers ask the bucket."""
+    site, markers = session.site, {marker for state in actual.values() for marker in state.markers}
+    if STANDS_BY in markers or not (site.partner and actual):
+        return STANDS_BY in markers
+    if has_had_database(actual) or any(PATRONI in state.manifest["units"] for state in actual.values()):
+        if site.partner.is_first and TAKEOVER not in markers:
+            problem = f"has a database of its own, and cannot become the standby of {site.partner.name}"
+            raise UserError(site.name, f"{problem}; nothing was changed", "give a standby blank servers")
+        return False
+    takeover, error = await read_takeover(session, fleet)
+    if error:
+        raise error
+    return serving_name(session, takeover) != site.name

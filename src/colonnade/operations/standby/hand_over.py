@@ -1,0 +1,99 @@
+"""The part of a planned takeover that happens on the site that has served. Until its end, it can be called off."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+
+from colonnade.apply.drain.status import read_planned_outage
+from colonnade.components.pgbackrest.api import FOLLOW, ROOT
+from colonnade.components.shared.postgres.psql import psql
+from colonnade.components.uploads.api import uploads_unit
+from colonnade.errors import UserError
+from colonnade.model.scripts import shell_script
+from colonnade.model.site import Role, apps_with_uploads
+from colonnade.onhost.follower import position_of
+from colonnade.operations.database_servers import find_primary, primary_by_files
+from colonnade.operations.deploy.server_steps import wait_for_all
+from colonnade.operations.maintenance import pause_apps, paused_apps, resume
+from colonnade.operations.restore.replace_database import STOP
+from colonnade.operations.serving_site import require_partner
+from colonnade.operations.standby.caches import cache_primaries, copy_caches
+from colonnade.operations.standby.following import await_followers, lacks_wal
+from colonnade.operations.standby.site_servers import SiteServers
+from colonnade.operations.standby.stages import Stage, mark_stage
+
+# Seconds for the requests in flight. Visitors wait meanwhile, so streams and WebSockets do not get the app's `drain`.
+IN_FLIGHT = 3
+UNMOUNT = 1
+
+
+async def require_ready(old: SiteServers, new: SiteServers) -> None:
+    """Raises UserError for what would stop a handover half-way, or what the new site would silently undo."""
+    planned = await read_planned_outage(old.layout, old.fleet)
+    if resting := sorted({*planned.maintenance, *await paused_apps(old.site, old.fleet)}):
+        hint = f"end the maintenance {require_partner(new.session).option}"
+        raise UserError(old.site.name, f"{resting[0]} is in maintenance; nothing was changed", hint)
+    await asyncio.gather(cache_primaries(old), cache_primaries(new))
+
+
+async def wind_down(old: SiteServers, new: SiteServers) -> None:
+    """Does what takes long while visitors are still served: tasks finish, and the followers catch up."""
+    await catch_up(old, new)
+    await mark_stage(old.fleet, Stage.HANDS_OVER)
+    if any(app.processes or app.jobs for app in old.site.apps):
+        await pause_apps(old.app_servers, old.session.log)
+        await catch_up(old, new)
+
+
+async def catch_up(old: SiteServers, new: SiteServers) -> None:
+    """Brings a checkpoint to the followers, so that neither the last shutdown nor the promotion has much to write."""
+    primary = await find_primary(old.session, old.fleet)
+    await primary.require(psql("postgres"), "cannot write a checkpoint", b"CHECKPOINT")
+    archived = await primary.require(f"{ROOT}/archive", "the last commits cannot be archived", hint="colonnade status")
+    timeline, position = archived.decode().split()
+    await await_followers(new, old.site.name, partial(lacks_wal, int(timeline, 16), position_of(position)))
+    await new.databases.require(f"{FOLLOW} checkpoint", "cannot write a restart point")
+
+
+async def stop_serving(old: SiteServers, new: SiteServers) -> None:
+    """Stops the old site, and returns once the new site has every commit and every key of Valkey."""
+    await new.route("hold")
+    await old.switch("mark")
+    new.session.log("visitors get the maintenance page")
+    workers = " ".join(f"colonnade-{app.name}@*.service" for app in old.site.apps)
+    await _stop_units(old, workers, IN_FLIGHT)
+    # What the apps have written is in the bucket. A mount would wait for each file that nginx still has open.
+    if mounts := " ".join(map(uploads_unit, apps_with_uploads(old.site))):
+        await _stop_units(old, mounts, UNMOUNT)
+    await wait_for_all([copy_caches(old, new), _move_database(old, new)])
+
+
+async def _stop_units(old: SiteServers, units: str, seconds: int) -> None:
+    script = shell_script("operations/standby", "stop-units", UNITS=units, SECONDS_LEFT=seconds)
+    await old.fleet.require(script, "the apps do not stop", old.with_role(Role.APP))
+
+
+async def _move_database(old: SiteServers, new: SiteServers) -> None:
+    databases, problem = old.databases, "the database does not stop"
+    # Replicas first, or one of them would become the primary.
+    primary = await primary_by_files(old.layout.postgres, databases)
+    await databases.require(STOP, problem, [name for name in databases.remotes if name != primary])
+    answers = await databases.require(f"{STOP} && {FOLLOW} last-wal", "the last commits cannot be archived")
+    # A server that was the primary before a failover may never have learnt of it.
+    if not (ends := [tuple(map(int, answer.split())) for answer in answers.values() if answer]):
+        raise UserError(old.site.name, "no database server was the primary")
+    timeline, position = max(ends)
+    await await_followers(new, old.site.name, partial(lacks_wal, timeline, position))
+    new.session.log(f"{new.site.name} has every commit of {old.site.name}")
+
+
+async def call_off(old: SiteServers, new: SiteServers) -> None:
+    """Lets the site that has begun to hand over serve again. Servers of the other site may be missing."""
+    await old.switch("unmark", "start")
+    await find_primary(old.session, old.fleet)
+    await old.route("serve")
+    await new.route("pass")
+    await resume(old.app_servers, old.session.log)
+    await mark_stage(new.fleet, None)
+    await mark_stage(old.fleet, None)

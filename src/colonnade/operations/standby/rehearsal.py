@@ -1,0 +1,106 @@
+"""Rehearses a takeover: each app starts on a throwaway copy of the database, and has no way out."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from time import perf_counter
+
+from colonnade.components.app.api import TRANSLATE_PORT, command_line, port
+from colonnade.errors import UserError
+from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.scripts import shell_script
+from colonnade.model.site import Server, host_port
+from colonnade.observe.standby import serving_partner
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.rehearse.on_copy import PROXY, confined, proxy_to_copy
+from colonnade.operations.rehearse.rehearse import running_copy
+from colonnade.operations.serving_site import require_partner
+from colonnade.operations.session import Session
+from colonnade.operations.standby import apps
+from colonnade.operations.standby.following import require_following
+from colonnade.operations.standby.site_servers import SiteServers
+from colonnade.operations.standby.texts import Rehearsal
+from colonnade.remote.connection import Remote
+
+UNIT = "colonnade-rehearsal-worker.service"
+
+
+async def rehearse_takeover(session: Session) -> Rehearsal:
+    """Returns the times of the steps that a takeover has too. Raises UserError if an app does not start."""
+    partner = require_partner(session)
+    async with open_operation(session, "take-over --rehearse") as fleet:
+        servers = SiteServers(session, fleet)
+        servers.require_all()
+        if not await serving_partner(fleet):
+            raise UserError(session.site.name, "is the site that serves", f"run the command {partner.option}")
+        require_following(partner.name, await servers.followers())
+        started = perf_counter()
+        with tempfile.TemporaryDirectory(prefix="colonnade-") as scratch:
+            saved = await apps.load_releases(servers, Path(scratch))
+            if missing := [app.spec_name for app, bundle in saved.items() if bundle is None]:
+                raise UserError(missing[0], "the bucket has no release", f"run deploy {partner.option}")
+            shipped = await apps.ship(servers, saved)
+        sending, starts = perf_counter() - started, {}
+        async with running_copy(servers.first_database, session.log) as copy:
+            for own in shipped:
+                if own.app.disk:
+                    session.log(f"{own.app.spec_name} is not started, because it would write to its disk")
+                    continue
+                remote = fleet.remotes[own.releases.servers.apps[0].name]
+                worker = _Worker(servers.layout, own.app, own.bundle.release, remote)
+                starts[f"{own.app.spec_name}, release {worker.release}"] = await worker.time_start(copy)
+        require_following(partner.name, await servers.followers())
+    return Rehearsal(sending, starts)
+
+
+@dataclass(frozen=True)
+class _Worker:
+    layout: Layout
+    app: App
+    release: str
+    remote: Remote
+
+    async def time_start(self, copy: Remote) -> float:
+        """Returns the seconds until the worker answers its health path, and removes the worker."""
+        app, server = self.app, self.remote.server
+        start = self._script(
+            f"{'https' if app.tls else 'http'}://{host_port(server.address, port(app, 1))}{app.health}"
+        )
+        # The standby's Valkey is emptied at a takeover, so the worker may use it.
+        async with proxy_to_copy(self.layout, self.remote, copy, app.cache_port):
+            await self.remote.run(self._script(""))
+            try:
+                started = perf_counter()
+                problem = f"release {self.release} of {app.spec_name} does not answer {app.health} on the copy"
+                hint = "in a rehearsal the app reaches only the copy and Valkey, and has no uploaded files"
+                await self.remote.require(start, problem, "\n".join(self._unit_file(server)).encode(), hint)
+                return perf_counter() - started
+            finally:
+                await self.remote.run(self._script(""))
+
+    def _script(self, url: str) -> str:
+        return shell_script(
+            "operations/standby",
+            "rehearse-app",
+            UNIT=UNIT,
+            NAMESPACE=PROXY,
+            URL=url,
+            ADDRESS=self.remote.server.address,
+            HOST=self.layout.site.host_of(self.app),
+            START=self.app.start,
+        )
+
+    def _unit_file(self, server: Server) -> Iterator[str]:
+        app = self.app
+        yield "[Service]"
+        yield from confined(app, self.release)
+        yield f"Environment=PORT={port(app, 1)} COLONNADE_WORKER=1 COLONNADE_SERVER={server.name}"
+        if app.port:
+            yield f"ExecStartPre=+/usr/bin/python3 -I {TRANSLATE_PORT} {app.port}"
+        yield f"ExecStart={command_line(app, server, self.layout.certificate(f'app-{app.name}', server))}"
+        # In case the operator's command does not get to its end.
+        yield f"RuntimeMaxSec={app.start + 60}\n"

@@ -1,0 +1,71 @@
+"""The connected servers of one site of a pair, and the steps that `stand-by` and `take-over` share."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property
+
+from colonnade.components.haproxy.api import Route, route_visitors
+from colonnade.components.standby.api import ROLE
+from colonnade.errors import Exit, UserError
+from colonnade.model.layout import Layout
+from colonnade.model.site import Role, Site
+from colonnade.onhost import takeover_record
+from colonnade.onhost.follower import Follower, read_follower
+from colonnade.onhost.takeover_record import Takeover
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.session import Session
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+
+@dataclass(frozen=True)
+class SiteServers:
+    session: Session
+    fleet: Fleet
+
+    @property
+    def site(self) -> Site:
+        return self.session.site
+
+    @cached_property
+    def layout(self) -> Layout:
+        return self.session.layout()
+
+    @property
+    def databases(self) -> Fleet:
+        return Fleet({name: self.fleet.remotes[name] for name in self.with_role(Role.DB)})
+
+    @property
+    def first_database(self) -> Remote:
+        return next(iter(self.databases.remotes.values()))
+
+    @property
+    def app_servers(self) -> list[AppServers]:
+        return [AppServers(self.layout, self.fleet, app) for app in self.site.apps]
+
+    def with_role(self, role: Role) -> list[str]:
+        return self.fleet.reached(self.site.with_role(role))
+
+    def require_all(self, hint: str = "bring them back") -> None:
+        if failures := self.fleet.failures:
+            problem = f"{', '.join(failures)} cannot be reached; nothing was changed"
+            detail = "\n".join(map(str, failures.values()))
+            raise UserError(self.site.name, problem, hint, detail=detail, exit_code=Exit.UNREACHABLE)
+
+    async def switch(self, *verbs: str) -> None:
+        """Runs verbs of components/standby/programs/role.sh on all servers."""
+        script = " && ".join(f"{ROLE} {verb}" for verb in verbs)
+        await self.fleet.require(script, f"failed: {script}")
+
+    async def route(self, route: Route) -> None:
+        await self.fleet.require(route_visitors(route), "visitors cannot be redirected", self.with_role(Role.LB))
+
+    async def remember(self, takeover: Takeover) -> None:
+        await self.fleet.run_or_raise(lambda remote: ask(remote, takeover_record.write_local, takeover))
+
+    async def followers(self, *, wake: bool = False) -> dict[str, Follower | None]:
+        """Reads how far each database server is. With `wake`, each looks for more WAL at once."""
+        paths = self.layout.postgres.bin, self.layout.postgres.data
+        return await self.databases.run_or_raise(lambda remote: ask(remote, read_follower, *paths, wake))

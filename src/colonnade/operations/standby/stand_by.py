@@ -1,0 +1,102 @@
+"""Makes a site follow its partner: a new standby, a site that has served, or a standby after a restore."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from colonnade.apply.generations import stop_app
+from colonnade.apply.steps import apply_changes
+from colonnade.components.app.api import root
+from colonnade.components.pgbackrest.api import FOLLOW
+from colonnade.components.standby.api import ROLE
+from colonnade.errors import UserError
+from colonnade.model.plan import RETIRE
+from colonnade.model.progress import Progress
+from colonnade.model.scripts import shell_script
+from colonnade.model.site import Role
+from colonnade.model.textfile import path_of
+from colonnade.onhost.standby_paths import DISPENSABLE, EXPORTS, FOLLOWS
+from colonnade.operations.database_servers import RESTORE_UNIT
+from colonnade.operations.maintenance import switch_maintenance
+from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.restore.replace_database import DatabaseReplacement
+from colonnade.operations.serving_site import read_takeover, require_partner, serving_name
+from colonnade.operations.session import Session
+from colonnade.operations.standby.following import await_followers, lacks_recent_commit
+from colonnade.operations.standby.site_servers import SiteServers
+from colonnade.operations.standby.stages import mark_stage
+from colonnade.remote.fleet import open_fleet
+
+VERB = "stand-by"
+
+
+async def stand_by(session: Session, *, yes: bool = False) -> float:
+    """Replaces the site's database by the partner's backup. Returns the Unix time of the last replayed commit."""
+    partner = require_partner(session)
+    async with open_operation(session, VERB, record=VERB) as fleet:
+        servers = SiteServers(session, fleet)
+        servers.require_all()
+        await fleet.require(f"test -x {ROLE}", "does not know its partner yet", hint="colonnade apply")
+        takeover, error = await read_takeover(session, fleet)
+        if error:
+            raise error
+        if serving_name(session, takeover) != partner.name:
+            problem = f"is the site that serves, and {partner.name} has not taken over; nothing was changed"
+            raise UserError(session.site.name, problem, f"run take-over {partner.option} first")
+        keepers = await _with_own_commits(servers)
+        _confirm(session, keepers, yes)
+        if takeover:
+            await servers.remember(takeover)
+        await servers.switch("mark", "stop")
+        await _forget_apps(servers)
+        await mark_stage(fleet, None)
+        await _restore(servers, keepers)
+        followers = await await_followers(servers, partner.name, partial(lacks_recent_commit, partner.name), every=2)
+    return min(follower["replayed"] for follower in followers.values())
+
+
+async def awaits_database(session: Session) -> bool:
+    """Returns whether a standby has a database server that does not follow, and no data of its own to lose."""
+    async with open_fleet(session.site.servers, session.site.access) as fleet:
+        servers = SiteServers(session, fleet)
+        answers = await servers.databases.require(f"[ -e {FOLLOWS} ] || echo no", "cannot be asked")
+        return not fleet.failures and any(answers.values()) and not await _with_own_commits(servers)
+
+
+async def _with_own_commits(servers: SiteServers) -> list[str]:
+    """Returns the database servers that may have commits which the partner lacks."""
+    question = f"[ ! -e {servers.layout.postgres.data}/PG_VERSION ] || [ -e {DISPENSABLE} ] || echo yes"
+    return [name for name, answer in (await servers.databases.require(question, "cannot be asked")).items() if answer]
+
+
+def _confirm(session: Session, keepers: list[str], yes: bool) -> None:
+    session.log(f"The database of {session.site.name} is replaced by the backups of {require_partner(session).name}.")
+    if keepers:
+        session.log(f"It may have commits that were never archived, so it is first exported on {', '.join(keepers)}.")
+    if not yes:
+        session.operator.confirm("Go on?")
+
+
+async def _forget_apps(servers: SiteServers) -> None:
+    """Leaves the apps as before their first deploy. A takeover brings the partner's releases."""
+    site, fleet = servers.site, servers.fleet
+    stops = [stop_app(name, RETIRE, app.name, "none") for name in servers.with_role(Role.APP) for app in site.apps]
+    await apply_changes(site, fleet, stops, Progress())
+    for app in site.apps:
+        metrics = " ".join(path_of(f"{kind}-{app.name}") for kind in ("release", "paused"))
+        script = shell_script("operations/standby", "forget-releases", FOLDER=root(app), METRICS=metrics)
+        await fleet.require(script, f"the releases of {app.name} cannot be removed")
+    await switch_maintenance(site, fleet, "off", [app.name for app in site.apps])
+
+
+async def _restore(servers: SiteServers, keepers: list[str]) -> None:
+    databases, log = servers.databases, servers.session.log
+    await databases.require(f"systemctl stop '{RESTORE_UNIT}.*'", "an earlier restore does not stop")
+    replacement = DatabaseReplacement(servers.layout, databases, "", log, f"colonnade {VERB}")
+    await replacement.replace(dict.fromkeys(databases.remotes, f"{FOLLOW} restore"))
+    listed = await databases.require(f"ls -d {EXPORTS}/*Z 2>/dev/null || true", "cannot be asked")
+    for name, folders in listed.items():
+        if name in keepers and not folders:
+            raise UserError(name, f"{EXPORTS} has no export of its former database")
+        for folder in folders.decode().split():
+            log(f"{name} keeps a dump of each former database in {folder}, until you delete that folder")

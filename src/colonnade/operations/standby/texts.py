@@ -1,0 +1,75 @@
+"""What a takeover tells the operator before its question, and at its end. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.model.durations import describe_length
+from colonnade.model.site import Site, is_ipv6
+from colonnade.onhost.standby_watch import EVERY
+from colonnade.operations.restore.moments import describe_moment
+
+# Seconds that a takeover needs for the database, whatever its size: docs/measurements.md.
+DATABASE_SECONDS = 15
+# Seconds in which an old site that runs and reaches the bucket has read the record, and stopped.
+FENCE_SECONDS = EVERY + 5
+
+
+@dataclass(frozen=True)
+class Rehearsal:
+    sending: float
+    """Seconds from the bucket to the servers, for all releases."""
+    starts: Mapping[str, float]
+    """Seconds until each app answered."""
+
+
+def after_rehearsal(site: str, rehearsal: Rehearsal) -> Iterator[str]:
+    outage = DATABASE_SECONDS + sum(rehearsal.starts.values())
+    yield from (f"{app}: answers on the copy after {seconds:.1f} s" for app, seconds in rehearsal.starts.items())
+    yield f"{site} can take over. Planned, visitors would get the maintenance page for about {outage:.0f} s."
+    yield f"With --lost it would serve after about {rehearsal.sending + FENCE_SECONDS + outage:.0f} s, plus DNS."
+    yield f"Both times assume {DATABASE_SECONDS} s for the database, which a rehearsal does not promote."
+
+
+def before_planned(new: Site, old: str) -> Iterator[str]:
+    yield f"{new.name} takes over from {old}. No write is lost, and the keys in Valkey are copied."
+    yield "Processes and jobs finish their work first. Then visitors get the maintenance page until the apps run here."
+    yield from _disks(new, old)
+
+
+def before_lost(new: Site, old: str, replayed: float, now: float, answering: Collection[str]) -> Iterator[str]:
+    moment = describe_moment(datetime.fromtimestamp(replayed, UTC))
+    yield f"{new.name} takes over without {old}."
+    yield f"Writes after {moment} are lost, unless the bucket still gets them. That was {_ago(now - replayed)}."
+    yield "All sessions and queued tasks in Valkey are lost."
+    yield from _disks(new, old)
+    if answering:
+        yield f"{', '.join(answering)} of {old} can be reached, and will be stopped. Without --lost, nothing is lost."
+    yield f"Turn the servers of {old} off if you can. They stop by themselves only once they reach the bucket."
+    yield "Until then they take writes from visitors who still reach them, and run jobs."
+
+
+def without_bucket(old: str, problem: str) -> str:
+    return f"warning: {problem}. So {old} cannot learn of this takeover, and this site makes no backups."
+
+
+def _ago(seconds: float) -> str:
+    return f"{describe_length(max(0, seconds))} ago"
+
+
+def _disks(site: Site, old: str) -> Iterator[str]:
+    for app in (app for app in site.apps if app.disk):
+        yield f"The disk of {app.spec_name} stays on {old}. Fill the disk here anew afterwards."
+
+
+def dns_steps(site: Site) -> Iterator[str]:
+    """Yields the lines that say how visitors get to the site."""
+    if site.option(HaproxyOptions).front:
+        yield f"Point what is in front of the site at {', '.join(site.addresses)}."
+        return
+    yield "Replace the DNS records of these names:"
+    for name in site.names:
+        yield from (f"  {name} {'AAAA' if is_ipv6(address) else 'A'} {address}" for address in site.addresses)

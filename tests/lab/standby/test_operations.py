@@ -1,0 +1,63 @@
+"""What a restore, a rotation, a patch and the loss of the bucket do to a standby, and how a standby grows."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
+
+
+def test_a_change_in_production_alone_is_reported(pair):
+    add_standby(pair)
+    pair.run(STANDBY, "apply", "--yes")
+    pair.lab.spec.write_text(pair.lab.spec.read_text() + 'env.COLOUR = "red"\n')
+    assert "apply with -e lab-standby too" in pair.run(PRODUCTION, "apply", "--yes")
+    pair.sql(PRODUCTION, "SELECT pg_switch_wal()")
+    pair.await_status(STANDBY, "degraded", "has another spec or other secrets")
+    assert "has another spec" in pair.run(STANDBY, "doctor", check=False)
+
+
+def test_a_rotation_reaches_the_standby(pair):
+    pair.run(PRODUCTION, "secrets", "rotate", "key", "--yes")
+    pair.run(STANDBY, "plan", "--exit-code")
+    pair.await_status(STANDBY, "standing by")
+
+
+def test_a_restore_in_production_is_reported_and_stand_by_repairs_it(pair):
+    visitor, moment = pair.visitor(PRODUCTION), pair.sql(PRODUCTION, "SELECT clock_timestamp()")
+    visitor.write()
+    assert visitor.written
+    written = float(pair.sql(PRODUCTION, "SELECT extract(epoch FROM now()) FROM pg_switch_wal()"))
+    until(lambda: pair.replayed(STANDBY) > written, "the standby does not get the write", 180)
+    assert "run stand-by with -e lab-standby" in pair.run(PRODUCTION, "restore", "--to", moment, "--yes")
+    pair.await_status(STANDBY, "degraded", "was restored to an earlier time")
+    until(lambda: "StandbyBehind" in pair.alerts("s1"), "no alert", 60)
+    assert "has undone" in pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
+    pair.run(STANDBY, "stand-by", "--yes")
+    pair.await_status(STANDBY, "standing by")
+
+
+def test_a_standby_is_patched(pair):
+    pair.run(STANDBY, "patch", "--watch", "0")
+    assert not pair.running("s1")
+
+
+def test_a_standby_takes_over_while_the_bucket_is_down(pair):
+    for server in "abc":
+        pair.lab.lab("stop", server)
+    with pair.bucket.silent():
+        said = pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
+        assert "cannot learn of this takeover" in said and "serves without backups" in said
+    assert "has taken over" in pair.run(STANDBY, "take-over", "--yes")
+    assert pair.visitor(STANDBY).get("/contents")["rows"] == []
+
+
+def test_a_standby_that_has_taken_over_grows_to_three_servers(pair):
+    with pair.visitor(STANDBY).writing() as visitor:
+        pair.run(STANDBY, "scale", "all=3", "--yes")
+        visitor.await_writes()
+    assert visitor.written.keys() <= set(visitor.get("/contents")["rows"])
+    assert pair.await_status(STANDBY, "serving")["tiers"]["database"]["can_lose"] == 1
