@@ -31,6 +31,7 @@ from bench import (
     restore,
     scale,
     sockets,
+    takeover,
     trial,
     uploads,
     watching,
@@ -91,6 +92,7 @@ NAMED: dict[str, Part] = {
     "one": first_start.one_against_three,
     "try": trial.compared,
     "restore": restore.against_release,
+    "takeover": takeover.pauses,
     **GROWTH,
 }
 # These are under a load of their own.
