@@ -268,11 +268,13 @@ AREAS = {
         _in("lab/standby", "operations"),
         "components/standby apply/standby design/standby observe/standby operations/serving_site onhost/follower "
         "onhost/standby_ components/shared/standby_",
+        minutes=19,
     ),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
         "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "
         "operations/deploy/release_copies",
+        minutes=22,
     ),
     "trio": Area(
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import re
+import subprocess
+import urllib.request
+
 import pytest
 
 from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby
@@ -38,6 +42,31 @@ def test_a_restore_in_production_is_reported_and_stand_by_repairs_it(pair):
     assert "has undone" in pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
     pair.run(STANDBY, "stand-by", "--yes")
     pair.await_status(STANDBY, "standing by")
+
+
+def test_the_dashboard_gives_the_age_of_the_last_commit(pair):
+    words = [pair.lab.command, "dashboard", "--no-browser", "-e", STANDBY]
+    with subprocess.Popen(words, cwd=pair.lab.spec.parent, stdout=subprocess.PIPE, text=True) as dashboard:
+        try:
+            url = re.search(r"http://\S+", dashboard.stdout.readline())[0]
+            browser = urllib.request.build_opener(urllib.request.HTTPCookieProcessor)
+            until(lambda: b"the last replayed commit is" in browser.open(url, timeout=30).read(), "no age", 60)
+        finally:
+            dashboard.terminate()
+
+
+def test_a_deploy_key_saves_its_release_for_the_standby_and_is_refused_there(pair):
+    key, spec = pair.lab.spec.with_name("deploy"), pair.lab.spec
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    spec.write_text(spec.read_text() + f'deploy_keys = ["{key.with_suffix(".pub").read_text().strip()}"]\n')
+    for environment in (PRODUCTION, STANDBY):
+        pair.run(environment, "apply", "--yes")
+    (spec.parent / "app/change").touch()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COLONNADE_DEPLOY_KEY", str(key))
+        assert "stands by" in pair.run(STANDBY, "deploy", check=False)
+        assert "warning" not in pair.run(PRODUCTION, "deploy")
+        assert "warning" not in pair.run(PRODUCTION, "rollback")
 
 
 def test_a_standby_is_patched(pair):

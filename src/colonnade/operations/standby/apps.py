@@ -56,7 +56,7 @@ async def ship(servers: SiteServers, saved: dict[App, Bundle | None]) -> list[Sh
     session, shipped = servers.session, []
     for app, bundle in saved.items():
         if bundle is None:
-            session.log(f"warning: no release of {app.spec_name} was saved, so it needs a deploy after a takeover")
+            session.log(f"warning: no release of {app.spec_name} can be fetched, so it needs a deploy after a takeover")
             continue
         releases = Releases(AppServers(servers.layout, servers.fleet, app), session.visitor_cas, session.log)
         record = await releases.ship(bundle, await releases.servers.survey(), session.operator.transfer_progress())
