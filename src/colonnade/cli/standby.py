@@ -26,7 +26,7 @@ RehearseOption = Annotated[
 
 
 def stand_by(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None, yes: YesOption = False) -> None:
-    """Let this site follow its partner. Replaces its database by the partner's backups, after exporting its own."""
+    """Let this site follow its partner. Replaces its database, and first exports commits that the partner lacks."""
     follow(open_session(file, environment), yes=yes)
 
 

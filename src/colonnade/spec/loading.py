@@ -121,7 +121,12 @@ def load(
             return first
         hint = "give the lab a bucket on this computer: docs/standby.md#try-it-in-the-lab"
         raise UserError(str(environment), "a standby follows a bucket, and the lab reaches none", hint)
-    own, other = _paired(first, load_alone(pair[1], first))[:: 1 if environment == pair[0] else -1]
+    try:
+        standby = load_alone(pair[1], first)
+    except UserError as error:
+        remark = f"This concerns the standby (-e {pair[1]}). Its overlay can give a key another value."
+        raise UserError(error.where, error.problem, error.hint, detail=f"{error.detail}\n{remark}".lstrip()) from None
+    own, other = _paired(first, standby)[:: 1 if environment == pair[0] else -1]
     return replace(own, partner=other)
 
 

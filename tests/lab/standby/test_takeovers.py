@@ -171,7 +171,7 @@ def test_a_takeover_after_the_loss_of_all_servers_loses_no_more_than_it_says(pai
     ticks = pair.ticks("a", "b", "c", "s1")
     assert len(ticks) == len(set(ticks)) and max(ticks) > limit
 
-    assert EXPORTS in pair.run(PRODUCTION, "stand-by", "--yes")
+    assert EXPORTS in pair.run_documented("Let the old site follow after a loss")
     kept = "".join(on(pair.lab, server, f"pg_restore -f - {EXPORTS}/*/web.dump") for server in "abc")
     assert all(key in kept for key in visitor.written)
     pair.await_status(PRODUCTION, "standing by")

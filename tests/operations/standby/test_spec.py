@@ -27,6 +27,19 @@ def test_other_environments_stay_apart_and_may_be_broken(tmp_path):
     assert load(spec).site.partner.name == "shop-b"
 
 
+def test_a_process_on_servers_of_production_needs_other_servers_on_the_standby(tmp_path):
+    spec = write_pair(tmp_path)
+    spec.write_text(spec.read_text() + 'processes.tasks = { command = "work", servers = ["a", "b"] }\n')
+    with pytest.raises(UserError, match=r'(?s)no app server is called "a".*This concerns the standby'):
+        load(spec)
+    write = (tmp_path / "colonnade.standby.toml").write_text
+    write(OVERLAY + '[apps.web.processes.tasks]\nservers = ["s1"]\n')
+    assert [list(load(spec, name).site.apps[0].processes[-1].servers) for name in (None, "standby")] == [
+        ["a", "b"],
+        ["s1"],
+    ]
+
+
 def test_the_digest_follows_the_apps_and_not_productions_own_servers(tmp_path):
     spec = write_pair(tmp_path)
     before = load(spec, "standby").site.partner.spec

@@ -31,7 +31,7 @@ def after_rehearsal(site: str, rehearsal: Rehearsal) -> Iterator[str]:
     yield from (f"{app}: answers on the copy after {seconds:.1f} s" for app, seconds in rehearsal.starts.items())
     yield f"{site} can take over. Planned, visitors would get the maintenance page for about {outage:.0f} s."
     yield f"With --lost it would serve after about {rehearsal.sending + FENCE_SECONDS + outage:.0f} s, plus DNS."
-    yield f"Both times assume {DATABASE_SECONDS} s for the database, which a rehearsal does not promote."
+    yield f"These estimates include {DATABASE_SECONDS} s to promote the database, which a rehearsal does not measure."
 
 
 def before_planned(new: Site, old: str) -> Iterator[str]:
