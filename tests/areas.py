@@ -270,6 +270,9 @@ AREAS = {
         "onhost/standby_ components/shared/standby_",
         minutes=19,
     ),
+    "standby-roles": Area(
+        _in("lab/standby", "separate_roles"), "components/standby/programs/role operations/standby/take_over", minutes=9
+    ),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
         "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "

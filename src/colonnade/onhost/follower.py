@@ -25,6 +25,8 @@ WAKE = "SELECT 'woken', pg_reload_conf()"
 
 
 class Follower(TypedDict):
+    system: str
+    """The system identifier of its database. A restore of the partner can begin a database with another one."""
     timeline: int
     position: int
     """Bytes of WAL that are replayed."""
@@ -38,7 +40,7 @@ class Follower(TypedDict):
     is_paused: bool
     """The WAL demands a higher limit, such as max_connections, than it was started with."""
     has_diverged: bool
-    """A restore of the partner has undone commits that are replayed here."""
+    """A restore or a failover of the partner has undone commits that are replayed here."""
 
 
 def read_follower(programs: str, data: str, wake: bool = False) -> Follower | None:
@@ -51,6 +53,7 @@ def read_follower(programs: str, data: str, wake: bool = False) -> Follower | No
     timeline, position = int(system[0][1]), position_of(system[0][2])
     written, site, spec = answers.get("heartbeat", ("0", "", ""))
     return {
+        "system": system[0][0],
         "timeline": timeline,
         "position": position,
         # After a restart, PostgreSQL knows no last commit until it has replayed another.

@@ -69,7 +69,7 @@ def obey_bucket(settings: Settings) -> bool:
     try:
         theirs, own = takeover_record.fetch(settings["place"]), takeover_record.read_local()
         newest = takeover_record.newest(theirs, own)
-        if newest and newest["serving"] != settings["site"] and not os.path.exists(STANDS_BY):
+        if newest and newest["serving"] != settings["site"] and may_take_writes():
             print(f"<2>{newest['serving']} has taken over: the database and the apps stop", flush=True)
             print(run([settings["role"], "fence"]).stdout, end="", flush=True)
         if newest and newest != own:
@@ -81,6 +81,11 @@ def obey_bucket(settings: Settings) -> bool:
         print(f"<4>{error}", flush=True)
         return False
     return True
+
+
+def may_take_writes() -> bool:
+    """The mark only keeps the database from starting. An interrupted handover has set it, and stopped nothing yet."""
+    return not os.path.exists(STANDS_BY) or run(["systemctl", "--quiet", "is-active", "patroni"]).returncode == 0
 
 
 def commit_heartbeat(settings: Settings) -> dict[str, float]:

@@ -37,7 +37,7 @@ def test_a_restore_in_production_is_reported_and_stand_by_repairs_it(pair):
     written = float(pair.sql(PRODUCTION, "SELECT extract(epoch FROM now()) FROM pg_switch_wal()"))
     until(lambda: pair.replayed(STANDBY) > written, "the standby does not get the write", 180)
     assert "run stand-by with -e lab-standby" in pair.run(PRODUCTION, "restore", "--to", moment, "--yes")
-    pair.await_status(STANDBY, "degraded", "was restored to an earlier time")
+    pair.await_status(STANDBY, "degraded", "has undone replayed commits")
     until(lambda: "StandbyBehind" in pair.alerts("s1"), "no alert", 60)
     assert "has undone" in pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
     pair.run(STANDBY, "stand-by", "--yes")

@@ -44,7 +44,7 @@ def snapshot(layout, gauges):
         ({}, "standing by", "the last replayed commit is 42 s old"),
         ({"replayed_timestamp_seconds": NOW - 400}, "degraded", "6 min old; it gets no newer WAL"),
         ({"partner_up": 0}, "degraded", "42 s old; shop does not answer"),
-        ({"diverged": 1}, "degraded", "shop was restored to an earlier time"),
+        ({"diverged": 1}, "degraded", "a restore or a failover of shop has undone replayed commits"),
         ({"outdated": 1}, "degraded", "shop has another spec or other secrets"),
         ({"follows": 0}, "down", "does not follow shop: colonnade stand-by"),
     ],

@@ -32,8 +32,12 @@ def bucket(monkeypatch):
 def look(tmp_path, monkeypatch, bucket):
     """Lets a server of shop look once. Returns whether it stands by then."""
     mark, role = tmp_path / "stands-by", tmp_path / "role"
-    role.write_text(f'#!/bin/sh\n[ "$1" = fence ] && touch {mark}\n')
+    role.write_text(f'#!/bin/sh\n[ "$1" = fence ] && touch {mark} && rm -f {tmp_path}/database-runs\n')
     role.chmod(0o755)
+    systemctl = tmp_path / "systemctl"
+    systemctl.write_text(f"#!/bin/sh\n[ -e {tmp_path}/database-runs ]\n")
+    systemctl.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     monkeypatch.setattr(standby_watch, "STANDS_BY", str(mark))
     monkeypatch.setattr(takeover_record, "TAKEOVER", str(tmp_path / "takeover.json"))
 
@@ -50,6 +54,16 @@ def test_a_site_stops_when_the_record_names_its_partner_and_no_record_starts_it_
     assert look()
     takeover_record.publish(PLACE, record(2, "shop"))
     assert look()
+
+
+def test_a_database_that_an_interrupted_handover_has_left_running_is_stopped(look, tmp_path):
+    (tmp_path / "stands-by").touch()
+    (database := tmp_path / "database-runs").touch()
+    look()
+    assert database.exists()
+    takeover_record.publish(PLACE, record(1, "shop-b"))
+    look()
+    assert not database.exists()
 
 
 def test_a_bucket_that_is_down_stops_no_site(look, bucket):

@@ -26,7 +26,7 @@ def describe_follower(partner: str, gauges: Mapping[str, float], now: float) -> 
         return Status.DOWN, "has replayed no commit yet: colonnade logs -u colonnade-follower", ProbeFacts()
     age = max(0, round(now - replayed))
     problems = {
-        f"{partner} was restored to an earlier time, and is no longer followed: colonnade stand-by": "diverged",
+        f"a restore or a failover of {partner} has undone replayed commits: colonnade stand-by": "diverged",
         f"{partner} has another spec or other secrets: colonnade apply": "outdated",
     }
     texts = [text for text, gauge in problems.items() if gauges.get(gauge)]

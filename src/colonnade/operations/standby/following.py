@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from time import time
 
 from colonnade.components.shared.standby_readings import BEHIND
@@ -45,9 +45,17 @@ def require_following(partner: str, followers: Mapping[str, Follower | None]) ->
     return {name: follower for name, follower in followers.items() if follower}
 
 
+def require_same_database(partner: str, followers: Mapping[str, Follower], systems: Collection[str]) -> None:
+    """Raises UserError unless the followers have the system identifier of each of the partner's servers."""
+    for name, follower in followers.items():
+        if set(systems) != {follower["system"]}:
+            problem = f"follows a database that a restore of {partner} has replaced; nothing was changed"
+            raise UserError(name, problem, "colonnade stand-by")
+
+
 def _require_same_history(partner: str, name: str, follower: Follower) -> None:
     if follower["has_diverged"]:
-        raise UserError(name, f"has commits that a restore of {partner} has undone", "colonnade stand-by")
+        raise UserError(name, f"has commits that a restore or a failover of {partner} has undone", "colonnade stand-by")
 
 
 async def await_followers(

@@ -37,6 +37,13 @@ async def require_ready(old: SiteServers, new: SiteServers) -> None:
     await asyncio.gather(cache_primaries(old), cache_primaries(new))
 
 
+async def read_systems(old: SiteServers) -> list[str]:
+    """Returns the system identifier of the database on each server, which need not run."""
+    postgres = old.layout.postgres
+    question = f"LC_ALL=C {postgres.bin}/pg_controldata {postgres.data} | grep '^Database system identifier'"
+    return [line.decode().split()[-1] for line in (await old.databases.require(question, "has no database")).values()]
+
+
 async def wind_down(old: SiteServers, new: SiteServers) -> None:
     """Does what takes long while visitors are still served: tasks finish, and the followers catch up."""
     await catch_up(old, new)

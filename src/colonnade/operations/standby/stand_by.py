@@ -22,7 +22,7 @@ from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.restore.replace_database import DatabaseReplacement
 from colonnade.operations.serving_site import read_takeover, require_partner, serving_name
 from colonnade.operations.session import Session
-from colonnade.operations.standby.following import await_followers, lacks_recent_commit
+from colonnade.operations.standby.following import LOGS, await_followers, lacks_recent_commit
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.stages import mark_stage
 from colonnade.remote.fleet import open_fleet
@@ -51,7 +51,8 @@ async def stand_by(session: Session, *, yes: bool = False) -> float:
         await _forget_apps(servers)
         await mark_stage(fleet, None)
         await _restore(servers, keepers)
-        followers = await await_followers(servers, partner.name, partial(lacks_recent_commit, partner.name), every=2)
+        hint = f"{LOGS}; if {partner.name} is lost, go on with take-over --lost"
+        followers = await await_followers(servers, partner.name, partial(lacks_recent_commit, partner.name), hint, 2)
     return min(follower["replayed"] for follower in followers.values())
 
 

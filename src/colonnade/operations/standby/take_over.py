@@ -29,7 +29,7 @@ from colonnade.operations.serving_site import partner_session, read_takeover, re
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps, hand_over, promotion, texts
 from colonnade.operations.standby.caches import empty_caches
-from colonnade.operations.standby.following import await_followers, require_following
+from colonnade.operations.standby.following import await_followers, require_following, require_same_database
 from colonnade.operations.standby.results import require_answers
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.stages import Stage, mark_stage, read_stage
@@ -69,17 +69,13 @@ async def take_over(
                 old.require_all("bring them back; to take over without them: colonnade take-over --lost")
                 await stack.enter_async_context(lock_site(other, old.fleet, VERB))
             shipped = await (run.begin_without_partner() if lost else run.begin_with_partner())
-            takeover, stage = await run.decide(_next(takeover, session, lost)), Stage.BEGUN
+            takeover, stage = await run.decide(takeover, lost=lost), Stage.BEGUN
         if stage is Stage.BEGUN:
             await run.start_database(takeover)
-        await run.start_apps(takeover, shipped)
+        failures = await run.start_apps(takeover, shipped)
         on_serving()
-        await run.finish(shipped)
+        await run.finish(shipped, failures)
     return True
-
-
-def _next(last: Takeover | None, session: Session, lost: bool) -> Takeover:
-    return Takeover(number=last["number"] + 1 if last else 1, serving=session.site.name, at=time(), lost=lost)
 
 
 @dataclass(frozen=True)
@@ -99,16 +95,17 @@ class _Run:
                 self.old.require_all(
                     "wait until they or the bucket answer: only they know whether they have taken over"
                 )
-            self._confirm(f"{self.partner.name} has not finished its takeover. {self.new.site.name} serves again.")
+            self._confirm(*texts.before_call_off(self.new.site.name, self.partner.name, self.old.fleet.failures))
             # The partner's record may have reached the bucket unseen. It has the same number, and an earlier time.
-            await self.decide(_next(last, self.new.session, lost=False))
+            await self.decide(last, lost=False)
             await hand_over.call_off(self.new, self.old)
         await require_answers(self.new)
 
     async def begin_with_partner(self) -> list[apps.Shipped]:
         """Returns once the old site has stopped, and the new site has all that it had."""
         new, old = self.new, self.old
-        require_following(self.partner.name, await new.followers())
+        followers = require_following(self.partner.name, await new.followers())
+        require_same_database(self.partner.name, followers, await hand_over.read_systems(old))
         has_stopped = await serving_partner(old.fleet)
         if await read_stage(old.fleet) is not Stage.HANDS_OVER:
             await hand_over.require_ready(old, new)
@@ -159,9 +156,18 @@ class _Run:
         )
         return await apps.ship(self.new, saved)
 
-    async def decide(self, takeover: Takeover) -> Takeover:
+    async def decide(self, last: Takeover | None, *, lost: bool) -> Takeover:
         """Writes the record that names the new site. From here on there is no way back but another takeover."""
         new = self.new
+        # `take-over --lost` and a call-off each hold the lock of their own site alone.
+        if not self.no_bucket:
+            seen, error = await read_takeover(new.session, new.fleet)
+            if error:
+                raise error
+            if seen and takeover_record.newest(last, seen) != last:
+                problem = f"another take-over has chosen {seen['serving']} meanwhile; this take-over has stopped"
+                raise UserError(new.site.name, problem, "colonnade status")
+        takeover = Takeover(number=last["number"] + 1 if last else 1, serving=new.site.name, at=time(), lost=lost)
         await promotion.forget_choice(new)
         if not self.no_bucket:
             await ask(new.first_database, takeover_record.publish, record_place(new.site, new.session.vault), takeover)
@@ -190,35 +196,40 @@ class _Run:
         await promotion.thaw(self.new)
         await promotion.replay_archive(self.new, self.partner.name)
 
-    async def start_apps(self, takeover: Takeover, shipped: list[apps.Shipped]) -> None:
-        new = self.new
+    async def start_apps(self, takeover: Takeover, shipped: list[apps.Shipped]) -> list[UserError]:
+        """Lets visitors in, and returns why apps have not started. The other apps serve, and a deploy may help."""
+        new, failures = self.new, list[UserError]()
         await new.switch("start")
-        try:
-            for app in shipped:
+        for app in shipped:
+            try:
                 await apps.start(app, migrate=takeover["lost"])
-        finally:
-            # Also after a failure: the other apps serve, and a deploy may be what helps.
-            await new.route("serve")
+            except UserError as error:
+                new.session.log(f"{app.app.spec_name} has not started: {error.problem}")
+                failures.append(error)
+        await new.route("serve")
         if not takeover["lost"] and not self.old.fleet.failures:
             await self.old.remember(takeover)
             await self.old.switch("stop")
             await self.old.databases.require(f"touch {DISPENSABLE}", "cannot note that it has handed all commits over")
             await mark_stage(self.old.fleet, None)
+        return failures
 
-    async def finish(self, shipped: list[apps.Shipped]) -> None:
+    async def finish(self, shipped: list[apps.Shipped], failures: list[UserError]) -> None:
         """Protects the new site's writes, runs what an apply had left for a primary, and looks at the result."""
         new, session = self.new, self.new.session
         if self.no_bucket:
             raise UserError(new.site.name, "serves without backups", "give it a bucket, and run the command again")
         session.log("New writes can be restored once the first backup has ended.")
         await make_backups(new.site, new.databases, session.log, full=True)
+        if failures:
+            raise failures[0]
         for app in shipped:
             await apps.save(new, app, self.scratch)
         await apply_under_lock(session)
-        await promotion.forget_choice(new)
-        await mark_stage(new.fleet, None)
         for app in shipped:
             await apps.require_processes(app)
+        await promotion.forget_choice(new)
+        await mark_stage(new.fleet, None)
         await require_answers(new)
 
     def _confirm(self, *lines: str) -> None:

@@ -52,6 +52,12 @@ def before_lost(new: Site, old: str, replayed: float, now: float, answering: Col
     yield "Until then they take writes from visitors who still reach them, and run jobs."
 
 
+def before_call_off(site: str, partner: str, silent: Collection[str]) -> Iterator[str]:
+    yield f"{partner} has not finished its takeover. {site} serves again."
+    if silent:
+        yield f"{', '.join(silent)} of {partner} cannot be asked. Go on only if nobody has run take-over --lost there."
+
+
 def without_bucket(old: str, problem: str) -> str:
     return f"warning: {problem}. So {old} cannot learn of this takeover, and this site makes no backups."
 

@@ -24,14 +24,14 @@ start() { enabled | xargs -r systemctl start --no-block; }
 case $1 in
 mark) mark ;;
 stop)
-    resting | xargs systemctl stop
+    resting | xargs -r systemctl stop
     # None of them starts, and `plan` learns from their conditions that they rest.
     start
     ;;
 fence)
     # The database stops even if the disk is full.
     mark || true
-    resting | xargs systemctl stop --no-block
+    resting | xargs -r systemctl stop --no-block
     ;;
 unmark)
     rm -f "$DISPENSABLE" "$FOLLOWS"
