@@ -128,6 +128,12 @@ def test_the_next_one_takes_over_with_the_budget_and_the_first_one_catches_up(wo
     assert world.orders == [("a", ADA), ("b", BEN)]
 
 
+def test_a_load_balancer_with_a_full_disk_does_not_lead(world, monkeypatch):
+    monkeypatch.setattr(serve_domains, "LEAST_FREE", 1 << 60)
+    settle(a := world.start("a"))
+    assert (world.orders, a.report["can_lead"]) == ([], False)
+
+
 def test_nothing_is_read_or_ordered_before_haproxy_has_the_same_settings(world):
     a = world.start("a")
     a.haproxy = Haproxy(a.haproxy.admin_socket)

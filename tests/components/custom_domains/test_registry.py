@@ -87,6 +87,12 @@ def test_a_name_that_returns_has_its_whole_grace_again():
     assert list(after((1, TEN), (2, TEN[1:]), (3, TEN), (100, TEN[1:])).domains) == TEN
 
 
+def test_new_names_do_not_end_the_day_for_which_missing_names_stay():
+    others = [f"other{number}.example.org" for number in range(100)]
+    registry = after((1, TEN), (2, others), (100, others))
+    assert set(TEN) <= registry.domains.keys() and "stay for a day" in registry.listings["web"].problem
+
+
 def test_a_list_of_other_names_counts_as_much_shorter():
     others = [f"other.{name}" for name in TEN]
     assert list(after((1, TEN), (2, others), (100, others)).domains) == TEN + others

@@ -12,9 +12,11 @@ from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, ProbeFacts, Result, Status, unit_probe
 from colonnade.model.site import Server
+from colonnade.onhost.standby_paths import STANDS_BY
 
 NAME, UNIT = "custom_domains", "colonnade-custom-domains.service"
-COMMAND = f"cat {STATUS} 2>/dev/null || true"
+# On a site that stands by, no app has a list.
+COMMAND = f"[ -e {STANDS_BY} ] || cat {STATUS} 2>/dev/null || true"
 # Seconds. A deploy or a restore takes less.
 UNREAD = 3600
 

@@ -116,7 +116,10 @@ class Registry:
         """Returns a warning if the list has lost so many names that they stay for a day."""
         held = {name: domain for name, domain in self.domains.items() if domain.app == app}
         missing = [name for name in held if name not in listed]
-        is_doubtful = not listed or len(missing) > max(1, MANY * len(held))
+        # Names that have come since do not make the loss any smaller.
+        since = min((held[name].missing_since or now for name in missing), default=now)
+        before = sum(domain.listed_at < since for domain in held.values())
+        is_doubtful = not listed or len(missing) > max(1, MANY * before)
         for name in missing:
             held[name].missing_since = held[name].missing_since or now
             if now - held[name].missing_since >= (LONG_GRACE if is_doubtful else GRACE):

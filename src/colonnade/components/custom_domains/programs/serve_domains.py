@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import socket
 import ssl
 import time
@@ -31,6 +32,8 @@ ROUND = 4
 TAKEOVER = 15
 # Seconds without a round after which a load balancer falls silent.
 HUNG = 120
+# Bytes of free disk that a leader needs.
+LEAST_FREE = 16 << 20
 Report = dict[str, Any]
 
 
@@ -67,6 +70,8 @@ class Daemon:
         self.haproxy.look()
         # `apply` gets here before nginx and HAProxy. Until then, another app or account would answer.
         can_lead = self.haproxy.configuration == self.settings["configuration"]
+        # Orders that cannot be recorded would be placed again and again.
+        can_lead &= shutil.disk_usage(os.path.dirname(self.registry_path)).free > LEAST_FREE
         if any(reports[address]["can_lead"] for address in self.predecessors if address in reports):
             self.leads_from = time.monotonic() + TAKEOVER
         # Not in the first round: the leader so far has not heard of this load balancer yet.
