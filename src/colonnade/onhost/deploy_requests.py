@@ -120,6 +120,7 @@ FIELDS: dict[str, Callable[[Any], object]] = {
     "at": moment,
     "since": moment,
     "who": printable,
+    "disk": printable,
     "result": printable,
     "migrating_on": printable,
     "migrating_until": lambda value: number(value, 1e10),
@@ -176,7 +177,7 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
         case "place":
             name = release_id(request["release"])
             layers = {layer_kind(kind): digest(layer) for kind, layer in request["layers"].items()}
-            record = {**document(request["record"], "release revision who at"), "runtime": granted["runtime"]}
+            record = {**document(request["record"], "release revision who at", "disk"), "runtime": granted["runtime"]}
             return partial(release.add_release, app, name, layers, record)
         case "point":
             sent = request["links"].items()

@@ -104,7 +104,7 @@ def test_a_deploy_says_when_no_server_has_got_the_lease(bench, dedicate, monkeyp
     assert is_whole(bench) and not [line for line in bench.said if "is not checked" in line]
     holders.clear()
     bench.restart()
-    assert "warning: bot is not checked: it starts when its predecessor has given up its lease" in bench.said
+    assert "warning: bot is not checked: no server has got its lease" in " ".join(bench.said)
 
 
 def test_a_worker_with_a_disk_stops_before_its_successor_and_returns_when_that_fails(bench, search):
@@ -127,6 +127,25 @@ def test_an_app_with_a_disk_can_be_interrupted_at_each_step_of_a_deploy(bench, s
         if not was_killed:
             break
     assert not machine.killed
+
+
+def test_a_release_without_the_link_to_the_disk_is_named_and_not_rolled_back_to(bench, search):
+    bench.app = replace(bench.app, disk=Disk("index"))
+    bench.restart()
+    assert "warning: web does not write to its disk before its next deploy" in bench.said
+    moved = bench.deploy()
+    with pytest.raises(UserError, match="built without the disk at its present path"):
+        bench.rollback(search)
+    bench.write(main="2")
+    assert bench.deploy() != moved == bench.rollback()
+
+
+def test_a_worker_that_the_spec_has_moved_is_not_replaced_unchecked(bench, search):
+    bench.app = replace(bench.app, servers=("app1",))
+    bench.write_settings()
+    with pytest.raises(UserError, match="that the spec has moved elsewhere"):
+        bench.restart()
+    assert bench.world.machines["app2"].generation("1") == search
 
 
 def test_an_app_with_a_disk_is_not_deployed_without_its_server(bench, search):

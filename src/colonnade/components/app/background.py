@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from colonnade.components.app.app_servers import is_list, start_command
 from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_scheduled
-from colonnade.components.app.once import RUN_WITH_LEASE, has_once, supervisor_unit
+from colonnade.components.app.once import RUN_WITH_LEASE, supervisor_unit
 from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -50,12 +50,11 @@ def running_instance(app: App, unit: str) -> str:
 def resources(app: App) -> Iterable[Resource]:
     # Also where there is no job yet: the first one then needs no package, and one lab image serves all sites.
     yield Package("python3-psycopg2")
-    if app.jobs:
-        yield File(RUN_JOB, program("app", "run_job.py"), mode=0o755)
-    if app.jobs and app.image:
+    # Also where the spec has no use for them: the way back of a failed apply starts the generation before.
+    yield File(RUN_JOB, program("app", "run_job.py"), mode=0o755)
+    yield File(RUN_WITH_LEASE, program("app", "run_with_lease.py"), mode=0o755)
+    if app.image:
         yield File(RUN_IN_UNIT, program("app", "run_in_unit.py"), mode=0o755)
-    if has_once(app):
-        yield File(RUN_WITH_LEASE, program("app", "run_with_lease.py"), mode=0o755)
 
 
 def templates(app: App, server: Server) -> Iterable[File]:

@@ -15,6 +15,7 @@ from colonnade.components.app.unit_file import services_of
 from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Process
+from colonnade.model.app_disks import disk_unit
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Server
@@ -64,4 +65,5 @@ def supervisor_unit(app: App, process: Process, server: Server) -> str:
         services=services_of(app),
         journal=journal_of(app),
         drain=drain,
+        disk=disk_unit(app.name),
     )

@@ -9,6 +9,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NamedTuple
 
+from colonnade.model.app import App
 from colonnade.model.document_versions import from_fields, read_document
 from colonnade.model.site import Role, Server
 from colonnade.onhost.app_settings import Settings, fits
@@ -100,6 +101,10 @@ class ServerAppState:
         """`runtime` is needed for a release that the server does not have yet."""
         settings = self.settings_for(runtime or self.releases.get(release, {}).get("runtime"), applied=applied)
         return Generation(release, settings["name"] if settings and release else "")
+
+    def lacks_disk(self, app: App, release: str) -> bool:
+        """Returns whether the release was built without a link to the app's disk, at the path that the spec has."""
+        return app.disk is not None and self.releases.get(release, {}).get("disk") != app.disk.path
 
     def has_workers(self, generation: Generation) -> bool:
         named = (own for own in (self.live, self.applied) if own and own["name"] == generation.settings)

@@ -129,7 +129,8 @@ async def wait_for_leases(gates: Sequence[ProcessGate], log: Log) -> None:
             if waiting and not await wait.pause():
                 break
         for process in waiting:
-            log(f"warning: {process.name} is not checked: it starts when its predecessor has given up its lease")
+            reason = "no server has got its lease. Unless its predecessor still works, see colonnade logs"
+            log(f"warning: {process.name} is not checked: {reason}")
 
 
 async def require_running(gates: Sequence[ProcessGate], log: Log, done: str) -> None:

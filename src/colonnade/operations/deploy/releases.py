@@ -76,6 +76,8 @@ class Releases:
             "who": who(),
             "at": now(),
         }
+        if disk := self.servers.app.disk:
+            record["disk"] = disk.path
         with sending as sent, tempfile.TemporaryDirectory(prefix="colonnade-") as scratch:
 
             async def send(partial: Bundle, *only: Server) -> None:

@@ -85,9 +85,12 @@ def _turn(app: App, states: Sequence[ServerAppState]) -> Turn:
 
 
 async def _with_release(releases: Releases, servers: Iterable[Server]) -> list[ServerAppState]:
-    if states := [state for state in await releases.servers.survey_of(servers) if state.current]:
-        return states
-    raise UserError(releases.servers.app.name, "has no release yet", "colonnade deploy")
+    app, states = releases.servers.app, [state for state in await releases.servers.survey_of(servers) if state.current]
+    if not states:
+        raise UserError(app.name, "has no release yet", "colonnade deploy")
+    if any(state.lacks_disk(app, state.current) for state in states):
+        releases.log(f"warning: {app.spec_name} does not write to its disk before its next deploy")
+    return states
 
 
 async def _restart_process(releases: Releases, process: str) -> None:

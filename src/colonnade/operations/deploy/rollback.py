@@ -40,6 +40,7 @@ async def return_to(releases: Releases, release: str | None, *, across: bool, ju
     chosen = release or _release_before(app, state)
     _require_kept(state, chosen)
     _require_runtime(app, state, chosen)
+    _require_disk(app, state, chosen)
     _require_reversible(state, chosen, across)
     if state.complete(chosen):
         return chosen
@@ -90,6 +91,13 @@ def _require_runtime(app: App, state: AppState, release: str) -> None:
         problem = f"this release runs with {needed}, and the spec has something else; nothing was changed"
         hint = f"put {needed} back into [apps.{app.spec_name}], colonnade apply, then colonnade rollback"
         raise UserError(release, problem, hint)
+
+
+def _require_disk(app: App, state: AppState, release: str) -> None:
+    """Raises UserError if the release would write into a folder that is not the disk, and lose those writes."""
+    if any(own.lacks_disk(app, release) for own in state.with_release(Role.APP)):
+        problem = "this release was built without the disk at its present path; nothing was changed"
+        raise UserError(release, problem, "check its code out, and run colonnade deploy")
 
 
 def _require_reversible(state: AppState, release: str, across: bool) -> None:

@@ -45,6 +45,10 @@ class RollingUpdate:
 
     async def _forward(self, states: Sequence[ServerAppState]) -> None:
         updates, turn, app = self.updates, replace(self.turn, hold=0), self.updates.servers.app
+        for state in states:
+            if state.has_workers(updates.target[state.server.name]) and not runs_on(state.server, app):
+                problem = f"has workers of {app.spec_name} that the spec has moved elsewhere, so they cannot be checked"
+                raise UserError(state.server.name, problem, "colonnade apply")
         done = [state for state in states if not updates.again and state.runs(updates.target[state.server.name])]
         # The canary is a server with workers.
         waiting = sorted((state.server for state in states if state not in done), key=lambda s: not runs_on(s, app))

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.durations import describe_length
 from colonnade.model.site import Site, is_ipv6
 from colonnade.onhost.standby_watch import EVERY
@@ -37,7 +38,7 @@ def after_rehearsal(site: str, rehearsal: Rehearsal) -> Iterator[str]:
 def before_planned(new: Site, old: str) -> Iterator[str]:
     yield f"{new.name} takes over from {old}. No write is lost, and the keys in Valkey are copied."
     yield "Processes and jobs finish their work first. Then visitors get the maintenance page until the apps run here."
-    yield from _disks(new, old)
+    yield from _left_behind(new, old)
 
 
 def before_lost(new: Site, old: str, replayed: float, now: float, answering: Collection[str]) -> Iterator[str]:
@@ -45,11 +46,13 @@ def before_lost(new: Site, old: str, replayed: float, now: float, answering: Col
     yield f"{new.name} takes over without {old}."
     yield f"Writes after {moment} are lost, unless the bucket still gets them. That was {_ago(now - replayed)}."
     yield "All sessions and queued tasks in Valkey are lost."
-    yield from _disks(new, old)
+    yield from _left_behind(new, old)
     if answering:
         yield f"{', '.join(answering)} of {old} can be reached, and will be stopped. Without --lost, nothing is lost."
     yield f"Turn the servers of {old} off if you can. They stop by themselves only once they reach the bucket."
     yield "Until then they take writes from visitors who still reach them, and run jobs."
+    if once := [process.name for app in new.apps for process in app.processes if process.once]:
+        yield f"They also run a second copy of {', '.join(once)}."
 
 
 def before_call_off(site: str, partner: str, silent: Collection[str]) -> Iterator[str]:
@@ -66,9 +69,12 @@ def _ago(seconds: float) -> str:
     return f"{describe_length(max(0, seconds))} ago"
 
 
-def _disks(site: Site, old: str) -> Iterator[str]:
+def _left_behind(site: Site, old: str) -> Iterator[str]:
     for app in (app for app in site.apps if app.disk):
-        yield f"The disk of {app.spec_name} stays on {old}. Fill the disk here anew afterwards."
+        yield f"The disk of {app.spec_name} stays on {old}. The disk here is empty or outdated: fill it anew."
+    if apps_with_custom_domains(site):
+        yield f"The certificates of custom domains stay on {old}. Once DNS has moved, browsers refuse each such name"
+        yield "until its new certificate has arrived. With more than 50 names that takes hours: docs/standby.md"
 
 
 def dns_steps(site: Site) -> Iterator[str]:
