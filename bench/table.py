@@ -37,6 +37,7 @@ from bench import (
     watching,
 )
 from bench.command import best, run
+from bench.real_page import compare as real_page
 from bench.row import Row, at_most, skipped
 from colonnade.errors import UserError
 
@@ -86,13 +87,14 @@ PARTS: dict[str, Part] = {
 }
 # Only when they are named. They need the lab of growth.py, which the last one enlarges.
 GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replicas, "plans": growth.plans}
-# Only when they are named: the first is a part of `path`, the next three make machines of their own.
+# Only when they are named: the first is a part of `path`, the others make machines of their own.
 NAMED: dict[str, Part] = {
     "proxies": path.smallest,
     "one": first_start.one_against_three,
     "try": trial.compared,
     "restore": restore.against_release,
     "takeover": takeover.pauses,
+    "real-page": real_page.compared,
     **GROWTH,
 }
 # These are under a load of their own.
