@@ -1,6 +1,9 @@
 """What `reads = "consistent"` adds to a commit and to a read. On a lab that runs without the key.
 
 It adds the key to the spec for a while, and measures without it before and after: the computer's speed drifts.
+
+The limit is for commits at the same pace. A commit after a pause of some milliseconds is slower than the commits of a
+tight loop, with and without the key, and a consistent read is such a pause.
 """
 
 from __future__ import annotations
@@ -29,6 +32,7 @@ TARGET = "a commit with consistent reads to one without"
 LIMIT = 1.3
 # After an apply replicas may be out of rotation for 10 s.
 SETTLE_SECONDS = 15
+Figures = dict[str, float]
 
 
 def compared(spec: Path) -> Iterable[Row]:
@@ -47,12 +51,25 @@ def compared(spec: Path) -> Iterable[Row]:
     except UserError as error:
         yield skipped(TARGET, str(error))
         return
-    commit, read = (mean((before[name], after[name])) for name in ("commit", "read"))
+    ratio, remark = _commits(consistent["paced"], before["paced"], after["paced"])
+    yield at_most(TARGET, ratio, LIMIT, "times", remark=remark)
+    ratio, remark = _commits(consistent["at_once"], before["at_once"], after["at_once"])
+    yield Row("  each commit right after the last read", f"{ratio:.2f} times, {remark}")
+    read = mean((before["at_once"]["read"], after["at_once"]["read"]))
+    yield Row("  a read right after a commit", f"{consistent['at_once']['read']:.2f} ms to {read:.2f} ms")
+    rows, stale, by_replicas = (_total(consistent, name) for name in ("rows", "stale", "by_replicas"))
+    remark = f"of {rows}, {by_replicas} on replicas; {_total(before, 'stale')} without the key"
+    yield at_most("  stale", stale, 0, "reads", 0, remark)
+
+
+def _commits(consistent: Figures, before: Figures, after: Figures) -> tuple[float, str]:
+    """Returns the ratio of the commits' times, and the times as text."""
     remark = f"{consistent['commit']:.2f} ms to {before['commit']:.2f} and {after['commit']:.2f} ms"
-    yield at_most(TARGET, consistent["commit"] / commit, LIMIT, "times", remark=remark)
-    yield Row("  a read right after it", f"{consistent['read']:.2f} ms to {read:.2f} ms")
-    remark = f"of {consistent['rows']}, {consistent['by_replicas']} on replicas; {before['stale']} without the key"
-    yield at_most("  stale", consistent["stale"], 0, "reads", 0, remark)
+    return consistent["commit"] / mean((before["commit"], after["commit"])), remark
+
+
+def _total(by_pace: dict[str, Figures], name: str) -> float:
+    return sum(figures[name] for figures in by_pace.values())
 
 
 def with_key(spec: str) -> str:
@@ -68,7 +85,7 @@ def _apply(spec: Path, text: str) -> None:
     sleep(SETTLE_SECONDS)
 
 
-async def _measure(spec: Path) -> dict[str, float]:
+async def _measure(spec: Path) -> dict[str, Figures]:
     layout = open_session(spec, "lab").known_design().layout
     site, app = layout.site, layout.site.apps[0]
     login = layout.vault.login(app.name, f"postgres/app/{app.name}")
@@ -78,5 +95,5 @@ async def _measure(spec: Path) -> dict[str, float]:
     program = Path(__file__).with_name("read_back.py").read_text()
     async with connect(site.with_role(Role.APP)[0], site.access) as remote:
         output = await remote.require(f"python3 -c {shlex.quote(program)}", "the measurement failed", urls.encode())
-    measured: dict[str, float] = json.loads(output)
+    measured: dict[str, Figures] = json.loads(output)
     return measured
