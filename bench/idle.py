@@ -22,10 +22,17 @@ def idle_site(spec: Path) -> Iterable[Row]:
     if why := why_not(spec):
         yield skipped("the idle site", why)
         return
-    machines = machines_on_disk(load(spec, "lab").site.name)
+    site = load(spec, "lab").site
+    percents = percent_by_unit(site.name)
+    yield at_most(f"{len(site.servers)} idle machines, of one core", sum(percents.values()), LIMIT, "%", 1)
+    yield Row("  by unit", ", ".join(f"{unit} {percent:.1f}" for unit, percent in list(percents.items())[:8]))
+
+
+def percent_by_unit(site: str) -> dict[str, float]:
+    """Returns the percent of one core that each unit takes on all machines in the next minute, the largest first."""
+    machines = machines_on_disk(site)
     began, before = monotonic(), used_by_units(machines)
     sleep(SECONDS)
     used = used_by_units(machines) - before
     one_percent = (monotonic() - began) * 1e4
-    yield at_most(f"{len(machines)} idle machines, of one core", used.total() / one_percent, LIMIT, "%", 1)
-    yield Row("  by unit", ", ".join(f"{unit} {time / one_percent:.1f}" for unit, time in used.most_common(8)))
+    return {unit: time / one_percent for unit, time in used.most_common()}

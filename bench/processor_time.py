@@ -40,16 +40,16 @@ def used_by(pid: int) -> float:
 def used_by_units(machines: tuple[Machine, ...]) -> Counter[str]:
     """Microseconds by unit without `.service`, over all the machines; instances like `web@1` count as `web`.
 
-    From control groups, so processes that have ended count too. `others` are systemd and the units that timers start.
+    From control groups, so processes that have ended count too. `others` are the units that timers start, and logins.
     """
     used = Counter[str]()
     for machine in machines:
         group = group_of(machine)
         used["others"] += _used_by_group(group)
         for folder, _, _ in os.walk(group):
-            if folder.endswith(".service"):
-                microseconds = _used_by_group(Path(folder))
-                used[Path(folder).stem.partition("@")[0]] += microseconds
+            if folder.endswith((".service", "/init.scope")):
+                microseconds, unit = _used_by_group(Path(folder)), Path(folder).stem.partition("@")[0]
+                used["systemd" if unit == "init" else unit] += microseconds
                 used["others"] -= microseconds
     return used
 
