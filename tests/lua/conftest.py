@@ -27,9 +27,9 @@ apps.api = { path = ".", command = "serve", prefix = "/api" }
 
 @pytest.fixture(scope="module")
 def design(request, tmp_path_factory):
-    """A module with `READS = "consistent"` gets the read barrier."""
+    """A module with `READS = "consistent"` gets the read barrier. A module's `SITE` replaces the three servers."""
     spec = tmp_path_factory.mktemp("spec") / "colonnade.toml"
-    spec.write_text(SITE + APPS)
+    spec.write_text(getattr(request.module, "SITE", SITE) + APPS)
     return design_of(with_options(load(spec).site, PatroniOptions(reads=getattr(request.module, "READS", "eventual"))))
 
 

@@ -69,6 +69,7 @@ NO_WORKER = 424
 """The status that the health gate gets while no worker accepts connections."""
 CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
 POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
+PATRONI_SOCKET = "/run/colonnade-endpoints/patroni"
 # PgBouncer has the third.
 CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
 METRICS_PORT = 9102
@@ -148,6 +149,8 @@ def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number:
         mounts=apps_with_uploads(site) if app_role else (),
         mount_port=mount_port,
         is_ready_checked=is_ready_checked(site),
+        is_alone=len(site.servers) == 1,
+        patroni_socket=PATRONI_SOCKET,
         readiness_port=READINESS_PORT,
         witnesses=layout.with_role(Role.APP)[:WITNESSES],
         files=layout.listeners_of("uploads", "files") if web_role else (),
@@ -229,8 +232,9 @@ def common_resources(
     yield Directory(ROOT)
     yield Directory(FOLDER)
     settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
+    sockets = {"socket": SOCKET, "patroni_socket": PATRONI_SOCKET}
     for script in SCRIPTS:
-        yield File(script, render("local_proxy", script, socket=SOCKET, has_barrier=bool(barrier), **settings))
+        yield File(script, render("local_proxy", script, has_barrier=bool(barrier), **sockets, **settings))
     if barrier:
         yield File(BARRIER_LUA, barrier)
     login_script = render("local_proxy", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)

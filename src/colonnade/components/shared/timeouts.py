@@ -29,6 +29,9 @@ NO_PRIMARY = 25
 Its lease has ended by then.
 """
 
+ONLY_SERVER_CHECK = 5
+"""Between two health checks of nginx, Patroni and Valkey on a site of one server, where no check can move a request."""
+
 LONGEST_SILENCE = 3600
 """Of a WebSocket or an event stream, in both directions. Programs that keep them open for longer send a ping."""
 

@@ -55,6 +55,28 @@ function now()
     return time.sec + time.usec / 1000000
 end
 
+-- On a site of one server the last health check is seconds old. PostgreSQL may have crashed since then: it takes logins
+-- before Patroni has promoted it again, and refuses writes. Patroni's answer counts for as long as a check on other sites.
+local ROLE_SECONDS = 0.5
+local role_asked = 0
+
+local function has_primary_role()
+    if not core.backends["patroni"] or now() - role_asked < ROLE_SECONDS then
+        return true
+    end
+    local since, socket = now(), core.tcp()
+    socket:settimeout(PATIENCE)
+    local is_sent = socket:connect("unix@/run/colonnade-endpoints/patroni") and socket:send("GET /primary HTTP/1.0\r\n\r\n")
+    local answer = is_sent and socket:receive("*a") or ""
+    socket:close()
+    role_asked = answer:find('^HTTP/%S+ 200 .*"role": "primary"') and since or 0
+    return role_asked > 0
+end
+
+local function takes_writes(server)
+    return takes_logins(server) and has_primary_role()
+end
+
 local function ask(server, well)
     local address = server:get_addr()
     if asking[address] then
@@ -96,7 +118,7 @@ local function wait_for(well, limit)
 end
 
 -- A second less than the frontends' inspect-delay: after that HAProxy lets no script wait, and logs an alert for each.
-core.register_action("wait_for_primary", { "tcp-req" }, wait_for(takes_logins, 54), 1)
+core.register_action("wait_for_primary", { "tcp-req" }, wait_for(takes_writes, 54), 1)
 core.register_action("wait_for_cache", { "tcp-req" }, wait_for(accepts, 14), 1)
 
 -- Whether the primary can be reached, by its last health check. One that answers is reached, whatever its role.
@@ -127,7 +149,7 @@ local ANSWER, ROUND = 0.3, 0.4
 core.register_action("reach_primary", { "http-req" }, function(txn)
     local since = now()
     while not is_silent() and now() - since < ANSWER do
-        if ready("primary", takes_logins, since) then
+        if ready("primary", takes_writes, since) then
             txn:set_var("txn.is_ready", true)
             return
         end
