@@ -12,6 +12,7 @@ from typing import NamedTuple
 FAILURES = (subprocess.SubprocessError, OSError, ValueError)
 # etcd's code for a revision that it has compacted.
 OUT_OF_RANGE = 11
+ETCD_SECONDS = 3
 
 
 class Key(NamedTuple):
@@ -66,15 +67,18 @@ class Cluster:
 
     def etcd(self, call: str, **request: object) -> dict:
         """Send the request to the first member that answers. Raises OSError if none does."""
-        tls = ("--cacert", self.paths["etcd_ca"], "--cert", self.paths["certificate"], "--key", self.paths["key"])
         for _ in range(len(self.etcd_urls)):
             with suppress(*FAILURES):
-                answer = curl(f"{self.etcd_urls[0]}/v3/kv/{call}", 3, *tls, "-d", json.dumps(request))
+                answer = self.post_to_etcd(f"{self.etcd_urls[0]}/v3/kv/{call}", json.dumps(request))
                 if "header" in answer or answer.get("code") == OUT_OF_RANGE:
                     return answer
             # The next request does not wait for this member again.
             self.etcd_urls.append(self.etcd_urls.pop(0))
         raise OSError("no majority of etcd answers")
+
+    def post_to_etcd(self, url: str, body: str) -> dict:
+        tls = ("--cacert", self.paths["etcd_ca"], "--cert", self.paths["certificate"], "--key", self.paths["key"])
+        return curl(url, ETCD_SECONDS, *tls, "-d", body)
 
 
 def curl(url: str, seconds: int, *options: str) -> dict:
