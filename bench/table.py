@@ -23,6 +23,7 @@ from bench import (
     growth,
     health_checks,
     idle,
+    idle_releases,
     judging,
     lab_site,
     load,
@@ -95,6 +96,7 @@ NAMED: dict[str, Part] = {
     "restore": restore.against_release,
     "takeover": takeover.pauses,
     "real-page": real_page.compared,
+    "idle-releases": idle_releases.against_releases,
     **GROWTH,
 }
 # These are under a load of their own.
