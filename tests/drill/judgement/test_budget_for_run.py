@@ -70,7 +70,7 @@ def test_a_balancer_that_hears_nobody_is_given_the_time_to_notice(way: str, wind
         return budget.gap, budget.window
 
     # It holds an address, whose connections wait for longer.
-    assert cut(TRIO, "a") == (8, 6.5 if way == "out" else window)
+    assert cut(TRIO, "a") == (8, 8 if way == "out" else window)
     # It stands by, and claims what it does not hear of.
     assert cut(TRIO, "c") == (8, window)
     # On a server of its own only the primary is cut off.

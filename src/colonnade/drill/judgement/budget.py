@@ -64,8 +64,9 @@ BUDGETS = (
     Budget("slow-balancer", 2, 2, MayFail.NOTHING, 4, late=5),
     Budget("balancer-killed", 0.5, 0.5, MayFail.ANY, 0.5),
     # New connections work after 0.3 s. Open ones wait for up to 5.5 s, because the balancer may only have paused.
-    # An idle one is found dead by its next request: a POST each 0.6 s here.
-    Budget("balancer-lost", 3, 3, MayFail.ANY, 6.5),
+    # A client learns of that end from its fifth retransmission, 6.8 s after its first request since the crash. That
+    # request comes within 1 s here, and HTTP/2 sends the later ones on the same connection.
+    Budget("balancer-lost", 3, 3, MayFail.ANY, 8),
     # HAProxy looks twice at its neighbours, in 1.5 s, keepalived once a second at HAProxy; a SYN comes again after 1 s.
     Budget("balancer-deaf", 5, 5, MayFail.ANY, 5),
     # 6 s until another balancer has asked the provider. What the provider takes then is its own: 5 to 6 s at AWS.
