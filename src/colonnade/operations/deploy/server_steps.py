@@ -199,7 +199,7 @@ class AppServers:
 async def wait_for_all(work: Iterable[Awaitable[None]]) -> None:
     """Waits for all, and then raises the first error: nothing may still act on a server while it goes back."""
     for failure in await asyncio.gather(*work, return_exceptions=True):
-        if failure:
+        if isinstance(failure, BaseException):
             raise failure
 
 
