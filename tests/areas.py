@@ -271,7 +271,7 @@ AREAS = {
         minutes=19,
     ),
     "standby-roles": Area(
-        _in("lab/standby", "separate_roles"), "components/standby/programs/role operations/standby/take_over", minutes=9
+        _in("lab/standby", "separate_roles"), "components/standby/programs/role operations/standby/take_over", minutes=5
     ),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
