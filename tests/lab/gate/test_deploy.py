@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.components.base.api import drain_script, undrain_script
+from colonnade.model.drain import Drain
+from tests.lab.machines import on
 from tests.lab.releases import CRASH, deploy, edited, live, require_rolled_back
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
@@ -26,3 +29,14 @@ def test_a_line_is_changed_and_taken_back_and_nobody_notices(guestbook: LabSite)
 
 def test_a_release_that_crashes_goes_back_and_nobody_notices(guestbook: LabSite) -> None:
     require_rolled_back(guestbook, "main.py", CRASH, "no such table: visitors")
+
+
+@pytest.mark.parametrize("lease", [60, None])
+def test_a_drain_holds_when_the_lease_of_the_drain_before_is_just_ending(guestbook, lease):
+    server = guestbook.session.site.servers[0].name
+    slow_undrain = "touch /run/undraining; sleep 2; rm /run/drained"
+    drain = Drain("app", "none", server, "touch /run/drained", slow_undrain, "true", "test -e /run/drained")
+    on(guestbook, server, f"rm -f /run/undraining; {drain_script(drain, 1)}")
+    ending = "timeout 20 sh -c 'until test -e /run/undraining; do sleep .1; done'"
+    on(guestbook, server, f"{ending} || exit 1\n{drain_script(drain, lease)}")
+    on(guestbook, server, f"sleep 3; {drain.is_drained} && {undrain_script(drain)}")

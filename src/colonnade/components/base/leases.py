@@ -42,4 +42,6 @@ def _lease_file(drain: Drain) -> str:
 
 
 def _end_lease(drain: Drain) -> str:
-    return f"rm -f {_lease_file(drain)}; systemctl --quiet stop {lease_unit(drain)}.timer 2>/dev/null || true"
+    """Also stops the service: the timer may just have started it, and it would undo the next drain."""
+    unit = lease_unit(drain)
+    return f"rm -f {_lease_file(drain)}; systemctl --quiet stop {unit}.timer {unit}.service 2>/dev/null || true"
