@@ -277,7 +277,7 @@ AREAS = {
         _in("lab/standby", "takeovers"),
         "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "
         "operations/deploy/release_copies",
-        minutes=22,
+        minutes=15,
     ),
     "trio": Area(
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),
