@@ -1,6 +1,6 @@
-"""What `reads = "consistent"` adds to a commit and to a read. On a lab that runs without the key.
+"""What `reads = "consistent"` adds to a commit and to a read: on a lab that runs without the key, or by version.
 
-It adds the key to the spec for a while, and measures without it before and after: the computer's speed drifts.
+It measures without the key and with it in turns, because the computer's speed drifts.
 
 The limit is for commits at the same pace. A commit after a pause of some milliseconds is slower than the commits of a
 tight loop, with and without the key, and a consistent read is such a pause.
@@ -16,10 +16,11 @@ from pathlib import Path
 from statistics import mean
 from time import sleep
 
-from bench.command import colonnade
-from bench.lab_site import why_not
+from tests.lab.sites import LabSite
+
+from bench import lab_site, releases
 from bench.row import Row, at_most, skipped
-from colonnade.cli.common.session import open_session
+from colonnade.cli.common.session import Session
 from colonnade.components.app.environment import values
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.postgres.options import has_consistent_reads
@@ -30,46 +31,76 @@ from colonnade.spec import load
 
 TARGET = "a commit with consistent reads to one without"
 LIMIT = 1.3
+ROUNDS = 2
 # After an apply replicas may be out of rotation for 10 s.
 SETTLE_SECONDS = 15
-Figures = dict[str, float]
+# What read_back.py prints: figures by pace.
+Turn = dict[str, dict[str, float]]
 
 
 def compared(spec: Path) -> Iterable[Row]:
-    if why := why_not(spec) or ("the spec has the key" if has_consistent_reads(load(spec, "lab").site) else ""):
+    has_key = has_consistent_reads(load(spec, "lab").site)
+    if why := lab_site.why_not(spec) or ("the spec has the key" if has_key else ""):
         yield skipped(TARGET, why)
         return
-    original = spec.read_text()
     try:
-        before = asyncio.run(_measure(spec))
-        try:
-            _apply(spec, with_key(original))
-            consistent = asyncio.run(_measure(spec))
-        finally:
-            _apply(spec, original)
-        after = asyncio.run(_measure(spec))
+        yield from rows(*in_turns(LabSite(spec)))
     except UserError as error:
         yield skipped(TARGET, str(error))
+
+
+def against_releases(spec: Path) -> Iterable[Row]:
+    if why := releases.why_not():
+        yield skipped(TARGET, why)
         return
-    ratio, remark = _commits(consistent["paced"], before["paced"], after["paced"])
-    yield at_most(TARGET, ratio, LIMIT, "times", remark=remark)
-    ratio, remark = _commits(consistent["at_once"], before["at_once"], after["at_once"])
-    yield Row("  each commit right after the last read", f"{ratio:.2f} times, {remark}")
-    read = mean((before["at_once"]["read"], after["at_once"]["read"]))
-    yield Row("  a read right after a commit", f"{consistent['at_once']['read']:.2f} ms to {read:.2f} ms")
-    rows, stale, by_replicas = (_total(consistent, name) for name in ("rows", "stale", "by_replicas"))
-    remark = f"of {rows}, {by_replicas} on replicas; {_total(before, 'stale')} without the key"
-    yield at_most("  stale", stale, 0, "reads", 0, remark)
+    for version in releases.versions():
+        with releases.deployed_by(version, 3) as site:
+            has_key = "reads" in json.loads(site.run("schema").stdout)["$defs"]["PatroniOptions"]["properties"]
+            consistent, plain = in_turns(site) if has_key else ([], [_measure(site) for _ in range(ROUNDS + 1)])
+        yield Row(f"version {version}", "" if has_key else "has no consistent reads")
+        yield from rows(consistent, plain)
 
 
-def _commits(consistent: Figures, before: Figures, after: Figures) -> tuple[float, str]:
-    """Returns the ratio of the commits' times, and the times as text."""
-    remark = f"{consistent['commit']:.2f} ms to {before['commit']:.2f} and {after['commit']:.2f} ms"
-    return consistent["commit"] / mean((before["commit"], after["commit"])), remark
+def in_turns(site: LabSite) -> tuple[list[Turn], list[Turn]]:
+    """Returns the turns with the key and those without it, which are the first and the last."""
+    original = site.spec.read_text()
+    consistent, plain = [], [_measure(site)]
+    for _ in range(ROUNDS):
+        try:
+            _apply(site, with_key(original))
+            consistent.append(_measure(site))
+        finally:
+            _apply(site, original)
+        plain.append(_measure(site))
+    return consistent, plain
 
 
-def _total(by_pace: dict[str, Figures], name: str) -> float:
-    return sum(figures[name] for figures in by_pace.values())
+def rows(consistent: list[Turn], plain: list[Turn]) -> Iterable[Row]:
+    def times(turns: list[Turn], pace: str, figure: str = "commit") -> list[float]:
+        return [turn[pace][figure] for turn in turns]
+
+    def against(ours: list[float], theirs: list[float]) -> tuple[float, str]:
+        return mean(ours) / mean(theirs), f"{_listed(ours)} to {_listed(theirs)}"
+
+    if consistent:
+        ratio, remark = against(times(consistent, "paced"), times(plain, "paced"))
+        yield at_most(TARGET, ratio, LIMIT, "times", remark=remark)
+        for name, figure in (("each commit right after the last read", "commit"), ("that read", "read")):
+            ratio, remark = against(times(consistent, "at_once", figure), times(plain, "at_once", figure))
+            yield Row(f"  {name}", f"{ratio:.2f} times, {remark}")
+        count, stale, by_replicas = (_total(consistent, name) for name in ("rows", "stale", "by_replicas"))
+        without = f"{_total(plain, 'stale')} of {_total(plain, 'rows')} without the key"
+        yield at_most("  stale", stale, 0, "reads", 0, f"of {count}, {by_replicas} on replicas; {without}")
+    ratio, remark = against(times(plain, "paced"), times(plain, "at_once"))
+    yield Row("  without the key: after a pause to at once", f"{ratio:.2f} times, {remark}")
+
+
+def _listed(milliseconds: list[float]) -> str:
+    return " ".join(f"{time:.2f}" for time in milliseconds) + " ms"
+
+
+def _total(turns: list[Turn], name: str) -> float:
+    return sum(figures[name] for turn in turns for figures in turn.values())
 
 
 def with_key(spec: str) -> str:
@@ -77,23 +108,26 @@ def with_key(spec: str) -> str:
     return spec.replace("\n[postgres]\n", f"\n{table}") if "\n[postgres]\n" in spec else f"{spec}\n{table}"
 
 
-def _apply(spec: Path, text: str) -> None:
-    spec.write_text(text)
-    done = colonnade("apply", "-f", str(spec), "-e", "lab", "--yes")
-    if done.code:
-        raise UserError("apply", done.errors.strip().split("\n")[-1], "colonnade status -e lab")
+def _apply(site: LabSite, text: str) -> None:
+    site.spec.write_text(text)
+    done = site.run("apply", "-f", str(site.spec), "-e", "lab", "--yes", check=False)
+    if done.returncode:
+        raise UserError("apply", done.stderr.strip().split("\n")[-1], "colonnade status -e lab")
     sleep(SETTLE_SECONDS)
 
 
-async def _measure(spec: Path) -> dict[str, Figures]:
-    layout = open_session(spec, "lab").known_design().layout
-    site, app = layout.site, layout.site.apps[0]
-    login = layout.vault.login(app.name, f"postgres/app/{app.name}")
+def _measure(site: LabSite) -> Turn:
+    return asyncio.run(_read_back(site.session))
+
+
+async def _read_back(session: Session) -> Turn:
+    site, app = session.site, session.site.apps[0]
+    login = session.vault.login(app.name, f"postgres/app/{app.name}")
     unused = dict.fromkeys(("cache", "secret_key", "former_keys"), "")
     variables = values(app, "", {"database_user": login.user, "database": login.password, **unused}, Client.POOLS)
     urls = json.dumps([variables["DATABASE_URL"], variables["DATABASE_REPLICA_URL"]])
     program = Path(__file__).with_name("read_back.py").read_text()
     async with connect(site.with_role(Role.APP)[0], site.access) as remote:
         output = await remote.require(f"python3 -c {shlex.quote(program)}", "the measurement failed", urls.encode())
-    measured: dict[str, Figures] = json.loads(output)
+    measured: Turn = json.loads(output)
     return measured

@@ -97,6 +97,7 @@ NAMED: dict[str, Part] = {
     "takeover": takeover.pauses,
     "real-page": real_page.compared,
     "idle-releases": idle_releases.against_releases,
+    "reads-releases": consistent_reads.against_releases,
     **GROWTH,
 }
 # These are under a load of their own.

@@ -1,0 +1,59 @@
+"""The example `trio` as this version sets it up, and as earlier ones do with their own code. Each gets new machines."""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+from tests.lab.connections import complete
+from tests.lab.sites import COMMAND, LabSite, copied
+from tests.promises.releases import check_out, command_of, git
+
+from colonnade import lab
+from colonnade.cli.lab import spec_of
+
+REFERENCE, OURS = "994b366", "now"
+
+
+def versions() -> tuple[str, ...]:
+    """Returns the commits to compare, and this version last."""
+    return (*os.environ.get("COMMITS", f"074ad82 {REFERENCE}").split(), OURS)
+
+
+def why_not() -> str:
+    """Returns what this computer lacks to compare the versions, or nothing."""
+    commits = versions()[:-1]
+    if os.geteuid() != 0 or any(git("cat-file", "-e", commit).returncode for commit in commits):
+        return f"needs root, and a clone that has {' and '.join(commits)}"
+    return ""
+
+
+@contextmanager
+def deployed_by(version: str, servers: int) -> Iterator[LabSite]:
+    """Yields a site that the version has just deployed. Fails unless the site serves before and after."""
+    with tempfile.TemporaryDirectory(prefix="colonnade-bench-") as name:
+        folder = Path(name)
+        command = COMMAND if version == OURS else command_of(check_out(version, folder / "release"))
+        # The machines are this version's, so that all versions share one image. Its state files go to a copy.
+        site, twin = replace(copied("trio", folder / "site"), command=command), copied("trio", folder / "twin")
+        if servers == 1:
+            text = re.sub(r"^vip = .*", "", site.spec.read_text(), flags=re.M)
+            for spec in (site.spec, twin.spec):
+                spec.write_text(re.sub(r", b = .* }", " }", text))
+        try:
+            lab.up(replace(spec_of(twin.session), state=site.state), lambda line: None)
+            site.run("apply", "-e", "lab", "--yes")
+            site.run("deploy", "-e", "lab")
+            site.await_verdict()
+            # An open login would count as work of the site.
+            complete(site.connections.close())
+            yield site
+            site.await_verdict(within=0)
+        finally:
+            complete(site.connections.close())
+            twin.lab("down")
