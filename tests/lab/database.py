@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
+from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.model.site import Role
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -18,6 +19,12 @@ LOCAL = "SET synchronous_commit = local"
 def sql(site: LabSite, server: str, *queries: str) -> str:
     options = " ".join(f"-c {shlex.quote(query)}" for query in queries)
     return on(site, server, f"cd / && runuser -u postgres -- psql -AtqX -v ON_ERROR_STOP=1 {options}").strip()
+
+
+def psql(site: LabSite, database: str, client: Client = Client.POOLS) -> str:
+    """The command with which the app `web` would log in on an app server."""
+    login = site.session.known_design().layout.vault.login("web", "postgres/app/web")
+    return f"PGPASSWORD={login.password} psql -AtqX -h 127.0.0.1 -p {PORTS[client]} -U {login.user} {database}"
 
 
 def roles(site: LabSite) -> tuple[str, ...]:

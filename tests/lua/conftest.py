@@ -59,20 +59,21 @@ def proxy(root, design, own_network):
         (folder / "run/colonnade-endpoints").mkdir(parents=True)
         members = {name: Member(name, "primary" if name == "a" else "replica") for name in design.servers}
         running = Proxy(root, folder, design, members)
-        for listener in (*_members_listeners(running), _pgbouncer_listener(running)):
-            stack.callback(listener.shutdown, socket.SHUT_RDWR)
+        stack.callback(_pgbouncer_listener(running).shutdown, socket.SHUT_RDWR)
+        for member in members.values():
+            stack.callback(member.stop)
+            _start_member(running, member)
         stack.callback(running.stop)
         running.start()
         yield running
 
 
-def _members_listeners(proxy):
-    for server in proxy.design.layout.site.servers:
-        member, folder = proxy.members[server.name], proxy.folder / server.name
-        write_files(proxy.design, server.name, folder)
-        tls = server_tls(*(folder / f"etc/colonnade/tls/postgres/server.{kind}" for kind in ("crt", "key")))
-        for port, answer in ((8008, member.patroni), (5432, member.postgres), (8433, member.position)):
-            yield serve(socket.create_server((server.address, port)), answer, tls)
+def _start_member(proxy, member):
+    address, folder = proxy.design.layout.site.by_name[member.name].address, proxy.folder / member.name
+    write_files(proxy.design, member.name, folder)
+    tls = server_tls(*(folder / f"etc/colonnade/tls/postgres/server.{kind}" for kind in ("crt", "key")))
+    for port, answer in ((8008, member.patroni), (5432, member.postgres), (8433, member.position)):
+        member.listeners[port] = serve(socket.create_server((address, port)), answer, tls)
 
 
 def _pgbouncer_listener(proxy):

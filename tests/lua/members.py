@@ -6,6 +6,7 @@ import struct
 from contextlib import suppress
 from dataclasses import dataclass, field
 from threading import Thread
+from time import sleep
 
 GSSENC, CANCEL, VERSION = (struct.pack(">I", code) for code in (80877104, 80877102, 196608))
 TLS_HANDSHAKE = b"\x16"
@@ -25,10 +26,22 @@ class Member:
     """PostgreSQL refuses logins, whatever Patroni says."""
     is_full: bool = False
     """The app's role has all its connections."""
+    is_slow: bool = False
+    """PostgreSQL answers a probe late."""
+    listeners: dict = field(default_factory=dict)
+    """By port."""
     logins: list = field(default_factory=list)
     """The parameters of each login of a client."""
     queries: list = field(default_factory=list)
     cancels: list = field(default_factory=list)
+
+    def stop(self):
+        for listener in self.listeners.values():
+            listener.shutdown(socket.SHUT_RDWR)
+
+    def crash_postgres(self):
+        """PostgreSQL refuses connections, and Patroni has not noticed."""
+        self.listeners.pop(5432).shutdown(socket.SHUT_RDWR)
 
     def patroni(self, client, tls):
         with tls.wrap_socket(client, server_side=True) as connection:
@@ -52,6 +65,7 @@ class Member:
             if startup.startswith(CANCEL):
                 self.cancels.append(startup[4:])
             elif startup == GSSENC:
+                sleep(0.3 if self.is_slow else 0)
                 client.sendall(b"N")
             elif startup:
                 client.sendall(self._login(startup))

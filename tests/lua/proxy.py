@@ -96,7 +96,7 @@ class Proxy:
         replaced = ["-sf", str(self.processes[-1].pid)] if self.processes else []
         command = [*loader, self.image / "usr/sbin/haproxy", "-db", "-f", f"{self.folder}{CONFIG}", *replaced]
         self.processes.append(process := subprocess.Popen(command))
-        until(lambda: f"Pid: {process.pid}\n" in self._admin("show info"), "HAProxy answers")
+        until(lambda: f"Pid: {process.pid}\n" in self.admin("show info"), "HAProxy answers")
         self.await_roles()
 
     def stop(self):
@@ -122,6 +122,9 @@ class Proxy:
     def in_rotation(self):
         return self.up("replicas") & {row["svname"] for row in self._servers("replicas") if row["weight"] != "0"}
 
+    def connections(self, backend):
+        return sum(int(row["scur"]) for row in self._servers(backend))
+
     def connect(self, address):
         self.clients.append(Client(socket.create_connection(address, PATIENCE)))
         return self.clients[-1]
@@ -142,14 +145,14 @@ class Proxy:
         client.connection.sendall(message(b"p", f"{login.password if password is None else password}\0".encode()))
         return client, client.finish_login()
 
-    def _servers(self, backend):
-        rows = csv.DictReader(self._admin("show stat").splitlines())
-        return [row for row in rows if row["# pxname"] == backend and row["svname"] in self.members]
-
-    def _admin(self, command):
+    def admin(self, command):
         with suppress(OSError), socket.socket(socket.AF_UNIX) as admin:
             admin.connect(f"{self.folder}/run/colonnade-endpoints/admin.sock")
             admin.sendall(f"{command}\n".encode())
             with admin.makefile() as answer:
                 return answer.read()
         return ""
+
+    def _servers(self, backend):
+        rows = csv.DictReader(self.admin("show stat").splitlines())
+        return [row for row in rows if row["# pxname"] == backend and row["svname"] in self.members]

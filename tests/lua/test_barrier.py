@@ -28,6 +28,19 @@ def test_a_read_waits_until_its_replica_has_replayed_the_last_commit(proxy):
     assert client.answer() == replica.name
 
 
+def test_a_read_on_the_own_replica_waits_too(proxy):
+    own, primary, other = proxy.members.values()
+    own.role, primary.role = "replica", "primary"
+    proxy.await_roles()
+    until(lambda: proxy.in_rotation() == {"a", "c"}, "both replicas are in rotation")
+    client = proxy.pooled(REPLICAS)
+    primary.lsn = other.lsn = 200
+    client.send("after the commit")
+    assert client.is_waiting()
+    own.lsn = 200
+    assert client.answer() == "a"
+
+
 def test_a_position_on_an_older_timeline_does_not_count(proxy):
     client, replica, other = on_a_replica(proxy)
     proxy.members["a"].timeline = other.timeline = 2

@@ -16,12 +16,12 @@ from bench.consistent_reads import with_key
 from colonnade.cli.drill import drill_target, selected_drills
 from colonnade.components.positions import NAME as POSITIONS
 from colonnade.components.positions.faults import replay_process
-from colonnade.components.shared.postgres.clients import PORTS, Client
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.drill import campaign
 from colonnade.drill.judgement.verdict import Verdict
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.model.postgres import DEFAULT
-from tests.lab.database import roles
+from tests.lab.database import psql, roles
 from tests.lab.drilled import drilled, recovered_run
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -42,11 +42,6 @@ def consistent(trio: LabSite) -> LabSite:
 def query(site: LabSite, database: str, *lines: str, client: Client = Client.POOLS) -> str:
     """Lines for psql, as the app on the server `a`. Errors are in the output."""
     return on(site, "a", f"printf '%s\\n' {shlex.join(lines)} | {psql(site, database, client)} 2>&1 || true").strip()
-
-
-def psql(site: LabSite, database: str, client: Client = Client.POOLS) -> str:
-    login = site.session.known_design().layout.vault.login("web", "postgres/app/web")
-    return f"PGPASSWORD={login.password} psql -AtqX -h 127.0.0.1 -p {PORTS[client]} -U {login.user} {database}"
 
 
 def is_read_by_replica(site: LabSite) -> bool:

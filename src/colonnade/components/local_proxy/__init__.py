@@ -54,6 +54,7 @@ REPLACED_LUA = f"{ROOT}/replaced.lua"
 SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA, REPLACED_LUA)
 LOGIN_LUA = f"{ROOT}/login.lua"
 BARRIER_LUA = f"{ROOT}/barrier.lua"
+OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -118,6 +119,11 @@ def has_regular_probes(layout: Layout) -> bool:
     return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
 
 
+def has_own_replica(layout: Layout, server: Server) -> bool:
+    """Return whether the server's apps can choose between a replica on the same server and a replica elsewhere."""
+    return server.has(Role.APP) and server.has(Role.DB) and len(layout.with_role(Role.DB)) > 2
+
+
 def positions(layout: Layout) -> tuple[Listener, ...]:
     """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
     return layout.listeners_of("positions", "position")
@@ -129,10 +135,12 @@ def gate_password(layout: Layout) -> str:
 
 
 @lru_cache(maxsize=64)
-def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0) -> str:
+def config(
+    layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0, own_replica: bool = False
+) -> str:
     """Render HAProxy's configuration.
 
-    It is the same on all servers that agree in these two roles, their threads, and the subset of app servers they use.
+    It is the same on all servers that agree in their roles, their threads, and the subset of app servers they use.
     """
     site = layout.site
     return render(
@@ -173,6 +181,8 @@ def config(layout: Layout, app_role: bool, web_role: bool, threads: int, number:
         login_lua=LOGIN_LUA,
         replaced_lua=REPLACED_LUA,
         barrier_lua=BARRIER_LUA,
+        own_replica_lua=OWN_REPLICA_LUA,
+        has_own_replica=own_replica,
         positions=positions(layout) if app_role else (),
         position_sockets=POSITION_SOCKETS,
         lag=site.option(LocalProxyOptions).replica_lag,
@@ -200,10 +210,13 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     logins = session_logins(layout) if server.has(Role.APP) else ()
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     threads = local_proxy_threads(layout, server).value
-    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number)
+    own_replica = server.name if has_own_replica(layout, server) else ""
+    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number, bool(own_replica))
     barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
     files = open_files(layout, server).value
-    return common_resources(configuration, certificate_paths, has_regular_probes(layout), logins, barrier, files)
+    return common_resources(
+        configuration, certificate_paths, has_regular_probes(layout), logins, barrier, own_replica, files
+    )
 
 
 @cache
@@ -224,6 +237,7 @@ def common_resources(
     has_probes: bool,
     logins: tuple[SessionLogin, ...],
     barrier: str,
+    own_replica: str,
     files: int,
 ) -> Iterable[Resource]:
     yield Package("haproxy")
@@ -237,6 +251,8 @@ def common_resources(
         yield File(script, render("local_proxy", script, has_barrier=bool(barrier), **sockets, **settings))
     if barrier:
         yield File(BARRIER_LUA, barrier)
+    if own_replica:
+        yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=own_replica))
     login_script = render("local_proxy", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
     yield File(LOGIN_LUA, login_script, group=USER, mode=0o640, secret=True)
     yield File(
@@ -248,7 +264,7 @@ def common_resources(
         check="haproxy -c -f {path}",
     )
     yield File(UNIT, unit(files))
-    scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()))
+    scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()), *((OWN_REPLICA_LUA,) if own_replica else ()))
     yield Unit(
         NAME,
         restart_on=(UNIT,),

@@ -15,10 +15,10 @@ local PATIENCE = 1
 local STARTUP = string.pack(">I4", 196608) .. "user\0endpoint-check\0database\0postgres\0\0"
 
 -- A health check is up to half a second old; the server itself is asked before the client's connection is risked.
-local function connected(server)
+local function connected(server, seconds)
     local host, port = server:get_addr():match("^(.*):(%d+)$")
     local socket = core.tcp()
-    socket:settimeout(PATIENCE)
+    socket:settimeout(seconds or PATIENCE)
     if socket:connect(host, tonumber(port)) then
         return socket
     end
@@ -33,8 +33,9 @@ local function accepts(server)
     return socket ~= nil
 end
 
-local function takes_logins(server)
-    local socket = connected(server)
+-- own-replica.lua calls it too.
+function takes_logins(server, seconds)
+    local socket = connected(server, seconds)
     if not socket then
         return false
     end
