@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
+import ssl
 import subprocess
 from binascii import a2b_base64, b2a_base64
-from contextlib import suppress
+from contextlib import closing, suppress
+from http.client import HTTPException, HTTPSConnection
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 # What a command, a daemon or an unreadable answer raises.
 FAILURES = (subprocess.SubprocessError, OSError, ValueError)
@@ -31,7 +34,7 @@ ABSENT = Key()
 
 
 class Cluster:
-    """Patroni's REST API and etcd's JSON gateway, through curl: a database server may have no etcdctl."""
+    """Patroni's REST API and etcd's JSON gateway: a database server may have no etcdctl."""
 
     def __init__(self, settings: dict) -> None:
         self.server, self.site, self.url = settings["server"], settings["site"], settings["url"]
@@ -40,7 +43,7 @@ class Cluster:
 
     def ask(self, url: str, seconds: int = 5) -> dict:
         """Return the answer of a Patroni, also if its status is 503."""
-        return curl(url, seconds, "--cacert", self.paths["ca"])
+        return fetch(url, seconds, trusting(self.paths["ca"]))
 
     def patroni_keys(self, revision: int = 0) -> dict[str, Key]:
         """Return Patroni's keys as they are, or as they were at a revision. Empty if etcd has compacted that one."""
@@ -67,22 +70,33 @@ class Cluster:
 
     def etcd(self, call: str, **request: object) -> dict:
         """Send the request to the first member that answers. Raises OSError if none does."""
+        tls = trusting(self.paths["etcd_ca"])
+        tls.load_cert_chain(self.paths["certificate"], self.paths["key"])
         for _ in range(len(self.etcd_urls)):
             with suppress(*FAILURES):
-                answer = self.post_to_etcd(f"{self.etcd_urls[0]}/v3/kv/{call}", json.dumps(request))
+                answer = fetch(f"{self.etcd_urls[0]}/v3/kv/{call}", ETCD_SECONDS, tls, json.dumps(request))
                 if "header" in answer or answer.get("code") == OUT_OF_RANGE:
                     return answer
             # The next request does not wait for this member again.
             self.etcd_urls.append(self.etcd_urls.pop(0))
         raise OSError("no majority of etcd answers")
 
-    def post_to_etcd(self, url: str, body: str) -> dict:
-        tls = ("--cacert", self.paths["etcd_ca"], "--cert", self.paths["certificate"], "--key", self.paths["key"])
-        return curl(url, ETCD_SECONDS, *tls, "-d", body)
+
+def trusting(ca: str) -> ssl.SSLContext:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    tls.load_verify_locations(ca)
+    return tls
 
 
-def curl(url: str, seconds: int, *options: str) -> dict:
-    return dict(json.loads(run("curl", "-sSg", "--noproxy", "*", "-m", str(seconds), *options, url)))
+def fetch(url: str, seconds: int, tls: ssl.SSLContext, body: str | None = None) -> dict:
+    """Return the JSON of the answer, whatever its status. Raises OSError if the server is silent for `seconds`."""
+    parts = urlsplit(url)
+    try:
+        with closing(HTTPSConnection(parts.netloc, timeout=seconds, context=tls)) as connection:
+            connection.request("POST" if body else "GET", parts.path, body)
+            return dict(json.load(connection.getresponse()))
+    except (HTTPException, OSError) as error:
+        raise OSError(f"{url}: {error}") from error
 
 
 def run(*command: str, timeout: float | None = 120) -> str:

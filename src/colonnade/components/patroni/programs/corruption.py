@@ -16,14 +16,11 @@ from __future__ import annotations
 import json
 import os
 import re
-import ssl
 import sys
 import time
-from contextlib import closing, suppress
-from http.client import HTTPException, HTTPSConnection
-from urllib.parse import urlsplit
+from contextlib import suppress
 
-from colonnade.components.patroni.programs.cluster import ABSENT, ETCD_SECONDS, FAILURES, Cluster, encode, run, warn
+from colonnade.components.patroni.programs.cluster import ABSENT, FAILURES, Cluster, encode, run, warn
 from colonnade.components.patroni.programs.pages import PAGES_PER_FILE, RELATION_FILE, first_bad_page, relation_files
 
 SETTINGS = f"{__file__}.json"
@@ -185,18 +182,6 @@ class Member(Cluster):
 
     def is_replica(self) -> bool:
         return os.path.exists(f"{self.data}/standby.signal")
-
-    def post_to_etcd(self, url: str, body: str) -> dict:
-        """Return etcd's answer. Each check asks etcd, and to start curl would be half of the check's cost."""
-        tls, parts = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), urlsplit(url)
-        tls.load_verify_locations(self.paths["etcd_ca"])
-        tls.load_cert_chain(self.paths["certificate"], self.paths["key"])
-        try:
-            with closing(HTTPSConnection(parts.netloc, timeout=ETCD_SECONDS, context=tls)) as connection:
-                connection.request("POST", parts.path, body)
-                return dict(json.load(connection.getresponse()))
-        except HTTPException as error:
-            raise OSError(f"{url}: {error!r}") from error
 
     def reports(self, server: str) -> str:
         return f"/colonnade/{self.site}/suspect/{server}/"
