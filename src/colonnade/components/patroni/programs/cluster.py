@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import json
+import socket
 import ssl
 import subprocess
 from binascii import a2b_base64, b2a_base64
-from contextlib import closing, suppress
-from http.client import HTTPException, HTTPSConnection
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from http.client import HTTPConnection, HTTPException
+from threading import Timer
+from time import monotonic
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -89,14 +93,35 @@ def trusting(ca: str) -> ssl.SSLContext:
 
 
 def fetch(url: str, seconds: int, tls: ssl.SSLContext, body: str | None = None) -> dict:
-    """Return the JSON of the answer, whatever its status. Raises OSError if the server is silent for `seconds`."""
-    parts = urlsplit(url)
+    """Return the JSON of the answer, whatever its status. Raises OSError unless all of it arrives within `seconds`."""
+    parts, deadline = urlsplit(url), monotonic() + seconds
     try:
-        with closing(HTTPSConnection(parts.netloc, timeout=seconds, context=tls)) as connection:
-            connection.request("POST" if body else "GET", parts.path, body)
-            return dict(json.load(connection.getresponse()))
-    except (HTTPException, OSError) as error:
-        raise OSError(f"{url}: {error}") from error
+        with closing(HTTPConnection(parts.netloc, timeout=seconds)) as connection:
+            connection.connect()
+            with connection.sock as plain, ending(plain, deadline):
+                # TLS takes over the socket that it gets, and the deadline must be able to end the handshake too.
+                connection.sock = tls.wrap_socket(plain.dup(), server_hostname=parts.hostname)
+                connection.request("POST" if body else "GET", parts.path, body)
+                return dict(json.load(connection.getresponse()))
+    except (HTTPException, OSError, ValueError) as error:
+        raise OSError(f"{url}: {error if monotonic() < deadline else f'no answer within {seconds} s'}") from error
+
+
+@contextmanager
+def ending(connection: socket.socket, deadline: float) -> Iterator[None]:
+    """End the connection at the deadline. A socket's own timeout begins anew with each packet."""
+
+    def end() -> None:
+        with suppress(OSError):
+            connection.shutdown(socket.SHUT_RDWR)
+
+    timer = Timer(deadline - monotonic(), end)
+    timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()
+        timer.join()
 
 
 def run(*command: str, timeout: float | None = 120) -> str:
