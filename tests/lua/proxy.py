@@ -129,10 +129,10 @@ class Proxy:
         self.clients.append(Client(socket.create_connection(address, PATIENCE)))
         return self.clients[-1]
 
-    def pooled(self, address):
+    def pooled(self, address, user="web"):
         """Return a connection as PgBouncer has it, after its login."""
         client = self.connect(address)
-        client.start(user="web")
+        client.start(user=user)
         assert client.finish_login() == ""
         return client
 

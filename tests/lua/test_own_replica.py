@@ -34,6 +34,11 @@ def test_the_own_replica_is_first_and_never_has_two_connections_more_than_anothe
     assert "".join(replica.pooled(REPLICAS).ask() for _ in range(6)) == "acacac"
 
 
+def test_the_connections_of_two_apps_are_balanced_together(replica):
+    assert [replica.pooled(REPLICAS, user).ask() for user in ("web", "api", "api", "web")] == ["a", "c", "a", "c"]
+    assert [login["user"] for login in replica.members["a"].logins] == ["web", "api"]
+
+
 def test_connections_that_begin_together_are_balanced(replica):
     clients = [replica.connect(REPLICAS) for _ in range(20)]
     for client in clients:

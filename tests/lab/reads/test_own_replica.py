@@ -1,10 +1,11 @@
 """On three servers with all roles, a pool prefers the replica of its own server, and stays balanced."""
 
+import csv
 from collections import Counter
 
 import pytest
 
-from colonnade.components.local_proxy import SOCKET
+from colonnade.components.local_proxy.api import SOCKET
 from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
 from tests.lab.database import psql, roles
 from tests.lab.machines import on
@@ -16,11 +17,9 @@ SLOW_READ = "SELECT host(inet_server_addr()) FROM pg_sleep(2)"
 
 def connections(site, server):
     """Return the number of an app server's connections to each replica in rotation."""
-    rows = on(site, server, f"echo show stat | socat stdio {SOCKET} | grep ^replicas, | cut -d, -f2,5,18,19").split(
-        "\n"
-    )
-    fields = (row.split(",") for row in rows if row.endswith(",UP,1") and "END," not in row)
-    return {name: int(count) for name, count, *_ in fields}
+    rows = csv.DictReader(on(site, server, f"echo show stat | socat stdio {SOCKET}").splitlines())
+    replicas = (row for row in rows if row["# pxname"] == "replicas" and row["svname"] not in ("FRONTEND", "BACKEND"))
+    return {row["svname"]: int(row["scur"]) for row in replicas if row["status"] == "UP" and row["weight"] != "0"}
 
 
 def readers(site, server, count):
