@@ -170,7 +170,8 @@ AREAS = {
     "histories": Area(_in("lab/life", "histories"), minutes=26),
     "lua": Area(
         "lua",
-        "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins",
+        "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins "
+        "components/local_proxy/scripts",
         minutes=1,
     ),
     "machines": Area(

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.local_proxy import BARRIER_LUA, CONFIG
+from colonnade.components.local_proxy.paths import CONFIG
+from colonnade.components.local_proxy.scripts import BARRIER_LUA
 from colonnade.components.positions.programs import position
 from colonnade.components.positions.programs.position import PAGE, SEGMENT, UNKNOWN, Database, may_end_inside_record
 from colonnade.components.shared.postgres.options import PatroniOptions

@@ -8,12 +8,21 @@ from functools import cache, lru_cache
 
 from colonnade.components.local_proxy.alerts import alerts
 from colonnade.components.local_proxy.options import LocalProxyOptions
+from colonnade.components.local_proxy.paths import (
+    CANCEL_SOCKETS,
+    CONFIG,
+    PATRONI_SOCKET,
+    POSITION_SOCKETS,
+    ROOT,
+    SOCKET,
+)
 from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
-from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
+from colonnade.components.local_proxy.scripts import QUEUE_SECONDS, has_own_replica, lua_scripts, positions
+from colonnade.components.local_proxy.session_logins import session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
 from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
 from colonnade.components.nginx.api import NginxOptions
-from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import generation
@@ -28,7 +37,6 @@ from colonnade.components.shared.postgres.clients import (
     Client,
     client_certificate,
 )
-from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import local_proxy_threads, open_files
 from colonnade.components.uploads.api import file_server_name, mount_port
@@ -43,42 +51,21 @@ from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
-ROOT = "/etc/colonnade/endpoints"
-CONFIG = f"{ROOT}/haproxy.cfg"
-LUA = f"{ROOT}/wait.lua"
-CHECKS_LUA = f"{ROOT}/checks.lua"
-ONE_PRIMARY_LUA = f"{ROOT}/one-primary.lua"
-REPLICAS_LUA = f"{ROOT}/replicas.lua"
-SESSIONS_LUA = f"{ROOT}/sessions.lua"
-REPLACED_LUA = f"{ROOT}/replaced.lua"
-SCRIPTS = (LUA, CHECKS_LUA, ONE_PRIMARY_LUA, REPLICAS_LUA, SESSIONS_LUA, REPLACED_LUA)
-LOGIN_LUA = f"{ROOT}/login.lua"
-BARRIER_LUA = f"{ROOT}/barrier.lua"
-OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
-# Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
-# below PgBouncer's own limit of 60.
-QUEUE_SECONDS = {"primary": 55, "cache": 15}
 CA = "/etc/colonnade/tls/endpoints/ca.crt"
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
 NAME = "colonnade-endpoints.service"
 USER = ENDPOINTS_USER
-SOCKET = "/run/colonnade-endpoints/admin.sock"
 DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
 GATE_HEADER = "X-Colonnade-Worker"
 NO_WORKER = 424
 """The status that the health gate gets while no worker accepts connections."""
-CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
-POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
-PATRONI_SOCKET = "/run/colonnade-endpoints/patroni"
 # PgBouncer has the third.
 CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
 METRICS_PORT = 9102
 READINESS_PORT = 8445
 # App servers that one of them asks whether they reach the primary.
 WITNESSES = 4
-# An app server's probes start four processes a second on a replica. More app servers rely on health checks alone.
-MOST_PROBING_SERVERS = 8
 MONITORS = (Authority.MONITORING,)
 METRICS = metrics_path()
 
@@ -109,24 +96,6 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 def is_ready_checked(site: Site) -> bool:
     """Return whether an app server may be unable to serve while its workers are healthy, and another can serve."""
     return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
-
-
-def has_regular_probes(layout: Layout) -> bool:
-    """Return whether app servers probe the replicas between health checks.
-
-    A single replica stays in rotation in any case.
-    """
-    return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
-
-
-def has_own_replica(layout: Layout, server: Server) -> bool:
-    """Return whether the server's apps can choose between a replica on the same server and a replica elsewhere."""
-    return server.has(Role.APP) and server.has(Role.DB) and len(layout.with_role(Role.DB)) > 2
-
-
-def positions(layout: Layout) -> tuple[Listener, ...]:
-    """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
-    return layout.listeners_of("positions", "position")
 
 
 def gate_password(layout: Layout) -> str:
@@ -178,20 +147,12 @@ def config(
         certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
         cancel_sockets=CANCEL_SOCKETS,
         guard_socket=GUARD_SOCKET,
-        login_lua=LOGIN_LUA,
-        replaced_lua=REPLACED_LUA,
-        barrier_lua=BARRIER_LUA,
-        own_replica_lua=OWN_REPLICA_LUA,
+        root=ROOT,
         has_own_replica=own_replica,
         positions=positions(layout) if app_role else (),
         position_sockets=POSITION_SOCKETS,
         lag=site.option(LocalProxyOptions).replica_lag,
         health_user=HEALTH,
-        lua=LUA,
-        checks_lua=CHECKS_LUA,
-        one_primary_lua=ONE_PRIMARY_LUA,
-        replicas_lua=REPLICAS_LUA,
-        sessions_lua=SESSIONS_LUA,
         web=site.option(NginxOptions),
         socket=SOCKET,
         drained=DRAINED,
@@ -207,54 +168,24 @@ def unit(files: int) -> str:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     names = ("endpoints", *(CLIENTS if server.has(Role.APP) else ()))
     certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
-    logins = session_logins(layout) if server.has(Role.APP) else ()
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     threads = local_proxy_threads(layout, server).value
-    own_replica = server.name if has_own_replica(layout, server) else ""
-    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number, bool(own_replica))
-    barrier = barrier_script(len(positions(layout))) if server.has(Role.APP) and positions(layout) else ""
+    own_replica = has_own_replica(layout, server)
+    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number, own_replica)
     files = open_files(layout, server).value
-    return common_resources(
-        configuration, certificate_paths, has_regular_probes(layout), logins, barrier, own_replica, files
-    )
-
-
-@cache
-def barrier_script(databases: int) -> str:
-    return render(
-        "local_proxy",
-        BARRIER_LUA,
-        confirmations=confirming_servers(databases),
-        position_sockets=POSITION_SOCKETS,
-        patience=QUEUE_SECONDS,
-    )
+    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files)
 
 
 @cached_resources
 def common_resources(
-    configuration: str,
-    certificate_paths: tuple[str, ...],
-    has_probes: bool,
-    logins: tuple[SessionLogin, ...],
-    barrier: str,
-    own_replica: str,
-    files: int,
+    configuration: str, certificate_paths: tuple[str, ...], scripts: tuple[File, ...], files: int
 ) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
     yield User(USER)
     yield Directory(ROOT)
     yield Directory(FOLDER)
-    settings = {"patience": QUEUE_SECONDS, "reconnect_socket": RECONNECT_SOCKET, "has_regular_probes": has_probes}
-    sockets = {"socket": SOCKET, "patroni_socket": PATRONI_SOCKET}
-    for script in SCRIPTS:
-        yield File(script, render("local_proxy", script, has_barrier=bool(barrier), **sockets, **settings))
-    if barrier:
-        yield File(BARRIER_LUA, barrier)
-    if own_replica:
-        yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=own_replica))
-    login_script = render("local_proxy", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
-    yield File(LOGIN_LUA, login_script, group=USER, mode=0o640, secret=True)
+    yield from scripts
     yield File(
         CONFIG,
         configuration,
@@ -264,11 +195,10 @@ def common_resources(
         check="haproxy -c -f {path}",
     )
     yield File(UNIT, unit(files))
-    scripts = (*SCRIPTS, LOGIN_LUA, *((BARRIER_LUA,) if barrier else ()), *((OWN_REPLICA_LUA,) if own_replica else ()))
     yield Unit(
         NAME,
         restart_on=(UNIT,),
-        reload_on=(CONFIG, *scripts, trusted_path(*MONITORS), *certificate_paths),
+        reload_on=(CONFIG, *(script.path for script in scripts), trusted_path(*MONITORS), *certificate_paths),
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))

@@ -2,14 +2,14 @@
 
 from colonnade.components.local_proxy import (
     GATE_HEADER,
-    LOGIN_LUA,
     NAME,
     NO_WORKER,
-    SOCKET,
     USER,
     gate_password,
     worker_drains,
 )
+from colonnade.components.local_proxy.paths import SOCKET
+from colonnade.components.local_proxy.scripts import LOGIN_LUA
 from colonnade.components.local_proxy.worker_members import drainable_servers
 
 __all__ = [

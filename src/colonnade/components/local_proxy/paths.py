@@ -1,0 +1,10 @@
+"""Where the local proxy has its files and sockets."""
+
+from __future__ import annotations
+
+ROOT = "/etc/colonnade/endpoints"
+CONFIG = f"{ROOT}/haproxy.cfg"
+SOCKET = "/run/colonnade-endpoints/admin.sock"
+CANCEL_SOCKETS = "/run/colonnade-endpoints/cancel-"
+POSITION_SOCKETS = "/run/colonnade-endpoints/wal-"
+PATRONI_SOCKET = "/run/colonnade-endpoints/patroni"

@@ -1,0 +1,74 @@
+"""The Lua scripts of the local proxy, and which of them a server gets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import lru_cache
+
+from colonnade.components.local_proxy.paths import CANCEL_SOCKETS, PATRONI_SOCKET, POSITION_SOCKETS, ROOT, SOCKET
+from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.components.shared.postgres.options import confirming_servers
+from colonnade.components.shared.rendering import render
+from colonnade.model.layout import Layout, Listener
+from colonnade.model.resources import File
+from colonnade.model.site import Role, Server
+
+ON_EVERY_SERVER = ("wait", "checks", "one-primary", "replicas", "sessions", "replaced")
+LOGIN_LUA = f"{ROOT}/login.lua"
+BARRIER_LUA = f"{ROOT}/barrier.lua"
+OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
+# Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
+# below PgBouncer's own limit of 60.
+QUEUE_SECONDS = {"primary": 55, "cache": 15}
+# An app server's probes start four processes a second on a replica. More app servers rely on health checks alone.
+MOST_PROBING_SERVERS = 8
+
+
+def has_regular_probes(layout: Layout) -> bool:
+    """Return whether app servers probe the replicas between health checks.
+
+    A single replica stays in rotation in any case.
+    """
+    return len(layout.with_role(Role.DB)) > 2 and len(layout.with_role(Role.APP)) <= MOST_PROBING_SERVERS
+
+
+def has_own_replica(layout: Layout, server: Server) -> bool:
+    """Return whether the server's apps can choose between a replica on the same server and a replica elsewhere."""
+    return server.has(Role.APP) and server.has(Role.DB) and len(layout.with_role(Role.DB)) > 2
+
+
+def positions(layout: Layout) -> tuple[Listener, ...]:
+    """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
+    return layout.listeners_of("positions", "position")
+
+
+def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
+    """Yield the server's scripts. HAProxy's configuration loads those that the server's roles need."""
+    databases = len(positions(layout)) if server.has(Role.APP) else 0
+    yield from _common_scripts(has_regular_probes(layout), has_barrier=bool(databases))
+    if databases:
+        yield _barrier_script(databases)
+    if has_own_replica(layout, server):
+        yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=server.name))
+    yield _login_script(session_logins(layout) if server.has(Role.APP) else ())
+
+
+@lru_cache
+def _common_scripts(has_probes: bool, has_barrier: bool) -> tuple[File, ...]:
+    settings = {"patience": QUEUE_SECONDS, "has_regular_probes": has_probes, "has_barrier": has_barrier}
+    sockets = {"socket": SOCKET, "patroni_socket": PATRONI_SOCKET, "reconnect_socket": RECONNECT_SOCKET}
+    paths = (f"{ROOT}/{name}.lua" for name in ON_EVERY_SERVER)
+    return tuple(File(path, render("local_proxy", path, **settings, **sockets)) for path in paths)
+
+
+@lru_cache
+def _barrier_script(databases: int) -> File:
+    settings = {"confirmations": confirming_servers(databases), "patience": QUEUE_SECONDS}
+    return File(BARRIER_LUA, render("local_proxy", BARRIER_LUA, position_sockets=POSITION_SOCKETS, **settings))
+
+
+@lru_cache
+def _login_script(logins: tuple[SessionLogin, ...]) -> File:
+    text = render("local_proxy", LOGIN_LUA, logins=logins, cancel_sockets=CANCEL_SOCKETS)
+    return File(LOGIN_LUA, text, group=ENDPOINTS_USER, mode=0o640, secret=True)
