@@ -31,7 +31,7 @@ def against_releases(spec: Path) -> Iterable[Row]:
         yield skipped("idle servers of releases", why)
         return
     for servers in AIMS:
-        yield from rows(servers, {version: profile(version, servers) for version in versions()})
+        yield from rows(servers, {version: profile(version, servers) for version in versions(servers)})
 
 
 def rows(servers: int, profiles: dict[str, Profile]) -> Iterable[Row]:

@@ -18,11 +18,14 @@ from colonnade import lab
 from colonnade.cli.lab import spec_of
 
 REFERENCE, OURS = "994b366", "now"
+# This release refuses a site of one server.
+NEEDS_THREE = "074ad82"
 
 
-def versions() -> tuple[str, ...]:
-    """Returns the commits to compare, and this version last."""
-    return (*os.environ.get("COMMITS", f"074ad82 {REFERENCE}").split(), OURS)
+def versions(servers: int = 3) -> tuple[str, ...]:
+    """Returns the commits to compare on a site of so many servers, and this version last."""
+    commits = os.environ.get("COMMITS", f"{NEEDS_THREE} {REFERENCE}").split()
+    return (*(commit for commit in commits if servers >= 3 or not commit.startswith(NEEDS_THREE)), OURS)
 
 
 def why_not() -> str:
