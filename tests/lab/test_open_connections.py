@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from colonnade.components.app.ending import CLOSING_UNITS
-from colonnade.components.local_proxy import SOCKET
+from colonnade.components.local_proxy.api import SOCKET
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.machines import on

@@ -1,8 +1,10 @@
 """wait.lua, sessions.lua, one-primary.lua, replaced.lua and replicas.lua: connections while the roles change."""
 
+from time import sleep
+
 import pytest
 
-from tests.lua.proxy import PRIMARY, until
+from tests.lua.proxy import PRIMARY, REPLICAS, until
 
 pytestmark = pytest.mark.lab
 
@@ -52,9 +54,25 @@ def test_a_process_that_a_reload_has_replaced_ends_its_connections_to_a_former_p
     assert client.answer() == ""
 
 
-def test_pgbouncer_connects_anew_when_a_replica_leaves(proxy):
+def await_first_rotation(proxy):
     until(lambda: proxy.reconnects, "PgBouncer has the first rotation")
     proxy.reconnects.clear()
-    proxy.members["b"].role = "stopped"
+
+
+def test_pgbouncer_connects_anew_when_a_replica_leaves(proxy):
+    await_first_rotation(proxy)
+    proxy.members[proxy.pooled(REPLICAS).ask()].role = "stopped"
     until(lambda: proxy.reconnects, "PgBouncer has the next rotation")
     assert set(proxy.reconnects) == {"replicas"}
+
+
+def test_pgbouncer_connects_anew_only_if_it_has_a_connection_for_reads_also_to_the_primary(proxy):
+    await_first_rotation(proxy)
+    assert proxy.pooled(PRIMARY).ask() == "a"
+    proxy.members["b"].role = proxy.members["c"].role = "stopped"
+    proxy.await_roles()
+    sleep(2)  # Eight polls of the rotation.
+    assert proxy.pooled(REPLICAS).ask() == "a"
+    assert proxy.reconnects == []
+    proxy.members["b"].role = "replica"
+    until(lambda: proxy.reconnects == ["replicas"], "PgBouncer moves its reads back to the replica")

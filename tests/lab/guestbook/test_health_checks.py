@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.local_proxy import GATE_HEADER, gate_password
-from colonnade.components.local_proxy import SOCKET as LOCAL_PROXY
+from colonnade.components.local_proxy.api import SOCKET as LOCAL_PROXY
 from colonnade.drill.fault.inject import injected_fault
 from tests.lab.bench import bench, done, in_force
 from tests.lab.browser import Browser

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from colonnade.components.local_proxy import SOCKET
+from colonnade.components.local_proxy.api import SOCKET
 from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
 from colonnade.components.shared.postgres.clients import PRIMARY_PORT
 from tests.lab.browser import Browser

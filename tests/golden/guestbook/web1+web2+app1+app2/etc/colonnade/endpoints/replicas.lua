@@ -85,7 +85,10 @@ core.register_task(function()
         local rotation = update_rotation(replicas)
         -- With neither a replica nor a primary, the open connections are the only ones that may work.
         local has_server = rotation ~= "" or core.backends["primary"]:get_srv_act() > 0
-        if rotation ~= announced and has_server and tokens >= 1 then
+        if announced and rotation ~= announced and core.frontends["replicas"]:get_stats()["scur"] == 0 then
+            -- PgBouncer has no connection to replace, and each request to it starts a Python.
+            announced = rotation
+        elseif rotation ~= announced and has_server and tokens >= 1 then
             -- After a reload all connections pass the old process, which checks no server any more.
             reconnect_pgbouncer(announced and "replicas" or "all")
             announced, tokens = rotation, tokens - 1
