@@ -43,6 +43,12 @@ def test_a_frozen_primary_is_replaced_while_it_is_frozen(guestbook: LabSite, tmp
     assert promotions and promotions[0] < freeze["healed"], run["events"]
 
 
+def test_reads_in_flight_on_a_lost_replica_fail_no_page(guestbook: LabSite, tmp_path: Path) -> None:
+    """The local proxy ends these reads after 7 s, and the app must still repeat them then."""
+    run = recovered_run(guestbook, tmp_path, "replica-lost")
+    assert {measure["name"]: measure["value"] for measure in run["measures"]}["failed_gets"] == 0
+
+
 def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, tmp_path: Path) -> None:
     """Reverted after 15 s, so that a shorter gap is its own doing."""
     run = recovered_run(guestbook, tmp_path, "balancer-cut-in")
