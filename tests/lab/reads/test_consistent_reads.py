@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -32,7 +33,8 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 @pytest.fixture(scope="module")
 def consistent(trio: LabSite) -> LabSite:
-    trio.spec.write_text(with_key(trio.spec.read_text()))
+    # SQL clients make the reads that count here. With the usual 30 pages a second beside them, two cores are full.
+    trio.spec.write_text(with_key(re.sub(r"^session = ", r"rate = 5\n\g<0>", trio.spec.read_text(), flags=re.M)))
     trio.run("apply", "-e", "lab", "--yes")
     trio.await_verdict()
     query(trio, "web", "CREATE TABLE written (id serial)")
