@@ -34,7 +34,8 @@ def test_haproxy_gives_up_what_a_lost_server_does_not_acknowledge(name: str) -> 
             serving = re.sub(rf"^(backend|listen) ({exempt})\n(.+\n)+", "", text, flags=re.MULTILINE)
             lines = [line.split() for line in serving.splitlines()]
             assert not any(line[:1] == ["default-server"] and "tcp-ut" in line for line in lines), path
-            assert all("tcp-ut" in line for line in lines if line[:1] == ["server"]), path
+            over_tcp = [line for line in lines if line[:1] == ["server"] and not line[2].startswith("unix@")]
+            assert all("tcp-ut" in line for line in over_tcp), path
 
 
 def test_every_server_has_a_folder() -> None:
