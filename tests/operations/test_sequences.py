@@ -12,7 +12,7 @@ from colonnade.apply.drain.out_of_service import OutOfService
 from colonnade.cli import scale as scale_command
 from colonnade.errors import UserError
 from colonnade.observe.detached import DetachedCommands
-from colonnade.operations import apply, drain, scale
+from colonnade.operations import apply, apply_guards, drain, scale
 from colonnade.operations.backup import backup, making
 from colonnade.operations.backup.listing import Backup
 from colonnade.operations.deploy import rollback
@@ -40,16 +40,9 @@ def with_state(steps, module):
 @pytest.fixture
 def applying(steps):
     with_state(steps, apply)
-    for name in (
-        "require_newest",
-        "require_no_restore",
-        "require_same_passphrase",
-        "store_vault",
-        "fetch_programs",
-        "has_other_records",
-        "record_beginning",
-        "record_apply",
-    ):
+    for name in ("require_newest", "require_no_restore", "require_same_passphrase"):
+        steps.note(apply_guards, name)
+    for name in ("store_vault", "fetch_programs", "has_other_records", "record_beginning", "record_apply"):
         steps.note(apply, name)
     steps.note(apply.Execution, "run", {})
     return steps

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
+from colonnade.apply.decommission.plan import Removal
 from colonnade.apply.markers import has_had_database
 from colonnade.apply.members import known_members
+from colonnade.apply.stored_data.inventory import Inventory
 from colonnade.components.patroni.api import UNIT
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
@@ -46,6 +48,20 @@ def require_voters_stay(site: Site, actual: Mapping[str, Actual]) -> None:
         if only.name not in (server.name for server in site.with_role(role)):
             problem = f"has the only copy of {role}'s data, and would lose that role; nothing was changed"
             raise UserError(only.name, problem, "grow to three first, and move roles afterwards: colonnade scale all=3")
+
+
+def require_no_removals(site: Site, actual: Mapping[str, Actual], removals: Sequence[Removal]) -> None:
+    """Raise UserError if the spec removes a server, a role or an app."""
+    removed = [
+        f"the server {removal.server.name}" if removal.whole_server else f"a role of {removal.server.name}"
+        for removal in removals
+    ]
+    apps = Inventory(actual).applied_apps - {app.name for app in site.apps}
+    removed += [f"the app {name}" for name in sorted(apps)]
+    if removed:
+        problem = f"the spec removes {', '.join(removed)}, and only apply does that; nothing was removed"
+        hint = "undo that edit of the spec, or carry it out with colonnade apply; then run this command again"
+        raise UserError(site.name, problem, hint, exit_code=Exit.CHANGES_PENDING)
 
 
 def require_same_addresses(site: Site, actual: Mapping[str, Actual]) -> None:

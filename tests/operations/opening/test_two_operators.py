@@ -19,6 +19,7 @@ from colonnade.errors import UserError
 from colonnade.model.plan import Change, Plan
 from colonnade.model.revision import revision_text
 from colonnade.operations import apply as applying
+from colonnade.operations import apply_guards
 from colonnade.operations.opening import last_apply, lock, opening, secrets_revision
 from colonnade.operations.operator import Operator
 from colonnade.operations.rotate import accept_older
@@ -30,7 +31,7 @@ from tests.apply.fleet import fleet_of
 from tests.apply.world import machines, read
 
 PLAN = Plan((), (Change("a", "base", "change", "/etc/hosts"),))
-CHECKS = "require_no_restore require_same_passphrase require_room require_bucket fetch_programs require_distinct_ports"
+CHECKS = "require_no_restore require_same_passphrase require_room require_bucket require_distinct_ports"
 
 
 class Servers:
@@ -44,9 +45,10 @@ class Servers:
         self.reset()
         patch = steps.monkeypatch.setattr
         for name in CHECKS.split():
-            steps.note(applying, name)
+            steps.note(apply_guards, name)
+        steps.note(applying, "fetch_programs")
         steps.note(applying, "read_warnings", ())
-        steps.note(applying, "review_data", lambda session, state, plan, intent: (plan, []))
+        steps.note(apply_guards, "review_data", lambda session, state, plan, intent: (plan, []))
         steps.note(applying.Execution, "run", lambda _: self.execute())
         steps.note(lock, "require_supported_postgres")
         steps.note(lock, "require_no_restore")

@@ -54,6 +54,7 @@ def servers(monkeypatch: pytest.MonkeyPatch) -> Servers:
 
     monkeypatch.setattr(rotation, "open_operation", nothing)
     monkeypatch.setattr(rotation, "_require_nothing_pending", no_changes)
+    monkeypatch.setattr(rotation, "preview_apply", no_changes)
     monkeypatch.setattr(rotation, "apply_under_lock", fake.apply_under_lock)
     monkeypatch.setattr(rotation, "units_with_passwords", fake.holders)
     monkeypatch.setattr(rotation, "POLL_SECONDS", 0.0)

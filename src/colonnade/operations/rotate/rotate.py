@@ -6,16 +6,16 @@ The secrets file is written before each apply. So whatever ends the command, a r
 from __future__ import annotations
 
 import math
-from collections.abc import AsyncIterator, Collection
-from contextlib import asynccontextmanager, nullcontext
+from collections.abc import Collection
+from contextlib import nullcontext
 from datetime import UTC, datetime, timedelta
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Role, Site
 from colonnade.onhost.processes_with_passwords import find_units_with
-from colonnade.operations.apply import apply_under_lock
-from colonnade.operations.opening.opening import lock_site, open_operation
+from colonnade.operations.apply import apply_under_lock, preview_apply
+from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rotate.texts import command, effect, name, step
 from colonnade.operations.selection import selected_app
 from colonnade.operations.serving_site import partner_session
@@ -41,10 +41,14 @@ async def rotate(
     Raises UserError on any failure; then both the old and the new secrets are valid.
     """
     rotation = _require_rotation(session, Rotation(secret=secret, app=app, began=datetime.now(UTC)))
+    standby = await _review(session)
     if not yes:
         session.log(effect(session.site, rotation, session.vault, session.ca_path, now))
         await session.operator.ask("Go on?")
-    async with open_operation(session, "secrets rotate", record="rotate") as fleet, _standby(session) as standby:
+    async with (
+        open_operation(session, "secrets rotate", record="rotate") as fleet,
+        open_operation(standby, "apply") if standby else nullcontext(),
+    ):
         if open_contents(session.loaded).rotation is None:
             await _require_nothing_pending(session)
             if standby:
@@ -55,18 +59,29 @@ async def rotate(
     return rotation
 
 
-@asynccontextmanager
-async def _standby(session: Session) -> AsyncIterator[Session | None]:
-    """Lock the site's standby, which takes each step too. Gives None without a standby that answers."""
+async def _review(session: Session) -> Session | None:
+    """Raise what the rotation's applies would refuse, and show what else they would change.
+
+    Returns the site's standby, which takes each step too, or None without a standby that answers.
+    """
+    if open_contents(session.loaded).rotation:
+        # The spec may have been edited since the rotation was interrupted.
+        await preview_apply(session)
+    else:
+        await _require_nothing_pending(session)
     if not (partner := session.site.partner):
-        yield None
-        return
+        return None
     standby = partner_session(session)
     async with open_fleet(standby.site.servers, standby.site.access) as fleet:
         if not fleet.remotes:
             session.log(f"warning: {partner.name} cannot be reached, and keeps the old secrets: apply {partner.option}")
-        async with lock_site(standby, fleet, "apply") if fleet.remotes else nullcontext():
-            yield standby if fleet.remotes else None
+            return None
+    try:
+        await preview_apply(standby)
+    except UserError as error:
+        hint = f"apply {partner.option} first"
+        raise UserError(error.where, error.problem, hint, detail=error.detail, exit_code=error.exit_code) from None
+    return standby
 
 
 def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
