@@ -10,6 +10,7 @@ import pytest
 
 from colonnade import lab
 from colonnade.cli.lab import spec_of
+from colonnade.components.haproxy import maintenance
 from tests.lab.database import LOCAL, limit_wal, roles, sql
 from tests.lab.disasters.documented import run_documented
 from tests.lab.drilled import recovered_run
@@ -25,16 +26,20 @@ def at_once(site: LabSite, switch, *names: str) -> None:
         list(pool.map(partial(switch, spec_of(site.session)), names))
 
 
-def test_what_apply_and_deploy_have_reported_is_on_the_disk(site: LabSite):
+def test_what_apply_deploy_and_maintenance_have_reported_is_on_the_disk(site: LabSite):
     site.spec.write_text(site.spec.read_text().replace("[apps.web]\n", '[apps.web]\nenv = { CHANGED = "yes" }\n'))
     site.run("apply", "-e", "lab", "--yes")
     (site.spec.parent.parent / "guestbook" / "static" / "new.txt").write_text("new")
     site.run("deploy", "-e", "lab")
     (release,) = site.status()["releases"]
+    site.run("maintenance", "on", "-e", "lab")
     on(site, "a", "echo text >/root/not-flushed")
     at_once(site, lab.stop, *"abc")
     at_once(site, lab.start, *"abc")
     assert on(site, "a", "cat /root/not-flushed 2>/dev/null || true") == ""
+    assert [on(site, name, f"cat {maintenance.FILE}").split() for name in "abc"] == [["web"]] * 3
+    site.await_verdict("degraded")
+    site.run("maintenance", "off", "-e", "lab")
     assert site.await_verdict()["releases"] == {release: ["a", "b", "c"]}
     assert "nothing to do" in run_documented(site, "A power cut")
     assert [on(site, name, "cat /srv/colonnade/web/current/static/new.txt") for name in "abc"] == ["new"] * 3

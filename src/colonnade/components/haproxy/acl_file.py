@@ -21,9 +21,11 @@ def remove_entry(file: str, word: str, socket: str) -> str:
 
 
 def _write(file: str, word: str, *, added: bool) -> str:
+    """Return a script that replaces the file. Once it has ended, a power cut does not bring the former file back."""
     others = f"grep -vxF {word} {file} || true"
     more = f"; echo {word}" if added else ""
-    return f"{make_files(file)} && {{ {others}{more}; }} >{file}.new && mv {file}.new {file}"
+    replace = f"sync {file}.new && mv {file}.new {file} && sync {FOLDER}"
+    return f"{make_files(file)} && {{ {others}{more}; }} >{file}.new && {replace}"
 
 
 def _run(words: str, socket: str) -> str:
