@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from colonnade.apply.drain.out_of_service import OutOfService
+from colonnade.cli import recover as recover_command
 from colonnade.cli import scale as scale_command
 from colonnade.errors import UserError
 from colonnade.observe.detached import DetachedCommands
@@ -23,6 +24,7 @@ from colonnade.operations.patch.turn import StoppedAt
 from colonnade.operations.recover import recover
 from colonnade.operations.session import load_session
 from colonnade.operations.site_state import SiteState
+from colonnade.operations.visit import Visit
 from colonnade.remote.fleet import Fleet
 from tests.apply.fleet import fleet_of
 from tests.apply.world import machines, read
@@ -179,7 +181,9 @@ def test_a_recovery_says_what_comes_next(steps):
     steps.connect(recover)
     steps.around(recover, "recorded_run")
     steps.note(recover.Recovery, "run", ("a", 1), lambda recovery: recovery.lost)
-    takes_writes, then = steps.run("recover", "--lost", "c", "--yes").splitlines()
+    steps.note(recover_command, "connect_and_visit", Visit("shop", ("web",)), lambda _, lost: f"visit without {lost}")
+    takes_writes, serves, then = steps.run("recover", "--lost", "c", "--yes").splitlines()
     assert takes_writes.endswith(" takes writes on a")
+    assert serves.startswith("shop serves: ")
     assert then.startswith("next: install c anew")
-    assert steps.events == ["recorded_run", {"c"}, "end recorded_run"]
+    assert steps.events == ["recorded_run", {"c"}, "end recorded_run", "visit without ['c']"]

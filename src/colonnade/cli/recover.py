@@ -11,6 +11,7 @@ from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
 from colonnade.cli.common.session import open_session
 from colonnade.operations.recover import recover as operation
+from colonnade.operations.visit import connect_and_visit
 
 
 def recover(
@@ -26,8 +27,9 @@ def recover(
     session = open_session(file, environment)
     primary, steps = asyncio.run(operation.recover(session, lost or (), yes=yes, without_archive=without_archive))
     print(f"{session.site.name} takes writes on {primary}" + ("" if steps else "; there was nothing to recover"))
-    if lost:
-        names = " and ".join(sorted(set(lost)))
-        print(
-            with_given_options(f"next: install {names} anew, or name other servers in the spec; then colonnade apply")
-        )
+    try:
+        print(with_given_options(str(asyncio.run(connect_and_visit(session, lost or ())))))
+    finally:
+        if names := " and ".join(sorted(set(lost or ()))):
+            hint = f"next: install {names} anew, or name other servers in the spec; then colonnade apply"
+            print(with_given_options(hint))

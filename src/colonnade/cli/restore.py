@@ -12,6 +12,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.apply import show_applied
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, LostOption, YesOption
 from colonnade.cli.common.session import log, open_session
 from colonnade.cli.common.typed_time import parse_time
@@ -23,6 +24,7 @@ from colonnade.operations.restore.moments import describe_moment
 from colonnade.operations.restore.restore import RestoreRequest, restore_in_place
 from colonnade.operations.restore.restore_releases import Choice
 from colonnade.operations.selection import require_lost_servers
+from colonnade.operations.visit import connect_and_visit
 
 ToOption = Annotated[
     str | None, typer.Option("--to", metavar="TIME", help='a moment in your time zone, like "2026-12-17 14:03"')
@@ -68,12 +70,13 @@ def restore(
     moment = parse_time("--to", to, datetime.now()) if to else None
     session = open_session(file, environment)
     require_lost_servers(session.site, lost or ())
+    visit = None
     with _named_again(moment):
         if end_beside:
             asyncio.run(restore_beside.end_beside(session))
         elif from_nothing:
             started = perf_counter()
-            asyncio.run(restore_from_bucket(session, yes=yes, on_applied=show_applied, on_live=show_deployed))
+            visit = asyncio.run(restore_from_bucket(session, yes=yes, on_applied=show_applied, on_live=show_deployed))
             print(f"{session.site.name} is back, after {perf_counter() - started:.0f} s")
         elif beside and moment:
             newest = asyncio.run(restore_beside.restore_beside(session, moment))
@@ -83,8 +86,12 @@ def restore(
             restored = asyncio.run(restore_in_place(session, request, yes=yes))
             print(f"{session.site.name} is back at {describe_moment(restored.moment)}, after {restored.seconds:.0f} s")
             log("to return to the state before: colonnade restore --undo")
-    if (partner := session.site.partner) and not (beside or end_beside):
+    if beside or end_beside:
+        return
+    if partner := session.site.partner:
         log(f"warning: {partner.name} still has the former database: run stand-by {partner.option}")
+    # The restore has ended: after an interruption from here on, it must not be run again.
+    print(with_given_options(str(visit or asyncio.run(connect_and_visit(session, lost or ())))))
 
 
 @contextmanager

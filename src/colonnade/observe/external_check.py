@@ -31,18 +31,19 @@ async def check_from_outside(site: Site, ca_cert: str, headers: Mapping[str, str
     path, host = (app.health, site.host_of(app)) if app else ("/", site.domain)
     context = ssl.create_default_context(cadata=ca_cert)
     unrouted = unrouted_addresses(site)
-    checks = [_check_address(a, host, path, context, headers) for a in site.addresses if a not in unrouted]
+    checks = [check_address(a, host, path, context, headers) for a in site.addresses if a not in unrouted]
     return (*await asyncio.gather(*checks), *(Reading("outside", a, Status.UNKNOWN, NO_ROUTE) for a in unrouted))
 
 
-async def _check_address(
-    address: str, domain: str, path: str, context: ssl.SSLContext, headers: Mapping[str, str]
+async def check_address(
+    address: str, domain: str, path: str, context: ssl.SSLContext, headers: Mapping[str, str], within: float = TIMEOUT
 ) -> Reading:
+    """Request one page at one address. The reading is ok for a status of 2xx or 3xx."""
     started = perf_counter()
     try:
-        status = (await get(address, domain, path, context, TIMEOUT, headers=headers)).status
+        status = (await get(address, domain, path, context, within, headers=headers)).status
     except TimeoutError:
-        return Reading("outside", address, Status.DOWN, f"no answer in {TIMEOUT:.0f} s")
+        return Reading("outside", address, Status.DOWN, f"no answer in {within:.0f} s")
     except ssl.SSLCertVerificationError as error:
         problem = CERTIFICATE_PROBLEMS.get(error.verify_code, f"its certificate is not valid: {error.verify_message}")
         return Reading("outside", address, Status.DOWN, problem.format(name=domain))

@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
+from colonnade.cli import restore as restore_command
 from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
 from colonnade.operations.apply import Applied
@@ -16,10 +17,12 @@ from colonnade.operations.restore import from_bucket as restore_from_bucket
 from colonnade.operations.restore import restore
 from colonnade.operations.restore.replace_database import Archived, DatabaseReplacement
 from colonnade.operations.session import load_session
+from colonnade.operations.visit import Visit
 from colonnade.remote.connection import Remote, Result
 from colonnade.spec import load
 from colonnade.spec.secrets.store import set_secret
 from tests.sites import example
+from tests.spec.conftest import APP
 
 MOMENT = datetime(2026, 1, 1, tzinfo=UTC)
 TARGET = RecoveryTarget(("--type=time",), "last-segment", MOMENT)
@@ -37,6 +40,7 @@ def replace_steps(steps, module):
     steps.note(module, "mark_restore", label=lambda fleet, command: "marked" if command else "unmarked")
     steps.note(restore, "update_extensions")
     steps.around(module, "unmounted_uploads")
+    steps.note(module, "await_mounts", {})
     steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
 
 
@@ -51,18 +55,33 @@ def in_place(steps):
     steps.note(restore, "record_restore", label=lambda _, past: "finished" if past.is_finished else "begun")
     steps.note(DatabaseReplacement, "archive", Archived(1, "0/1"))
     steps.note(DatabaseReplacement, "start")
+    steps.note(restore_command, "connect_and_visit", Visit("shop", ("web",)))
     return steps
 
 
 def test_the_page_is_up_while_the_database_is_replaced(in_place):
-    assert " is back at " in in_place.run(*TO, "--yes")
+    back, serves = in_place.run(*TO, "--yes").splitlines()
+    assert " is back at " in back
+    assert serves.startswith("shop serves: ")
     assert in_place.events == [
         *PREPARATION,
         *("find_target", "find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
-        *("update_extensions", "forget_migrations", "maintenance off"),
+        *("update_extensions", "await_mounts", "forget_migrations", "maintenance off"),
         *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
         *END,
+        "connect_and_visit",
     ]
+
+
+def test_an_app_whose_uploads_do_not_mount_stays_in_maintenance_and_fails_the_restore(in_place):
+    in_place.spec.write_text(in_place.spec.read_text() + APP.replace("apps.web", "apps.api") + 'prefix = "/api"\n')
+    error = UserError("web", "its uploaded files are not mounted on b")
+    in_place.note(restore, "await_mounts", lambda _, fleet, apps: {app: error for app in apps if app.name == "web"})
+    in_place.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: (state, apps))
+    with pytest.raises(UserError, match=r"(?s)web: stays in maintenance.*not mounted on b.*maintenance off --app web"):
+        in_place.run(*TO, "--yes")
+    assert ("off", ["api"]) in in_place.events
+    assert {"finished", "a: systemctl start --no-block colonnade-backup"} <= set(map(str, in_place.events))
 
 
 def test_nothing_changes_before_the_confirmation(in_place):
@@ -127,6 +146,7 @@ def from_nothing(steps):
     steps.note(restore_from_bucket.ReleaseStore, "load")
     steps.note(restore_from_bucket, "deploy")
     steps.note(restore_from_bucket, "find_target", TARGET)
+    steps.note(restore_from_bucket, "connect_and_visit", Visit("shop", ("web",)))
     steps.note(restore_from_bucket, "back_up")
     steps.note(restore_from_bucket, "find_unused_data", [])
     return steps
@@ -134,16 +154,18 @@ def from_nothing(steps):
 
 def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
     steps = from_nothing
-    applied, back = steps.run("restore", "--from-nothing", "--yes").splitlines()
+    applied, back, serves = steps.run("restore", "--from-nothing", "--yes").splitlines()
     assert "nothing to do" in applied
     assert " is back, after " in back
+    assert serves.startswith("shop serves: ")
     assert steps.events == [
         "site_lock",
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
         *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
         *("update_extensions", "b: systemctl start --no-block colonnade-backup"),
-        *("find_unused_data", "end recorded_run", "end site_lock", "load", "deploy", "back_up"),
+        *("await_mounts", "find_unused_data", "end recorded_run", "end site_lock", "load", "deploy"),
+        *("connect_and_visit", "back_up"),
     ]
 
 

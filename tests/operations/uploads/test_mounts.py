@@ -1,8 +1,5 @@
 """What a restore does to the uploaded files."""
 
-import asyncio
-from types import SimpleNamespace
-
 import pytest
 
 from colonnade.operations.uploads import mounts
@@ -23,20 +20,3 @@ def test_two_restores_to_one_state_never_give_content_the_same_number(databases)
     third, fourth = restore(second), restore(second)
     assert 4097 < first < second < third < fourth
     assert restore(2 * fourth) > 2 * fourth, "the clock may have been set back"
-
-
-def test_a_restore_goes_on_only_when_the_files_are_mounted_again(monkeypatch):
-    commands = []
-
-    async def run(command, *_):
-        commands.append(command)
-
-    async def restore():
-        remote = SimpleNamespace(run=run)
-        fleet = SimpleNamespace(reached=list, require=run, run_on=lambda work, _: work(remote))
-        async with mounts.unmounted_uploads(SimpleNamespace(with_role=lambda _: ["a"]), fleet):
-            commands.clear()
-
-    monkeypatch.setattr(mounts, "apps_with_uploads", lambda _: [SimpleNamespace(name="web")])
-    asyncio.run(restore())
-    assert commands[0].startswith("systemctl start colonnade-uploads-web")

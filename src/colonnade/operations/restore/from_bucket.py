@@ -26,7 +26,8 @@ from colonnade.operations.restore.replace_database import UNPROTECTED, DatabaseR
 from colonnade.operations.restore.restore import update_restored_extensions
 from colonnade.operations.session import Session
 from colonnade.operations.unused_data import find_unused_data
-from colonnade.operations.uploads.mounts import unmounted_uploads
+from colonnade.operations.uploads.mounts import await_mounts, unmounted_uploads
+from colonnade.operations.visit import Visit, connect_and_visit
 from colonnade.remote.fleet import open_fleet
 
 COMMAND = "colonnade restore --from-nothing"
@@ -41,7 +42,7 @@ async def restore_from_bucket(
     yes: bool = False,
     on_applied: Callable[[Applied], None] = silent,
     on_live: Callable[[Deployed], None] = silent,
-) -> None:
+) -> Visit:
     """Set up new servers, and give them the newest database and releases that the bucket has."""
     bucket = _require_bucket(session)
     session.log(
@@ -54,7 +55,9 @@ async def restore_from_bucket(
     on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
     primary = await _restore_database(session, bucket, yes)
     await _deploy_saved(session, primary, on_live)
-    await _await_backup(session)
+    visit = await connect_and_visit(session)
+    await _await_backup(session, visit)
+    return visit
 
 
 def _require_bucket(session: Session) -> str:
@@ -88,6 +91,9 @@ async def _restore_database(session: Session, bucket: str, yes: bool) -> str:
         session.log(UNPROTECTED)
         # It runs during the deploy, and also if the deploy fails.
         await databases.remotes[primary].run("systemctl start --no-block colonnade-backup")
+        # A migration may need the files. The visit at the end fails without them.
+        for error in (await await_mounts(session, fleet, session.site.apps)).values():
+            session.log(f"warning: {error}")
         # The backup may have an app under a name that this spec lacks. An app of the spec may be empty then.
         for finding in await find_unused_data(session.site, fleet):
             session.log(f"warning: {finding.problem}")
@@ -105,8 +111,8 @@ async def _confirm_target(session: Session, target: RecoveryTarget, yes: bool) -
         await session.operator.ask("Go on?")
 
 
-async def _await_backup(session: Session) -> None:
-    session.log("The site serves. Waiting for its first backup.")
+async def _await_backup(session: Session, visit: Visit) -> None:
+    session.log(f"{'Visitors get answers. ' if visit.answered else ''}Waiting for the first backup.")
     try:
         await back_up(session)
     except UserError as error:

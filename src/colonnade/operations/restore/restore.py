@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
 from typing import Literal
 
 from colonnade.errors import UserError
+from colonnade.model.app import App
 from colonnade.model.durations import describe_length
 from colonnade.model.progress import server_lines
 from colonnade.operations.backup.listing import read_all_backups
@@ -39,7 +41,7 @@ from colonnade.operations.restore.restore_releases import (
     match_release,
 )
 from colonnade.operations.session import Session
-from colonnade.operations.uploads.mounts import unmounted_uploads
+from colonnade.operations.uploads.mounts import await_mounts, unmounted_uploads
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
@@ -106,10 +108,13 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
             await restore.replace_database(primary)
         await restore.record_database_whole(begun)
         await restore.update_extensions(primary)
+        # A migration and the visitors both need the files.
+        unmounted = await await_mounts(session, fleet, site.apps)
         await restore.match_releases()
-        await restore.switch_maintenance("off")
+        await restore.switch_maintenance("off", but=unmounted)
         await restore.record_undone(begun)
         await restore.start_backup()
+        _require_none_unmounted(unmounted)
     return Restored(plan.moment, perf_counter() - started)
 
 
@@ -144,11 +149,11 @@ class _Restore:
             raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
         return primary
 
-    async def switch_maintenance(self, state: Literal["on", "off"]) -> None:
+    async def switch_maintenance(self, state: Literal["on", "off"], but: Collection[App] = ()) -> None:
         site = self.session.site
         # An operator has asked that nothing writes there until `maintenance off`.
         paused = await paused_apps(site, self.fleet) if state == "off" else set()
-        if apps := [app.name for app in site.apps if app.name not in paused]:
+        if apps := [app.name for app in site.apps if app.name not in paused and app not in but]:
             await switch_maintenance(site, self.fleet, state, apps)
         for name in sorted(paused):
             self.session.log(f"{name} stays paused, and in maintenance: colonnade maintenance off --app {name}")
@@ -206,6 +211,15 @@ class _Restore:
 
     def _replacement(self, primary: str | None) -> DatabaseReplacement:
         return DatabaseReplacement(self.session.layout(), self.databases, self._next_primary(primary), self.session.log)
+
+
+def _require_none_unmounted(unmounted: Mapping[App, UserError]) -> None:
+    if unmounted:
+        lines = [
+            f"{error}\n  then: colonnade maintenance off --app {app.spec_name}" for app, error in unmounted.items()
+        ]
+        problem = "stays in maintenance without its uploaded files; the database is restored"
+        raise UserError(" and ".join(app.spec_name for app in unmounted), problem, detail="\n".join(lines))
 
 
 async def update_restored_extensions(session: Session, databases: Fleet, primary: str) -> None:
