@@ -66,6 +66,7 @@ AREAS = {
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool")
         + _in("lab/guestbook", "deploy reboot patch"),
         "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
+        "operations/deploy/gate_ operations/deploy/step_back onhost/https "
         "operations/drain cli/drain onhost/release onhost/worker "
         "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
         "operations/deploy/server_ components/shared/generations components/shared/haproxy "

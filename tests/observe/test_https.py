@@ -10,7 +10,7 @@ import pytest
 
 from colonnade.components.tls.leaf import issue
 from colonnade.model.layout import Certificate
-from colonnade.observe.https import Answer, get
+from colonnade.observe.https import BEGINNING, Answer, get
 from tests.sites import VAULT
 
 
@@ -25,25 +25,31 @@ def test_a_balancer_that_does_not_answer_is_an_error_and_not_a_crash(tmp_path: P
         asked(tmp_path, words)
 
 
-def asked(folder: Path, words: bytes) -> Answer:
-    """What is made of a server that says these words and closes."""
-    return asyncio.run(_asked(folder, words))
+def test_the_rest_of_a_large_page_is_not_waited_for(tmp_path: Path) -> None:
+    assert asked(tmp_path, b"HTTP/1.1 200 OK\r\n\r\n" + b"x" * BEGINNING, closes=False) == Answer(200, {})
 
 
-async def _asked(folder: Path, words: bytes) -> Answer:
+def asked(folder: Path, words: bytes, closes: bool = True) -> Answer:
+    """What is made of a server that says these words, and closes or stays silent."""
+    return asyncio.run(_asked(folder, words, closes))
+
+
+async def _asked(folder: Path, words: bytes, closes: bool) -> Answer:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\n")
         writer.write(words)
+        if not closes:
+            await asyncio.gather(reader.read(), return_exceptions=True)
         writer.close()
 
-    server = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=_context(folder))
+    server = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=server_context(folder))
     async with server:
         port = server.sockets[0].getsockname()[1]
         trusting = ssl.create_default_context(cadata=VAULT.ca_cert)
         return await get("127.0.0.1", "site.test", "/", trusting, 60, port)
 
 
-def _context(folder: Path) -> ssl.SSLContext:
+def server_context(folder: Path) -> ssl.SSLContext:
     leaf = issue(VAULT, Certificate("haproxy", "lb1", "/", "root", "root", ("site.test",), "site.test"))
     pem = folder / "server.pem"
     pem.write_text(leaf.certificate + leaf.key)

@@ -8,8 +8,7 @@ import sys
 from collections.abc import Callable
 from contextlib import aclosing
 from dataclasses import replace
-from datetime import datetime
-from time import monotonic, time
+from time import monotonic
 from typing import Annotated
 
 import typer
@@ -18,7 +17,7 @@ from colonnade.cli.common.app_option import selected_app
 from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
-from colonnade.cli.common.typed_time import parse_time
+from colonnade.cli.common.typed_time import parse_moment
 from colonnade.cli.output.logs import Writer, writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
@@ -26,6 +25,7 @@ from colonnade.observe.log_entries import Entry, Grouping, grouped, last_entries
 from colonnade.observe.log_filter import is_selected, log_readers, parse_filter
 from colonnade.observe.log_stream import LogQuery, merged_lines
 from colonnade.observe.logs import Selection
+from colonnade.remote.clock import Ago
 
 # About two screens.
 LINES = 100
@@ -93,9 +93,9 @@ def logs(
     wanted = parse_filter(grep, level, status or [])
     session = open_session(file, environment)
     write = writer(output, list(session.site.by_name))
-    begin = parse_time("--since", since, datetime.now()).timestamp() if since else None
+    begin = parse_moment("--since", since) if since else None
     if begin is None and (wanted or request):
-        begin = time() - BACK
+        begin = Ago(BACK)
     if request:
         # Here, not above: only this way needs what a trace needs.
         from colonnade.cli.logs_of_request import print_request

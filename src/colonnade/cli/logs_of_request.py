@@ -10,10 +10,11 @@ from colonnade.cli.output.logs import Writer, as_document, visible
 from colonnade.cli.trace import hop_line
 from colonnade.errors import Exit, UserError
 from colonnade.observe.request_logs import request_logs
+from colonnade.remote.clock import Moment
 from colonnade.remote.fleet import open_fleet
 
 
-async def print_request(session: Session, request: str, since: float, output: str, write: Writer) -> None:
+async def print_request(session: Session, request: str, since: Moment, output: str, write: Writer) -> None:
     if not re.fullmatch(r"[0-9A-Za-z-]{8,64}", request):
         hint = "the site answers each request with one in its header X-Request-ID"
         raise UserError("--request", f"{request!r} is not a request ID", hint, exit_code=Exit.USAGE)

@@ -13,6 +13,7 @@ from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
 from colonnade.observe.log_merge import LogMerge
 from colonnade.observe.logs import Line, command, parsed
+from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import Remote, connect
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
@@ -47,16 +48,17 @@ class LogQuery:
     """By server."""
     access: Access
     lines: int | None
-    since: float | None
+    since: Moment | None
     follow: bool
     log: Callable[[str], None]
     cursors: dict[Log, str] = field(default_factory=dict)
     problems: dict[str, str] = field(default_factory=dict)
     """By server: what was last reported."""
 
-    def command(self, log: Log) -> str:
+    def command(self, log: Log, since: float | None) -> str:
+        """`since` is by the clock of the log's server."""
         after = self.cursors.get(log, "")
-        return command(log.reader, lines=self.lines, since=self.since, follow=self.follow, after=after)
+        return command(log.reader, lines=self.lines, since=since, follow=self.follow, after=after)
 
 
 @dataclass
@@ -83,15 +85,16 @@ class Source:
             async with connect(self.server, self.tail.access) as remote:
                 if self.tail.problems.pop(self.server.name, None):
                     self.tail.log(f"{self.server.name}: answers again")
-                await asyncio.gather(*(self._read(remote, log) for log in self.logs))
+                since = None if self.tail.since is None else await server_time(remote, self.tail.since)
+                await asyncio.gather(*(self._read(remote, log, since) for log in self.logs))
         except UserError as error:
             self._report(error)
         for log in self.logs:
             await self.queue.put((log, None))
 
-    async def _read(self, remote: Remote, log: Log) -> None:
+    async def _read(self, remote: Remote, log: Log, since: float | None) -> None:
         try:
-            async with aclosing(remote.lines(self.tail.command(log))) as lines:
+            async with aclosing(remote.lines(self.tail.command(log, since))) as lines:
                 async for raw in lines:
                     if line := parsed(self.server.name, raw):
                         self.tail.cursors[log] = line.cursor

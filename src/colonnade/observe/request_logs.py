@@ -14,6 +14,7 @@ from colonnade.observe.log_requests import Record, Request, merged_request, work
 from colonnade.observe.logs import FIELDS, WARNING, Line, journal_reader, parsed
 from colonnade.observe.trace import Hop, hops, records
 from colonnade.observe.trace import parsed as documents
+from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
@@ -43,11 +44,12 @@ class RequestLogs:
     """The errors without the ID that the request's worker logged while it served the request."""
 
 
-async def request_logs(site: Site, fleet: Fleet, request_id: str, since: float) -> RequestLogs:
+async def request_logs(site: Site, fleet: Fleet, request_id: str, since: Moment) -> RequestLogs:
     """Returns what all servers have logged about a request."""
 
     async def search_journal(remote: Remote) -> list[Line]:
-        return [line for line in await _read(remote, search(request_id, since)) if not _is_hop(line.message)]
+        command = search(request_id, await server_time(remote, since))
+        return [line for line in await _read(remote, command) if not _is_hop(line.message)]
 
     hop_records = [record for record in await records(site, fleet, request_id, since) if hops([record])]
     answers, _ = await fleet.run_on(search_journal)

@@ -8,7 +8,8 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import starmap
-from time import perf_counter, time
+from math import inf
+from time import perf_counter
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -17,6 +18,7 @@ from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe import logs
 from colonnade.observe.https import Answer, get
+from colonnade.remote.clock import Ago, Moment, server_time
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
@@ -77,9 +79,9 @@ async def _get(
     context = ssl.create_default_context(cadata=ca_cert)
     for address in others:
         with suppress(OSError, TimeoutError):
-            return address, *_status_and_id(await get(address, host, path, context, TIMEOUT, headers=headers))
+            return address, *_status_and_id(await get(address, host, path, context, TIMEOUT, headers=headers, most=inf))
     try:
-        return last, *_status_and_id(await get(last, host, path, context, TIMEOUT, headers=headers))
+        return last, *_status_and_id(await get(last, host, path, context, TIMEOUT, headers=headers, most=inf))
     except (OSError, TimeoutError) as error:
         raise UserError(last, f"no answer: {error or 'timeout'}", "see colonnade status") from error
 
@@ -90,7 +92,7 @@ def _status_and_id(answer: Answer) -> tuple[int, str]:
 
 async def _wait_for_records(site: Site, fleet: Fleet, request_id: str) -> list[dict[str, Any]]:
     """The log records of the request; polls until all hops have logged it."""
-    since, wait = time() - RECENTLY, Wait(LOG_SECONDS, 0.2)
+    since, wait = Ago(RECENTLY), Wait(LOG_SECONDS, 0.2)
     while True:
         request_records = await records(site, fleet, request_id, since)
         if is_complete(request_records) or not await wait.pause():
@@ -103,16 +105,16 @@ def is_complete(records: list[dict[str, Any]]) -> bool:
     return any(record.get("frontend") == "https" and record["server"] in logged for record in records)
 
 
-async def records(site: Site, fleet: Fleet, request_id: str, since: float) -> list[dict[str, Any]]:
+async def records(site: Site, fleet: Fleet, request_id: str, since: Moment) -> list[dict[str, Any]]:
     """Log lines of balancers and web servers with the id, each with the server it comes from."""
     names = [s.name for s in site.servers if s.roles & {Role.LB, Role.WEB} and s.name in fleet.remotes]
 
     async def search_logs(remote: Remote) -> list[dict[str, Any]]:
-        server = remote.server
-        _, output, _ = await remote.run(search(server, request_id, since))
+        server, begin = remote.server, await server_time(remote, since)
+        _, output, _ = await remote.run(search(server, request_id, begin))
         messages = [output.decode(errors="replace")]
         for reader in logs.file_readers(server, ("*",)):
-            _, output, _ = await remote.run(f"{reader} --since=@{since:.3f} --grep={request_id}")
+            _, output, _ = await remote.run(f"{reader} --since=@{begin:.3f} --grep={request_id}")
             messages += [line.message for raw in output.splitlines() if (line := logs.parsed(server.name, raw))]
         return [{**record, "at": server.name} for record in parsed("\n".join(messages))]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Collection, Sequence
 from typing import NotRequired, TypedDict
 
@@ -85,8 +86,12 @@ def read_states(app: str, units: Sequence[str]) -> Units:
 
 
 @one_at_a_time()
-def read_logs(app: str, units: Sequence[str], since: float) -> str:
-    """Returns the last lines of the slot's units that have ended by themselves, or else of all its units."""
+def read_logs(app: str, units: Sequence[str], since: float, age: float | None = None) -> str:
+    """Returns the last lines of the slot's units that have ended by themselves, or else of all its units.
+
+    The lines are at most `age` seconds old. The deploy key of an older colonnade sends only `since`, by its own clock.
+    """
+    since = since if age is None else time.time() - age
     states = _states(app, _units_in(app, units), "")
     ended = [unit for unit, (_, restarts, _) in states.items() if restarts]
     chosen = ended or list(states)

@@ -43,7 +43,7 @@ def run_call(verb: str, app: str, call: Callable[[], Any]) -> int:
         return int(call())
     if verb == "hello":
         reply(call())
-    elif verb in ("lock", "event"):
+    elif verb in ("lock", "event", "pages"):
         answer(call)
     else:
         # One at a time: what a request has checked in a release, no other may replace before it is used.

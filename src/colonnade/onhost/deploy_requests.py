@@ -15,7 +15,18 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost import app_survey, collect, events, generations, in_use, lock, migrate, release, release_state
+from colonnade.onhost import (
+    app_survey,
+    collect,
+    events,
+    generations,
+    https,
+    in_use,
+    lock,
+    migrate,
+    release,
+    release_state,
+)
 from colonnade.onhost.layers import FOLDER, KEY, Entry
 from colonnade.onhost.shared import Document, Failed
 
@@ -43,6 +54,7 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     migrate.run_migration: ("migrate", ""),
     collect.collect_static: ("collect", "collect"),
     collect.remove_collected: ("collect", "clear"),
+    https.request_pages: ("pages", ""),
 }
 # In a grant: the places of what the request brings.
 RELEASE, ARGUMENT = "@RELEASE@", "@ARGUMENT@"
@@ -50,6 +62,9 @@ KINDS = "app|site|python|root|static"
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"
 # Seconds and bytes that a `collect` may ask for.
 LONGEST_COLLECT, LARGEST_COLLECT = 3600, 1 << 30
+
+# Requests that the health gate may send at once, and the seconds that they may take.
+MOST_PAGES, LONGEST_PAGE = 1000, 86400
 
 
 class Hello(TypedDict):
@@ -125,6 +140,7 @@ FIELDS: dict[str, Callable[[Any], object]] = {
     "migrating_on": printable,
     "migrating_until": lambda value: number(value, 1e10),
     "irreversible": bool,
+    "number": lambda value: int(number(value, 1e15)),
 }
 
 
@@ -186,14 +202,14 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
             return partial(release.set_links, app, links)
         case "intend":
             fields = "target base who since migrating_on migrating_until"
-            intent = document(request["intent"], fields, "verb") if request["intent"] else None
+            intent = document(request["intent"], fields, "verb number") if request["intent"] else None
             return partial(release.write_intent, app, intent)
         case "migrated":
             return partial(release.mark_migrated, app, release_id(request["release"]), bool(request["irreversible"]))
         case "forget_migration":
             return partial(release.forget_migration, app, release_id(request["release"]))
         case "note":
-            line = document(request["line"], "release at who verb from result", "revision runtime irreversible")
+            line = document(request["line"], "release at who verb from result", "revision runtime irreversible number")
             return partial(release.add_to_history, app, line)
         case "prune":
             return partial(in_use.prune_releases, app, [*map(release_id, request["spared"][:100])])
@@ -210,7 +226,8 @@ def workers_call(app: str, granted: Document, request: Document) -> partial[Any]
             return partial(app_survey.read_states, app, generation(granted, "units", request)["units"])
         case "why":
             units = generation(granted, "units", request)["units"]
-            return partial(app_survey.read_logs, app, units, number(request["since"], 1e10))
+            age = None if request.get("age") is None else number(request["age"], 1e10)
+            return partial(app_survey.read_logs, app, units, number(request["since"], 1e10), age)
         case "begin":
             names = generation(granted, "names", request)["names"]
             return partial(generations.start_workers, app, release_or_none(request["release"]), names)
@@ -246,6 +263,17 @@ def collect_call(app: str, granted: Document, request: Document) -> partial[Any]
     limit, most = max(1, int(number(request["limit"], LONGEST_COLLECT))), number(request["most"], LARGEST_COLLECT)
     name = release_id(request["release"])
     return partial(collect.collect_static, app, name, granted_unit(granted, name), limit, most)
+
+
+def pages_call(app: str, granted: Document, request: Document) -> partial[Any]:
+    number(len(request["requests"]), MOST_PAGES)
+    requests = []
+    for path, sent in request["requests"]:
+        if path not in granted["paths"]:
+            raise Failed(f"{path!r:.80} is not a page of this app's health gate")
+        names = (name for name in granted["headers"] if name in sent)
+        requests.append((path, {name: matching("[!-~]{1,300}", sent[name], "a header") for name in names}))
+    return partial(https.request_pages, granted["host"], requests, number(request["seconds"], LONGEST_PAGE))
 
 
 def script_call(app: str, granted: Document, request: Document) -> partial[Any]:
@@ -285,5 +313,6 @@ VERBS: dict[str, Callable[[str, Any, Document], partial[Any]]] = {
     "release": release_call,
     "migrate": migrate_call,
     "collect": collect_call,
+    "pages": pages_call,
     "step": script_call,
 }

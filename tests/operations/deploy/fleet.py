@@ -29,6 +29,7 @@ from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.operations.deploy import health_gate as gate
 from colonnade.operations.deploy import process_gate, server_steps
+from colonnade.operations.deploy.gate_route import Route
 from colonnade.remote import agent, waiting
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -190,12 +191,12 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     world = World(machines, patch)
     _replace_drains(world, patch)
 
-    async def get(address: str, host: str, path: str, *rest: Any, headers: Mapping[str, str]) -> Answer:
-        return world.answer(headers[GATE_HEADER].partition(":")[2], path)
+    async def send(route: Route, requests: Iterable[tuple[str, Mapping[str, str]]], within: float) -> list[Answer]:
+        return [world.answer(headers[GATE_HEADER].partition(":")[2], path) for path, headers in requests]
 
     # The agent's program is in this process already; tests/onhost sends it.
     patch.setattr(agent, "_source", lambda name: "")
-    patch.setattr(gate, "get", get)
+    patch.setattr(Route, "send", send)
     # Time passes only as the gate looks at its clock, however busy this computer is.
     clock = count(step=0.05).__next__
     patch.setattr(gate, "monotonic", clock)

@@ -114,6 +114,7 @@ def test_deploys_and_rollbacks_pass_the_grants_of_all_servers(bench: Bench) -> N
         steps = [f"{web}: drain app2 1 62", f"{web}: undrain app2 1", f"{web}: drain app2 0 90"]
         assert [line for line in bench.world.log if line in steps] == steps
     assert bench.rollback() == first
+    assert [line["number"] for line in asyncio.run(bench.release.servers.survey()).history] == [1, 2, 3]
     bench.write(crash="")
     with pytest.raises(UserError, match="keeps exiting"):
         bench.deploy()
@@ -167,6 +168,9 @@ def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> 
         ("web1", {"verb": "migrate"}, "cannot ask this server for 'migrate'"),
         ("web1", {"verb": "step", "name": "drain app1 0", "argument": "1; id"}, "is not an argument"),
         ("web1", {"verb": "step", "name": "id", "argument": ""}, "cannot ask this server for 'id'"),
+        ("app1", {"verb": "pages"}, "cannot ask this server for 'pages'"),
+        ("lb1", {"verb": "pages", "requests": [["/admin", {}]]}, "not a page of this app's health gate"),
+        ("lb1", {"verb": "pages", "requests": [["/", {"X-Colonnade-Pass": "a\r\nb: c"}]]}, "is not a header"),
         ("db1", {"verb": "release", "op": "survey"}, "cannot ask this server for 'release'"),
     ],
 )
@@ -188,6 +192,12 @@ def test_the_server_chooses_command_and_account_of_a_migration() -> None:
     assert {"User=app-web", f"WorkingDirectory=/srv/colonnade/web/releases/{RELEASE}/app"} < {
         *request.args[2]["properties"]
     }
+
+
+def test_the_server_chooses_the_host_and_the_headers_of_the_health_gate() -> None:
+    headers = {"X-Colonnade-Worker": "password:app1-1"}
+    sent = {"verb": "pages", "host": "other.test", "requests": [["/", {**headers, "Cookie": "a"}]], "seconds": 3}
+    assert checked(granted("lb1"), sent).args == (LAYOUT.site.host_of(APP), [("/", headers)], 3)
 
 
 def test_only_app_servers_have_passwords_and_none_has_that_of_the_edge() -> None:

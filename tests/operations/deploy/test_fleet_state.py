@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from colonnade.model.site import Role, Server
 from colonnade.operations.deploy.fleet_state import (
     AppState,
@@ -113,3 +115,51 @@ def test_what_has_no_way_back_is_what_came_after() -> None:
     assert irreversible_since(history, "b") == []
     # Also one that failed afterwards: its migration was made.
     assert irreversible_since([line("a"), line("b", "failed: x", irreversible=True)], "a") == ["b"]
+
+
+def change(release: str, hour: int, number: int = 0) -> dict[str, Any]:
+    """Returns the line of a deploy. Without a number it is as 0.4.0 stored it."""
+    return {**line(release), "at": f"2026-01-01T{hour:02}:00:00Z", **({"number": number} if number else {})}
+
+
+def intent_at(target: str, base: str, hour: int, number: int = 0) -> Intent:
+    return Intent(target, base, "me", f"2026-01-01T{hour:02}:00:00Z", number=number)
+
+
+@pytest.mark.parametrize("numbers", [(1, 2, 3), (0, 0, 0), (0, 0, 1), (1, 2, 0)])
+def test_an_interrupted_deploy_counts_after_a_deploy_from_a_clock_that_is_ahead(numbers):
+    history = (change("a", 9, numbers[0]), change("b", 12, numbers[1]))
+    intent = intent_at("c", "b", 11, numbers[2])
+    state = AppState(tuple(standing(name, "c", "c", history=history, intent=intent) for name in ("app1", "app2")))
+    assert (state.intent, state.live) == (intent, "b")
+
+
+@pytest.mark.parametrize(
+    ("intent", "later"),
+    [
+        (intent_at("b", "a", 12, 2), change("c", 11, 3)),
+        (intent_at("b", "a", 12, 2), change("c", 11, 2)),
+        (intent_at("b", "a", 10), change("c", 11)),
+        (intent_at("b", "a", 10), change("c", 11, 1)),
+    ],
+)
+def test_the_intent_of_a_server_that_missed_a_later_change_does_not_count(intent, later):
+    first = change("a", 9, 1 if intent.number else 0)
+    away = standing("app1", "a", "a", history=(first,), intent=intent)
+    state = AppState((away, standing("app2", "c", "c", history=(first, later))))
+    assert (state.intent, state.with_outdated_intent) == (None, (away.server,))
+
+
+def test_the_newest_intent_has_the_highest_number_and_the_next_change_a_higher_number():
+    older, newer = intent_at("b", "a", 12, 2), intent_at("c", "a", 11, 3)
+    state = AppState((standing("app1", "a", "a", intent=older), standing("app2", "a", "a", intent=newer)))
+    assert (state.intent, state.next_number) == (newer, 4)
+    assert AppState((standing("app1", "a", "a", history=(change("a", 9),)),)).next_number == 1
+
+
+def test_the_history_has_the_changes_that_the_server_with_most_lines_has_missed():
+    old, a, b, c, d = change("old", 8), change("a", 9, 1), change("b", 14, 2), change("c", 11, 3), change("d", 10, 4)
+    state = AppState((standing("app1", "c", "c", history=(old, a, c)), standing("app2", "d", "d", history=(b, d))))
+    assert state.history == (old, a, b, c, d)
+    without_numbers = standing("app1", "a", "a", history=(old, change("a", 9)))
+    assert AppState((without_numbers, standing("app2", "a", "a", history=(a,)))).history == without_numbers.history

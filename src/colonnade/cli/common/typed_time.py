@@ -6,6 +6,7 @@ import re
 from datetime import UTC, date, datetime, time, timedelta
 
 from colonnade.errors import Exit, UserError
+from colonnade.remote.clock import Ago, Moment
 
 AGO = re.compile(r"(\d+)(s|min|h|d)(?: ago)?")
 SECONDS = {"s": 1, "min": 60, "h": 3600, "d": 86400}
@@ -32,6 +33,13 @@ def parse_time(option: str, text: str, now: datetime) -> datetime:
     except (ValueError, OverflowError):
         pass
     raise UserError(option, f'"{text}" is not a valid time', HINT, exit_code=Exit.USAGE)
+
+
+def parse_moment(option: str, text: str) -> Moment:
+    """Reads the text as `parse_time` does, but leaves an age such as `10min` to the clocks of the servers."""
+    now = datetime.now()
+    moment = parse_time(option, text, now).timestamp()
+    return Ago(now.timestamp() - moment) if AGO.fullmatch(" ".join(text.split())) else moment
 
 
 def _moment(match: re.Match[str], now: datetime) -> datetime:

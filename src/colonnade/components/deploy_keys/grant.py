@@ -15,8 +15,8 @@ from colonnade.components.app.api import (
     unit,
 )
 from colonnade.components.base.api import drain_script, drained_by_operator, leased_drain_script, undrain_script
-from colonnade.components.haproxy.api import deploy_passes
-from colonnade.components.local_proxy.api import drainable_servers, gate_password, worker_drains
+from colonnade.components.haproxy.api import PASS_HEADER, deploy_passes
+from colonnade.components.local_proxy.api import GATE_HEADER, drainable_servers, gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
@@ -54,6 +54,7 @@ def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
         "release": _release(app, runs) if runs or server.has(Role.WEB) else None,
         "migrate": {**migrate_unit(app, RELEASE), "limit": app.migrate_limit} if runs and app.migrate else None,
         "collect": collect_unit(app, RELEASE) if runs and app.collect else None,
+        "pages": _pages(layout, app) if server.has(Role.LB) else None,
         "step": {
             **({"reconnect": (RECONNECT, ""), "collected": (pack_collected(app), "")} if runs else {}),
             **(_drains(layout, server, app) if server.has(Role.WEB) else {}),
@@ -61,6 +62,11 @@ def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
             **(_metrics(app) if server.has(Role.MONITOR) else {}),
         },
     }
+
+
+def _pages(layout: Layout, app: App) -> dict[str, Any]:
+    """Returns what the health gate may have a load balancer request."""
+    return {"host": layout.site.host_of(app), "paths": [app.health, *app.warm], "headers": [GATE_HEADER, PASS_HEADER]}
 
 
 def _release(app: App, runs: bool) -> dict[str, Any]:

@@ -31,6 +31,8 @@ class Intent:
     """The server that runs the migration, and until when (Unix time) the migration can be at work."""
     migrating_until: float = 0
     verb: str = "deploy"
+    number: int = 0
+    """Counts the changes of the app, as in the lines of its history. 0 if 0.4.0 or older has stored the intent."""
 
     def document(self) -> dict[str, Any]:
         return asdict(self)
@@ -174,14 +176,29 @@ class AppState:
 
     @property
     def intent(self) -> Intent | None:
-        """Of the deploy that came to no end; the newest, should there be several.
+        """The intent of the deploy that came to no end; the newest, should there be several."""
+        intents = [state.intent for state in self.all if state.intent and not self._has_missed_end(state, state.intent)]
+        are_numbered = all(intent.number for intent in intents)
+        return max(intents, key=lambda intent: (intent.number if are_numbered else 0, intent.since), default=None)
 
-        One that a server has kept while it was away does not count: others have finished a later one.
+    def _has_missed_end(self, holder: ServerAppState, intent: Intent) -> bool:
+        """Returns whether the other servers have finished a later change while this server was away.
+
+        A change replaces the intent on each server that it reaches, so no line in the server's own history is later.
         """
-        live = (str(line["at"]) for state in self.all for line in state.history if line["result"] == "live")
-        finished = max(live, default="")
-        intents = [state.intent for state in self.all if state.intent and state.intent.since >= finished]
-        return max(intents, key=lambda intent: intent.since, default=None)
+        live = (line for state in self.all for line in state.history if line["result"] == "live")
+        return any(_is_later(line, intent) and not _has(holder.history, line) for line in live)
+
+    @property
+    def with_outdated_intent(self) -> tuple[Server, ...]:
+        """The servers that have kept an intent while they were away."""
+        return tuple(state.server for state in self.all if state.intent and self._has_missed_end(state, state.intent))
+
+    @property
+    def next_number(self) -> int:
+        """The number of the next change."""
+        lines = (_number(line) for state in self.all for line in state.history)
+        return 1 + max((*lines, *(state.intent.number for state in self.all if state.intent)), default=0)
 
     @property
     def live(self) -> str:
@@ -245,8 +262,32 @@ class AppState:
 
     @property
     def history(self) -> tuple[Mapping[str, Any], ...]:
-        """As the server that knows most has it; a server that was away lacks some lines."""
-        return max((state.history for state in self.all), key=len, default=())
+        """The longest history of a server, with the numbered lines that this server has missed while it was away."""
+        longest = max((state.history for state in self.all), key=len, default=())
+        lines = list(longest)
+        for line in (line for state in self.all for line in state.history if _number(line)):
+            if not _has(lines, line):
+                later = (place for place, known in enumerate(lines) if _number(known) > _number(line))
+                lines.insert(next(later, len(lines)), line)
+        return tuple(lines)
+
+
+def _number(line: Mapping[str, Any]) -> int:
+    return int(line.get("number", 0))
+
+
+def _has(history: Iterable[Mapping[str, Any]], line: Mapping[str, Any]) -> bool:
+    """For a deploy key, a server that 0.4.0 has applied stores the line without its number."""
+    candidates = (known for known in history if _number(known) in (0, _number(line)))
+    return any(all(known[field] == line[field] for field in ("at", "release", "result")) for known in candidates)
+
+
+def _is_later(line: Mapping[str, Any], intent: Intent) -> bool:
+    """Returns whether a line of the history is of a later change. Clocks decide only where a number is missing."""
+    if not (_number(line) and intent.number):
+        return str(line["at"]) > intent.since
+    # A change that reached no server with the intent has taken the same number.
+    return _number(line) > intent.number or (_number(line) == intent.number and line["release"] != intent.target)
 
 
 def _merged(records: Iterable[Mapping[str, Any]]) -> Mapping[str, Any]:
@@ -261,6 +302,17 @@ def previous(history: Iterable[Mapping[str, Any]], live: str, kept: Iterable[str
     """Returns the kept release that was live last before the live release."""
     other_releases = set(kept) - {live}
     return next((name for name in _latest_first(history) if name in other_releases), None)
+
+
+def rollback_from(history: Iterable[Mapping[str, Any]], release: str) -> Mapping[str, Any] | None:
+    """Returns the line of the rollback that left the release, unless the release has been live again since."""
+    live = [line for line in history if line["result"] == "live"]
+    for line in live[::-1]:
+        if line["release"] == release:
+            return None
+        if line.get("verb") == "rollback" and line.get("from") == release:
+            return line
+    return None
 
 
 def live_at(history: Iterable[Mapping[str, Any]], moment: datetime) -> str:

@@ -1,34 +1,34 @@
-"""Whether chosen workers answer, asked as a visitor would: through the virtual addresses and everything behind them."""
+"""Whether chosen workers answer, asked as a visitor would: through a load balancer and everything behind it."""
 
 from __future__ import annotations
 
 import asyncio
+import math
 import ssl
-from collections.abc import Awaitable, Callable, Collection, Iterator
-from contextlib import suppress
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass, field
 from time import monotonic
 
 from colonnade.components.haproxy.api import own_headers
-from colonnade.components.local_proxy.api import GATE_HEADER, NO_WORKER, gate_password
+from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
 from colonnade.components.shared.generations import PLAIN, line_name
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
+from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
-from colonnade.observe.https import Answer, get
-from colonnade.observe.routes import alternate_balancers
-from colonnade.remote.waiting import Wait
+from colonnade.operations.deploy.gate_replies import VISITORS, Reply, failure_of, is_excused, needs_visit
+from colonnade.operations.deploy.gate_route import Balancers, Outcome, Route
+from colonnade.remote.waiting import Wait, waiting_for
 
-# One answer's time: a page that takes longer is as good as none, and balancers think so after 1 s.
+# Seconds for the health page: one that takes longer is as good as none, and balancers think so after 1 s.
 ANSWER = 3.0
 # Seconds between rounds: until all are healthy, and from then on.
 SOON, BETWEEN = 0.2, 0.25
 # Seconds between checks on the server itself, until all are healthy. A round takes longer under load.
 CHECK_EVERY = 1.0
-# Each asks a new worker for a page so many times before others come. docs/design/releases.md
-VISITORS, VISITS = 2, 4
-CLIENT_ERROR, SERVER_ERROR = 400, 500
 
+Page = tuple[str, str]
+"""A worker's name and a path."""
 Broken = Callable[[], Awaitable[str]]
 """Why it is no use to go on asking, or nothing."""
 
@@ -50,6 +50,7 @@ class HealthGate:
     layout: Layout
     app: App
     context: ssl.SSLContext
+    balancers: Balancers = field(default_factory=Balancers)
 
     def names(self, server: Server, instances: Collection[str]) -> tuple[str, ...]:
         """Returns the names by which the local proxy knows these workers."""
@@ -58,37 +59,40 @@ class HealthGate:
     async def wait_healthy(
         self, names: tuple[str, ...], within: float, broken: Broken, live: tuple[str, ...] | None = None
     ) -> None:
-        """Waits until every worker is healthy, or raises Unhealthy.
+        """Waits until every worker is healthy, and warms it up. Raises Unhealthy.
 
-        With `live`, workers of the live release or none, its pages must answer too, unless theirs do not.
+        With `live`, workers of the live release or none, its pages must answer too, unless theirs do not. A page then
+        gets the app's `timeout`, or `start` if that is longer: a first request may load much of the app.
         """
-        addresses = self._addresses()
-        await self._first_healthy(names, addresses, within, broken)
-        failed = await self._warm_up(names, addresses)
-        if live is not None and failed:
-            await self._compare_pages(failed, live, addresses)
+        route = self._route()
+        await self._first_healthy(route, names, within, broken)
+        patience = ANSWER if live is None else max(self.app.timeout, self.app.start)
+        failures = await self._visit(route, [(name, path) for name in names for path in self.app.warm], patience)
+        if live is not None and failures:
+            await self._compare_pages(route, failures, live)
 
     async def stay_healthy(self, names: tuple[str, ...], hold: float) -> None:
         """Watches healthy workers for `hold` seconds. Raises Unhealthy if one fails twice in a row."""
-        addresses, deadline, before = self._addresses(), monotonic() + hold, ""
+        route, deadline, before = self._route(), monotonic() + hold, ""
         # A bad answer at the very end is looked into like any other.
         while monotonic() < deadline or before:
             await asyncio.sleep(BETWEEN)
-            problem = await self._round(names, next(addresses))
+            problem = await self._round(route, names)
             # Once may be a packet lost on the way; twice is the release. By then the endpoints may have taken it out.
             if problem and before:
                 raise Unhealthy(f"{before}, after it had answered")
             before = problem
+            # One lost balancer must not look like an unhealthy release.
+            route.change_balancer()
 
-    def _addresses(self) -> Iterator[str]:
-        """Yields the balancers' addresses in turn: one lost balancer must not look like an unhealthy release."""
-        return alternate_balancers(self.layout.site)
+    def _route(self) -> Route:
+        site = self.layout.site
+        return Route(site, site.host_of(self.app), self.context, self.balancers)
 
-    async def _first_healthy(
-        self, names: tuple[str, ...], addresses: Iterator[str], within: float, broken: Broken
-    ) -> None:
+    async def _first_healthy(self, route: Route, names: tuple[str, ...], within: float, broken: Broken) -> None:
+        """Leaves the route at the balancer through which all workers have answered."""
         wait, looked = Wait(within, SOON), monotonic()
-        while problem := await self._round(names, next(addresses)):
+        while problem := await self._round(route, names):
             now, is_over = monotonic(), wait.is_over({})
             # A crash says more than a time limit.
             if is_over or now - looked > CHECK_EVERY:
@@ -102,77 +106,65 @@ class HealthGate:
                 )
                 raise NeverHealthy(f"{problem}, for {within:.0f} s", hint)
             await wait.pause()
+            route.change_balancer()
 
-    async def _warm_up(self, names: tuple[str, ...], addresses: Iterator[str]) -> dict[str, str]:
-        """Prepares what visitors would wait for. Returns the pages that answered with nothing but errors, and how."""
-        pages = [(name, path) for name in names for path in self.app.warm]
-        visits = [self._request_pages(name, path, addresses) for name, path in pages * VISITORS]
-        answers: dict[tuple[str, str], list[int]] = {}
-        for page, statuses in zip(pages * VISITORS, await asyncio.gather(*visits), strict=True):
-            answers.setdefault(page, []).extend(statuses)
-        return {
-            path: f"worker {name} answers {statuses[-1]} on {path}"
-            for (name, path), statuses in answers.items()
-            if statuses and min(statuses) >= SERVER_ERROR
-        }
-
-    async def _request_pages(self, name: str, path: str, addresses: Iterator[str]) -> list[int]:
-        """Requests a page several times, and returns the statuses with which this worker answered."""
-        statuses = []
-        with suppress(OSError):
-            for _ in range(VISITS):
-                answer = await self._get(name, next(addresses), path)
-                if answered_by(answer) == name:
-                    statuses.append(answer.status)
-        return statuses
-
-    async def _compare_pages(self, failed: dict[str, str], live: tuple[str, ...], addresses: Iterator[str]) -> None:
-        """Raises Unhealthy for a failed page, unless the page fails in the live release too."""
-        for path, problem in failed.items():
-            before = await self._request_pages(live[0], path, addresses) if live else []
-            if not before or min(before) < SERVER_ERROR:
-                raise Unhealthy(problem + (", and the live release does not" if before else ""))
-
-    async def _round(self, names: tuple[str, ...], address: str) -> str:
+    async def _round(self, route: Route, names: tuple[str, ...]) -> str:
         """Asks each worker once, and returns the problem of the first unhealthy worker, or nothing."""
-        answers = await asyncio.gather(*(self._ask(name, address) for name in names))
-        return next((problem for problem in answers if problem), "")
+        replies = await self._request(route, [(name, self.app.health) for name in names], ANSWER)
+        return next((reply.problem for reply in replies if not reply.is_healthy), "")
 
-    async def _ask(self, name: str, address: str) -> str:
-        path = self.app.health
-        try:
-            answer = await self._get(name, address, path)
-        except TimeoutError:
-            return f"worker {name} does not answer {path} within {ANSWER:.0f} s"
-        except OSError as error:
-            return f"cannot reach worker {name} through {address}: {error}"
-        return verdict(name, path, answer.status, answered_by(answer))
+    async def _visit(self, route: Route, pages: Iterable[Page], patience: float) -> list[Reply]:
+        """Requests each page several times, and returns the failure of each page that had no good answer."""
+        replies: dict[Page, list[Reply]] = {page: [] for page in pages}
+        pending, started, wait = list(replies), monotonic(), Wait(math.inf, SOON)
+        with waiting_for(server_lines(self.balancers.log), self.app.name, "") as waiting:
+            while pending:
+                waiting.what = f"an answer on {', '.join(dict.fromkeys(path for _, path in pending))}"
+                for reply in await self._request(route, pending * VISITORS, patience):
+                    replies[reply.worker, reply.path].append(reply)
+                elapsed = monotonic() - started
+                pending = [page for page in pending if needs_visit(replies[page], elapsed, patience)]
+                if not all(replies[page][-1].is_page for page in pending):
+                    await wait.pause()
+                    route.change_balancer()
+        return [failure for failure in map(failure_of, replies.values()) if failure]
 
-    async def _get(self, name: str, address: str, path: str) -> Answer:
-        """Requests a page from one worker. Another worker answers if the local proxy considers this one unhealthy."""
-        host, password = self.layout.site.host_of(self.app), gate_password(self.layout)
-        own = own_headers(self.layout.site, self.layout.vault)
+    async def _compare_pages(self, route: Route, failures: Sequence[Reply], live: tuple[str, ...]) -> None:
+        """Raises Unhealthy for a failed page, unless the page fails in the live release too."""
+        patience = max(failure.within if failure.is_silence else ANSWER for failure in failures)
+        pages = [(name, failure.path) for name in live[:1] for failure in failures]
+        live_failures = {failure.path: failure for failure in await self._visit(route, pages, patience)}
+        for failure in failures:
+            if is_excused(failure, live_failures.get(failure.path)):
+                continue
+            problem, hint = failure.problem, ""
+            if failure.is_silence:
+                hint = (
+                    f"make {failure.path} answer; or in [apps.{self.app.spec_name}] set warm to other pages or timeout "
+                    "to more seconds, then colonnade apply"
+                )
+            if live and failure.path not in live_failures:
+                problem += ", and the live release " + ("does not" if failure.is_page else "answers")
+            raise Unhealthy(problem, hint)
+
+    async def _request(self, route: Route, pages: Sequence[Page], within: float) -> list[Reply]:
+        """Requests each page once, all at the same time. The local proxy may know a worker with and without TLS."""
+        password, own = gate_password(self.layout), own_headers(self.layout.site, self.layout.vault)
+        replies: dict[int, Reply] = {}
+        pending = dict(enumerate(pages))
         for tls in self.layout.tls_variants(self.app):
-            headers = {GATE_HEADER: f"{password}:{line_name(name, tls)}"} | own
-            answer = await get(address, host, path, self.context, ANSWER, headers=headers)
-            if answered_by(answer) == name:
-                break
-        return answer
+            requests = [
+                (path, {GATE_HEADER: f"{password}:{line_name(name, tls)}"} | own) for name, path in pending.values()
+            ]
+            outcomes = await route.send(requests, within) if requests else []
+            for (number, page), outcome in zip(pending.items(), outcomes, strict=True):
+                replies[number] = _reply(page, outcome, within)
+            pending = {n: page for n, page in pending.items() if replies[n].status and replies[n].by != page[0]}
+        return list(replies.values())
 
 
-def answered_by(answer: Answer) -> str:
-    """Returns the name of the worker that has answered."""
-    return answer.headers.get(GATE_HEADER.lower(), "").removesuffix(PLAIN)
-
-
-def verdict(name: str, path: str, status: int, by: str) -> str:
-    """Returns what is wrong with an answer, or nothing. Another worker answers for a worker that is out of rotation."""
-    if by == name and 200 <= status < CLIENT_ERROR:
-        return ""
-    if by == name:
-        return f"worker {name} answers {status} on {path}"
-    if by and CLIENT_ERROR <= status < SERVER_ERROR:
-        return f"worker {name} is not in rotation yet, and worker {by} answers {status} on {path}"
-    if not by and status == NO_WORKER:
-        return f"worker {name} accepts no connections"
-    return f"worker {name} is not in rotation yet" if by else f"no response for worker {name}: {status}"
+def _reply(page: Page, outcome: Outcome, within: float) -> Reply:
+    if isinstance(outcome, OSError):
+        return Reply(*page, error="" if isinstance(outcome, TimeoutError) else str(outcome), within=within)
+    by = outcome.headers.get(GATE_HEADER.lower(), "").removesuffix(PLAIN)
+    return Reply(*page, outcome.status, by, within=within)

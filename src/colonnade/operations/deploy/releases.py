@@ -16,13 +16,13 @@ from typing import Any
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, TransferProgress, server_lines
 from colonnade.model.site import Role, Server
-from colonnade.observe.routes import unrouted_addresses
 from colonnade.onhost.in_use import prune_releases
 from colonnade.onhost.release import add_to_history, forget_all_migrations, set_links, write_intent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection
 from colonnade.operations.deploy.fleet_state import AppState, Generation, Intent, ServerAppState, last_live
+from colonnade.operations.deploy.gate_route import Balancers
 from colonnade.operations.deploy.health_gate import HealthGate
 from colonnade.operations.deploy.migration import Migration, MigrationUnseen
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
@@ -54,6 +54,7 @@ class Releases:
         """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running."""
         state = await self.servers.survey()
         self.servers.require_applied(state.with_release(Role.APP))
+        await self.servers.run_on(state.with_outdated_intent, write_intent, None)
         if state.intent:
             left = state.intent
             self.log(f"{left.who} left a {left.verb} of {left.target} unfinished, since {left.since}")
@@ -93,10 +94,10 @@ class Releases:
 
         The intent stays only if the deploy's end is unknown, or its way back fails.
         """
-        intent = Intent(record["release"], app_state.live, who(), now(), verb=verb)
+        intent = Intent(record["release"], app_state.live, who(), now(), verb=verb, number=app_state.next_number)
         if verb == "deploy" and app_state.intent and app_state.migrated_by_unfinished(intent.target):
             intent = replace(intent, migrating_on=app_state.intent.migrating_on)
-        line = {"at": now(), "who": who(), "verb": verb, "from": app_state.live}
+        line = {"number": intent.number, "at": intent.since, "who": intent.who, "verb": verb, "from": intent.base}
         try:
             await self.servers.run_on(self.servers.all, write_intent, intent.document())
             yield intent
@@ -126,11 +127,10 @@ class Releases:
     def updates(
         self, states: Sequence[ServerAppState], target: Mapping[str, Generation], base: Mapping[str, Generation]
     ) -> ServerUpdates:
-        for address in unrouted_addresses(self.servers.layout.site):
-            self.log(f"{address} is not checked: this computer has no route to it")
         counts = (state.applied["workers"] for state in states if state.applied)
         servers = self.servers.with_workers(min(filter(None, counts), default=self.servers.app.workers))
-        gate = HealthGate(servers.layout, servers.app, ssl.create_default_context(cadata=self.ca_cert))
+        context = ssl.create_default_context(cadata=self.ca_cert)
+        gate = HealthGate(servers.layout, servers.app, context, Balancers(servers.fleet, self.log))
         return ServerUpdates(servers, gate, self.log, target, base)
 
     async def _point(self, release: str) -> None:
@@ -150,7 +150,7 @@ class Releases:
         in_history = any(line["release"] == intent.target for line in app_state.history)
         if app_state.irreversible(intent.target) and not in_history:
             line = {"release": intent.target, "at": now(), "who": intent.who, "verb": "deploy", "from": intent.base}
-            ended = {"result": "interrupted", "irreversible": True}
+            ended = {"number": intent.number, "result": "interrupted", "irreversible": True}
             await self.servers.run_on(self.servers.all, add_to_history, {**line, **ended})
 
     async def _record_failure(self, line: dict[str, Any], *, finished: bool) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Concatenate, ParamSpec, Self, TypeVar
@@ -38,6 +39,8 @@ from colonnade.remote.fleet import Fleet
 QUICK = 30.0
 # systemd kills what does not stop within the app's own `drain`; then come the start and the answer.
 AROUND_STOP = 30.0
+# Seconds that a request may need to reach a server.
+ON_THE_WAY = 1.0
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -169,7 +172,9 @@ class AppServers:
         return as_workers(await self.on(server, read_states, self.units(slot)))
 
     async def last_lines(self, server: Server, slot: int, since: float) -> str:
-        return await self.on(server, read_logs, self.units(slot), since) or "(it printed nothing)"
+        """`since` is by this computer's clock, which may differ from the server's."""
+        age = max(0, time.time() - since) + ON_THE_WAY
+        return await self.on(server, read_logs, self.units(slot), since, age) or "(it printed nothing)"
 
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns the drain of these workers at each web server."""
