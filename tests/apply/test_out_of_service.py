@@ -174,3 +174,11 @@ def test_a_resumed_removal_restarts_no_worker():
     _, removal = removal_of("app2")
     rest = tuple(change for change in removal.stops if change.target != "web")
     assert (stopped_apps(SITE, removal), stopped_apps(SITE, replace(removal, stops=rest))) == (SITE.apps, ())
+
+
+def test_a_server_that_does_not_answer_has_not_closed_its_connections(monkeypatch):
+    async def run(*_):
+        raise ConnectionResetError
+
+    monkeypatch.setattr(Remote, "run", run)
+    assert not asyncio.run(out_of_service.wait_until_closed(fleet_of(DESIGN), SITE.by_name["app1"], 0))

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import Any, cast
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -258,3 +260,20 @@ def test_the_drains_of_a_turn_end_by_themselves(world: World) -> None:
     world.after["upgrade app1"] = lambda: leases.append(world.drained["app1"])
     patched(world, app1=PENDING)
     assert leases == [drain.LEASE_SECONDS]
+
+
+@pytest.mark.parametrize("recovers", [True, False])
+def test_a_watch_does_not_end_with_a_bad_answer(world: World, monkeypatch: pytest.MonkeyPatch, recovers: bool) -> None:
+    looks = []
+
+    async def check_status(fleet: Fleet) -> SiteStatus:
+        looks.append(fleet)
+        world.readings = all_well(SITE) if recovers and looks[1:] else lost(all_well(SITE), "app1")
+        return await world.check_status(fleet)
+
+    monkeypatch.setattr(health, "critical_alerts", AsyncMock(return_value=()))
+    monkeypatch.setattr(health, "WATCH_EVERY", 0)
+    monkeypatch.setattr(health, "monotonic", lambda: len(looks))
+    with nullcontext() if recovers else pytest.raises(UserError, match="less healthy than before"):
+        asyncio.run(Health(DESIGN.layout, cast(Connections, world), check_status).watch_site(1))
+    assert len(looks) == 2

@@ -96,8 +96,8 @@ async def wait_until_closed(fleet: Fleet, server: Server, within: float) -> bool
     """Whether a drain or a deploy has closed its last connections in time. Until then it also closes new ones."""
 
     async def is_closing() -> bool:
-        answers, _ = await fleet.run_on(lambda remote: remote.run(IS_CLOSING), (server.name,))
-        return any(result.status == 0 for result in answers.values())
+        answers, failures = await fleet.run_on(lambda remote: remote.run(IS_CLOSING), (server.name,))
+        return bool(failures) or any(result.status == 0 for result in answers.values())
 
     wait = Wait(within, POLL_SECONDS)
     while await is_closing():

@@ -61,7 +61,8 @@ class Health:
         Monitors also count the errors that only visitors get.
         """
         started, previous = monotonic(), SERVING
-        while (elapsed := monotonic() - started) < seconds:
+        # A bad answer at the very end is looked into like any other.
+        while (elapsed := monotonic() - started) < seconds or previous not in HEALTHY:
             await asyncio.sleep(min(WATCH_EVERY, seconds))
             status = await self.check_status(self.connections.fleet)
             # Once may be one answer that came too late.
