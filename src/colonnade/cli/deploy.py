@@ -28,7 +28,7 @@ from colonnade.model.app import App
 from colonnade.operations import apply as applying
 from colonnade.operations.deploy import deploy as operation
 from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.connect import Deployer, bundles
 from colonnade.operations.deploy.deploy import Deployed
 from colonnade.operations.deploy.deploy_key import take_deploy_key
 from colonnade.operations.rehearse import rehearse as rehearsing
@@ -86,9 +86,9 @@ def deploy(
     report = deployed.append if output == "json" else show_deployed
     try:
         built = bundles(session, key.apps(app) if key else selected_apps(session.site, app))
-        run = partial(operation.deploy, session, built, reachable=reachable, again=again, on_live=report)
-        can_ask = isinstance(session, Session) and sys.stdin.isatty() and not yes
-        if not (apply or _deploy_or_offer(run, can_ask)):
+        ask = may_ask(session, yes)
+        run = partial(operation.deploy, session, built, reachable=reachable, again=again, ask=ask, on_live=report)
+        if not (apply or _deploy_or_offer(run, ask)):
             return None
         if isinstance(session, Session):
             names = [chosen.name for chosen, _ in built]
@@ -98,6 +98,11 @@ def deploy(
         # Also of the apps that are live when the next one fails.
         if output == "json":
             print_json({"version": VERSION, "apps": [asdict(done) for done in deployed]})
+
+
+def may_ask(deployer: Deployer, yes: bool) -> bool:
+    """Returns whether an operator is at a terminal. A job with a deploy key may have a terminal that nobody reads."""
+    return isinstance(deployer, Session) and sys.stdin.isatty() and not yes
 
 
 class SettingsDiffer(Exception):

@@ -9,9 +9,9 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
-from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, check_addresses, lower_priority, open_session, terminal
-from colonnade.cli.deploy import ReachableOption
+from colonnade.cli.deploy import ReachableOption, may_ask
 from colonnade.operations.deploy import rollback as operation
 from colonnade.operations.deploy.deploy_key import take_deploy_key
 
@@ -30,6 +30,7 @@ def rollback(
         bool, typer.Option("--ignore-processes", help="even if a process does not stay up with that release")
     ] = False,
     reachable: ReachableOption = False,
+    yes: YesOption = False,
 ) -> None:
     """Return to an earlier release, one server at a time. Also reverts an interrupted deploy."""
     key = take_deploy_key(file, environment, terminal())
@@ -40,5 +41,5 @@ def rollback(
         lower_priority(session)
     chosen, started = key.app(app) if key else selected_app(session.site, app), perf_counter()
     options = {"across": across, "reachable": reachable, "judge_processes": not ignore_processes}
-    live = asyncio.run(operation.rollback(session, chosen, release, **options))
+    live = asyncio.run(operation.rollback(session, chosen, release, ask=may_ask(session, yes), **options))
     print(f"{chosen.name}: release {live} is live, {perf_counter() - started:.1f} s")

@@ -1,4 +1,4 @@
-"""What git knows of a spec. Without git, or outside a repository, it knows nothing."""
+"""What git knows of a spec, or of an app's folder. Without git, or outside a repository, it knows nothing."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Checkout:
         return bool(self.commits) and self._git("rev-parse", "--is-shallow-repository") == "false\n"
 
     def contains(self, commit: str) -> bool:
-        return self._git("merge-base", "--is-ancestor", "--end-of-options", commit, "HEAD") is not None
+        return _contains(self.path.parent, commit)
 
     def values_at(self, commit: str) -> Values | None:
         """None where the spec was not TOML."""
@@ -61,6 +61,18 @@ class Checkout:
         """What it prints; None when it fails."""
         output = _run_git(self.path.parent, *words)
         return None if output is None else output.decode("utf-8-sig", errors="replace")
+
+
+def lacks_commit(folder: Path, revision: str) -> bool:
+    """Return whether the folder's HEAD is known to lack the commit. A shallow clone, as CI makes it, cannot tell."""
+    if _run_git(folder, "rev-parse", "--is-shallow-repository") != b"false\n":
+        return False
+    has_head = _run_git(folder, "rev-parse", "--verify", "HEAD") is not None
+    return has_head and not _contains(folder, revision)
+
+
+def _contains(folder: Path, commit: str) -> bool:
+    return _run_git(folder, "merge-base", "--is-ancestor", "--end-of-options", commit, "HEAD") is not None
 
 
 def conflict_stages(path: Path) -> list[bytes | None]:

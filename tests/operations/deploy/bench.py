@@ -85,7 +85,7 @@ class Bench:
         asyncio.run(make_live(self.release, bundle, sending, again=self.again, applied=applied))
         return bundle.release
 
-    def rollback(self, release: str | None = None, across: bool = False, **options: bool) -> str:
+    def rollback(self, release: str | None = None, across: bool = False, **options: Any) -> str:
         return asyncio.run(return_to(self.release, release, across=across, **options))
 
     def killed_after(self, steps: int, work: Callable[[], Any]) -> bool:

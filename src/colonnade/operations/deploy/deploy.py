@@ -18,6 +18,7 @@ from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.release_copies import save_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_update import Turn
+from colonnade.operations.deploy.step_back import announce, older_checkout
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.session import Session
 
@@ -45,12 +46,14 @@ async def deploy(
     reachable: bool = False,
     again: bool = False,
     applied: bool = False,
+    ask: bool = False,
     on_differences: OnDifferences = silent,
     on_live: Callable[[Deployed], None] = silent,
 ) -> None:
     """Deploys one app after the other. A UserError ends the deploy; the apps before it stay live.
 
     A release gets the live settings, or with `applied` those that an `apply` has just left on the servers.
+    With `ask`, the operator has to confirm a deploy from a checkout that lacks the live commit.
     """
     started, site, built = perf_counter(), deployer.site, list(built)
     async with open_apps(deployer, "deploy", [app for app, _ in built], reachable) as all_releases:
@@ -60,6 +63,9 @@ async def deploy(
             if names := _differences(deployer, servers.app, states, applied):
                 on_differences(servers.app, names)
             servers.require_packages(states)
+        for (app, bundle), releases in zip(built, all_releases, strict=True):
+            step_back = older_checkout(app, await releases.servers.survey(), bundle.release)
+            await announce(deployer.operator, step_back, ask=ask)
         for (app, bundle), releases in zip(built, all_releases, strict=True):
             fleet = releases.servers.fleet
             async with recorded_run(site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:

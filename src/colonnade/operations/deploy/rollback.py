@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
+from functools import partial
+
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role
@@ -11,6 +14,7 @@ from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import ProcessFailedOnServer, Turn
+from colonnade.operations.deploy.step_back import StepBack, announce, return_of_rolled_back
 from colonnade.operations.opening.run_record import recorded_run
 
 
@@ -22,19 +26,32 @@ async def rollback(
     across: bool = False,
     reachable: bool = False,
     judge_processes: bool = True,
+    ask: bool = False,
 ) -> str:
-    """Rolls the app back, and returns the release that is live then. `across` passes an irreversible migration."""
+    """Rolls the app back, and returns the release that is live then.
+
+    `across` passes an irreversible migration. With `ask`, the operator has to confirm a release that was itself
+    rolled back.
+    """
+    before = partial(announce, deployer.operator, ask=ask)
     async with (
         open_apps(deployer, "rollback", [app], reachable) as (releases,),
         recorded_run(deployer.site, releases.servers.fleet, "rollback", app=app.name) as run,
     ):
-        live = await return_to(releases, release, across=across, judge_processes=judge_processes)
+        live = await return_to(releases, release, across=across, judge_processes=judge_processes, on_step_back=before)
         run.subject = f"release {live}"
         await choose_in_bucket(deployer, releases, live)
     return live
 
 
-async def return_to(releases: Releases, release: str | None, *, across: bool, judge_processes: bool = True) -> str:
+async def return_to(
+    releases: Releases,
+    release: str | None,
+    *,
+    across: bool,
+    judge_processes: bool = True,
+    on_step_back: Callable[[StepBack], Awaitable[None]] | None = None,
+) -> str:
     """Rolls out a kept release, by default the release before the live one, and returns its name."""
     app, state = releases.servers.app, await releases.settle_unfinished()
     chosen = release or _release_before(app, state)
@@ -46,6 +63,8 @@ async def return_to(releases: Releases, release: str | None, *, across: bool, ju
         return chosen
     if gone := _variables_gone(state, chosen):
         releases.log(f"warning: release {chosen} last ran with variables that are gone: {', '.join(gone)}")
+    if on_step_back and (step_back := return_of_rolled_back(state, chosen)):
+        await on_step_back(step_back)
     await _copy_missing_static_files(releases.servers, state, chosen)
     record = {"release": chosen, "revision": state.kept[chosen].get("revision")}
     async with releases.intend(state, "rollback", record) as intent:
