@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import socket
 from dataclasses import replace
 
@@ -89,16 +90,48 @@ def test_a_site_whose_probes_time_out_is_unknown_beside_its_page(component, tier
     status = judge(SITE, readings, PAGE)
     document, text = as_document(SITE, status, "ca.crt"), as_text(SITE, status)
     assert (document["verdict"], document["unknown_tiers"]) == ("unknown", [tier])
-    assert status.reasons[0].startswith(f"{tier}: unknown, because checks timed out")
+    assert status.reasons[0].startswith(f"{tier}: unknown, because checks got no answer")
     assert not [words for words in ("does not serve", "too few", "no primary", "primary none") if words in text]
     strip = parts(stories.seen(replace(stories.calm("trio"), readings=readings, outside=PAGE), "trio"))["verdict"]
     assert "Unknown</h1>" in strip
     assert (strip.count("not seen"), strip.count("does not serve")) == (1, 0)
 
 
-def test_a_late_primary_is_unknown_and_a_lost_primary_is_down():
+def members(**answers):
+    """Returns a healthy site's readings, with what the real probe makes of these answers of Patroni."""
+    readings = all_well(SITE)
+    for name, answer in answers.items():
+        probe = run_probes.probes_of(LAYOUT, SITE.by_name[name], ["patroni"])[0]
+        read = run_probes.as_reading(probe, Output(0, json.dumps({"state": "running", **answer})))
+        readings[name] = tuple(read if r.name == probe.name else r for r in readings[name])
+    return readings
+
+
+def test_a_late_primary_is_unknown():
     assert judge(SITE, timed_out(all_well(SITE), "patroni", "a"), PAGE).verdict == "unknown"
-    assert judge(SITE, lost(all_well(SITE), "a"), PAGE).verdict == "down"
+
+
+@pytest.mark.parametrize("unreachable", ["a", "ab"])
+def test_an_unreachable_primary_is_unknown_while_a_replica_streams_and_down_afterwards(unreachable):
+    streaming, waiting = {"role": "replica", "replication_state": "streaming"}, {"role": "replica"}
+    status = judge(SITE, lost(members(b=streaming, c=streaming), *unreachable, why="login was refused"), PAGE)
+    assert status.verdict == "unknown"
+    assert "a: login was refused" in status.reasons
+    assert "primary unknown" in as_text(SITE, status)
+    assert not [reason for reason in status.reasons if "too few" in reason or "no primary" in reason]
+    status = judge(SITE, lost(members(b=waiting, c=waiting), *unreachable), PAGE)
+    assert status.verdict == "down"
+    assert "database: no primary" in status.reasons
+
+
+@pytest.mark.parametrize(("fed", "verdict"), [("bc", "unknown"), ("b", "unknown"), ("", "down")])
+def test_unreachable_replicas_are_lost_only_if_their_primary_sends_them_nothing(fed, verdict):
+    primary = {"role": "primary", "replication": [{"application_name": name, "state": "streaming"} for name in fed]}
+    assert judge(SITE, lost(members(a=primary), "b", "c"), PAGE).verdict == verdict
+
+
+def test_an_unreachable_primary_is_down_if_no_page_answers():
+    assert judge(SITE, lost(all_well(SITE), "a"), (replace(PAGE[0], status=Status.DOWN),)).verdict == "down"
 
 
 def test_late_probes_hide_no_proven_failure():

@@ -33,12 +33,12 @@ def test_where_all_is_well_the_site_serves(name: str) -> None:
 
 @each_example
 def test_any_one_lost_server_degrades_and_is_named(name: str) -> None:
-    """But for the primary's, whose loss leaves no primary until another is promoted."""
+    """But for the primary, from which the replicas still stream."""
     site = example(name)
     for server in site.servers:
         status = judge(site, lost(all_well(site), server.name, why="no route to host"), from_outside(site))
         primary = primaries(all_well(site), "patroni") == (server.name,)
-        assert status.verdict == ("down" if primary else "degraded"), server.name
+        assert status.verdict == ("unknown" if primary else "degraded"), server.name
         assert f"{server.name}: no route to host" in status.reasons
 
 

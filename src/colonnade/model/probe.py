@@ -124,7 +124,7 @@ class Reading:
     is_pending: bool = False
     """The probe has not answered or failed yet."""
     is_late: bool = False
-    """The server is reachable, and the probe has not answered in time. The status is unknown."""
+    """The server runs, and the probe has not answered in time. The status is unknown."""
 
 
 # By server.

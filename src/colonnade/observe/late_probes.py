@@ -1,4 +1,4 @@
-"""What a verdict cannot know while probes on busy servers time out. Pure."""
+"""What a verdict cannot know while a server that still runs does not answer its probes. Pure."""
 
 from __future__ import annotations
 
@@ -9,6 +9,27 @@ from colonnade.model.component import Tier
 from colonnade.model.probe import Reading, Readings, Status
 
 TiersOf = Callable[[Readings], tuple[Tier, ...]]
+
+
+def with_living_servers(readings: Readings) -> Readings:
+    """Marks the readings of an unreachable database server as late, if replication shows that the server runs.
+
+    A page that answers proves nothing here, because the page may need no database. PostgreSQL ends a replication
+    that has fallen silent, so a server that is really gone counts as lost some seconds later.
+    """
+    facts = [reading.facts for own in readings.values() for reading in own]
+    if any(fact.stands_by_for for fact in facts):
+        # There a replica streams from the partner.
+        return readings
+    living = {name for fact in facts for name, state in (fact.senders or {}).items() if state == "streaming"}
+    if all(fact.senders is None for fact in facts) and any(fact.replication == "streaming" for fact in facts):
+        # A replica does not name the server from which it streams.
+        living = {name for name, own in readings.items() if any(r.component == "patroni" for r in own)}
+    unreachable = {name for name, own in readings.items() if all(r.status is Status.UNKNOWN for r in own)}
+    return {
+        name: tuple(replace(r, is_late=True) for r in own) if name in living & unreachable else own
+        for name, own in readings.items()
+    }
 
 
 def tiers_with_unknown(tiers_of: TiersOf, readings: Readings) -> tuple[Tier, ...]:

@@ -13,7 +13,13 @@ from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import PlannedOutage, Reading, Readings, Status, stands_by_for
 from colonnade.model.site import Site
-from colonnade.observe.late_probes import TiersOf, is_any_late, may_have_primary, tiers_with_unknown
+from colonnade.observe.late_probes import (
+    TiersOf,
+    is_any_late,
+    may_have_primary,
+    tiers_with_unknown,
+    with_living_servers,
+)
 from colonnade.observe.placement import placed_tiers, without_holder
 from colonnade.observe.releases import mixed_releases
 
@@ -61,6 +67,7 @@ def verdict(
     planned: PlannedOutage = NO_OUTAGE,
 ) -> SiteStatus:
     """The same from the outline of a site, which is all that a monitor knows."""
+    readings = with_living_servers(readings)
     tiers = tiers_with_unknown(tiers_of, readings)
     if _is_unseen(readings):
         return SiteStatus(UNKNOWN, ("no server answered",), tiers, readings, outside, planned)
@@ -234,11 +241,11 @@ def _doubts(
     """Yields what only late probes could have reported."""
     for tier in tiers:
         if tier.is_unknown and tier.essential is essential:
-            yield f"{tier.name}: unknown, because checks timed out; a server may be busy or hung"
+            yield f"{tier.name}: unknown, because checks got no answer; a server may be busy, hung or unreachable"
     for part in clusters:
         is_unknown = not part.servers and may_have_primary(readings, part.cluster.component, part.app)
         if is_unknown and part.cluster.required is essential:
-            yield f"{part.cluster.title}{part.of}: the primary is unknown, because checks timed out"
+            yield f"{part.cluster.title}{part.of}: the primary is unknown, because checks got no answer"
 
 
 def _servers(readings: Readings) -> Iterable[str]:

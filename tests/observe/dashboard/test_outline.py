@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from itertools import combinations
 
 import pytest
@@ -32,7 +33,8 @@ def test_its_tiers_stand_as_the_components_say_whichever_two_servers_are_lost(na
         readings = lost(whole, *gone)
         by = {c: [n for n, seen in readings.items() if is_healthy(seen, c)] for c in discover()}
         tiers = {tier.name: tier for tier in shape(name).tiers_alive(by)}
-        assert tiers == {tier.name: tier for tier in judge(site, readings, ()).tiers}, gone
+        counted = (replace(tier, is_unknown=False) for tier in judge(site, readings, ()).tiers)
+        assert tiers == {tier.name: tier for tier in counted}, gone
 
 
 def test_tiers_come_in_the_order_in_which_a_request_meets_them() -> None:

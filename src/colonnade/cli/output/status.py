@@ -51,7 +51,7 @@ def _tiers(status: SiteStatus) -> Iterable[str]:
     width = max([10, *(len(tier.name) for tier in status.tiers)])
     for tier in status.tiers:
         word = f"can lose {tier.can_lose} more" if tier.serving else "does not serve"
-        counts = "unknown: checks timed out" if tier.is_unknown else f"{tier.alive} of {tier.total} healthy, {word}"
+        counts = "unknown: checks got no answer" if tier.is_unknown else f"{tier.alive} of {tier.total} healthy, {word}"
         yield f"  {tier.name:<{width}} {counts}"
 
 
