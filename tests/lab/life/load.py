@@ -67,7 +67,6 @@ class Load:
         """Afterwards no request is in flight."""
         stop = Event()
         threads = [Thread(target=self._visit, args=(shell, app, stop)) for app in NAMES]
-        self.failures.clear()
         for thread in threads:
             thread.start()
         try:
@@ -93,7 +92,9 @@ class Load:
             self.acknowledged[app, kind].add(key)
             return True
         failure = f"{sent} POST of {kind} to {app}: {status} {body!r}"
-        shell.append("life.log", failure + (" (allowed)" if app in excused else ""))
-        if app not in excused:
+        # No step lets another app take the write.
+        is_allowed = app in excused and status != 200
+        shell.append("life.log", failure + (" (allowed)" if is_allowed else ""))
+        if not is_allowed:
             self.failures.append(failure)
         return False

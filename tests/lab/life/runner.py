@@ -43,6 +43,22 @@ def finishing_command(command: str, errors: str) -> str | None:
 
 
 @dataclass
+class Attempt:
+    """How far a step has come. A life that was cut off in a step repeats no command that had ended."""
+
+    began: float = field(default_factory=time)
+    commands: list[tuple[str, Ended]] = field(default_factory=list)
+    done: int = 0
+    """How many of `commands` this run has passed."""
+
+    def run(self, shell: Shell, command: str, interrupt: float = 0) -> Ended:
+        if [earlier for earlier, _ in self.commands[self.done : self.done + 1]] != [command]:
+            self.commands[self.done :] = [(command, shell.run(command, interrupt))]
+        self.done += 1
+        return self.commands[self.done - 1][1]
+
+
+@dataclass
 class Life:
     shell: Shell
     site: Site
@@ -54,6 +70,9 @@ class Life:
     """The invariants that the last step has broken."""
     notes: list[str] = field(default_factory=list)
     """What happened in the last step that breaks no invariant."""
+    attempt: Attempt = field(default_factory=Attempt)
+    is_cut_off: bool = False
+    """Whether Ctrl-C has ended the life in the step that follows `steps`."""
 
     @staticmethod
     def resume(folder: Path) -> Life:
@@ -65,10 +84,7 @@ class Life:
     def take(self, step: Step) -> None:
         """Raises Violation. The life can go on afterwards, with the model as if the step had passed."""
         before, began, self.notes = self.site, time(), []
-        self.steps.append(step)
-        self.shell.append("life.steps", str(step))
-        for file in ("life.sh", "life.log"):
-            self.shell.append(file, f"\n# {step}")
+        self._begin(step)
         try:
             with self.load.running(self.shell):
                 observer = self._run(step)
@@ -84,13 +100,28 @@ class Life:
             self.site, self.broken = step.result(before), violation.invariants
             self.notes.append(f"FAILED\n{violation}")
             raise
+        except KeyboardInterrupt:
+            self.site, self.is_cut_off = before, True
+            self.steps.pop()
+            self.notes.append("cut off")
+            raise
         finally:
             (self.shell.folder / SAVED).write_bytes(pickle.dumps(self))
             print(f"{step}: {'; '.join([f'{time() - began:.0f} s', *self.notes])}", flush=True)
 
+    def _begin(self, step: Step) -> None:
+        if not self.is_cut_off:
+            self.attempt = Attempt()
+            self.load.failures.clear()
+            self.shell.append("life.steps", str(step))
+        self.attempt.done, self.is_cut_off = 0, False
+        self.steps.append(step)
+        for file in ("life.sh", "life.log"):
+            self.shell.append(file, f"\n# {step}")
+
     def _run(self, step: Step) -> Observer:
         """Run the step's commands. The site must serve at the moment at which they end."""
-        before, began = self.site, time()
+        before, began = self.site, self.attempt.began
         script = step.script(before)
         # Before the first step no app is visited, so nothing connects until the lab runs.
         apps = {app.name for app in before.running}
@@ -131,7 +162,7 @@ class Life:
     def _finish(self, step: Step, command: str) -> Ended:
         """Run the step's command, and after a failure the command that it names."""
         operator = f"{AS_COLLEAGUE} " if step.by_colleague else ""
-        ended = self.shell.run(operator + command, step.interrupt)
+        ended = self.attempt.run(self.shell, operator + command, step.interrupt)
         if step.interrupt and ended.status == 0:
             self.notes.append("ended before Ctrl-C")
         for _ in range(2 if step.interrupt else 1):
@@ -148,7 +179,7 @@ class Life:
                 raise Violation({"finishes": [f"{command} has failed, and names no command:\n{ended.errors[-1500:]}"]})
             for edit in edits:
                 self._require(edit)
-            ended = self.shell.run(operator + named)
+            ended = self.attempt.run(self.shell, operator + named)
         if not self._is_final(step, ended):
             raise Violation({"finishes": [f"the named command has failed too:\n{ended.errors[-1500:]}"]})
         return ended
@@ -161,10 +192,10 @@ class Life:
         return ended.status == 0 or (step.must_fail and ended.status == 1) or bool(refusal)
 
     def _require(self, command: str) -> str:
-        ended = self.shell.run(command)
+        ended = self.attempt.run(self.shell, command)
         if ended.status and finishing_command(command, ended.errors) == command:
             self.notes.append(f"exit status {ended.status}, then again: {command}")
-            ended = self.shell.run(command)
+            ended = self.attempt.run(self.shell, command)
         if ended.status:
             raise Violation({"finishes": [f"{command} has failed:\n{ended.errors[-1500:]}"]})
         return ended.output

@@ -70,6 +70,11 @@ class Shell:
                 if process.poll() is None:
                     os.killpg(process.pid, signal.SIGINT if interrupt else signal.SIGKILL)
                 output, errors = process.communicate(timeout=HUNG)
+            except KeyboardInterrupt:
+                os.killpg(process.pid, signal.SIGINT)
+                with suppress(subprocess.TimeoutExpired):
+                    process.communicate(timeout=60)
+                raise
             finally:
                 process.kill()
         printed = errors + (output if is_step else "")

@@ -75,6 +75,7 @@ def show(kind):
             record.update(served=time.time(), error="")
         except Exception as error:
             record.update(error=repr(error)[:500])
+            print(f"a {kind} of {record['app']} cannot work: {record['error']}", flush=True)
 
 
 def answer(method, page, key):

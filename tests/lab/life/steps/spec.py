@@ -197,7 +197,11 @@ class RemoveApp(AppStep):
         return [{"app": app.name} for app in site.running if len(site.running) > 1 and not app.in_maintenance]
 
     def script(self, site):
-        return Script(APPLY, [project.remove_table(site.apps[self.app])])
+        journal = '''"journalctl --namespace='*' --since=@$(cat began) -o cat"'''
+        errors = f"grep 'a process of {self.app} cannot work' journal >&2"
+        # Its processes must have stopped before it lost its database.
+        after = [f"ssh -F ssh_config {server} {journal} >journal; ! {errors}" for server in site.up]
+        return Script(APPLY, [project.remove_table(site.apps[self.app]), "date +%s >began"], after)
 
     def disturbs(self, site, app):
         return app == self.app or super().disturbs(site, app)
