@@ -123,7 +123,8 @@ class Machine:
         self.apps[step["app"]] = {"settings": settings, "is_whole": True}
 
     def _stop_app(self, step: Mapping[str, Any]) -> None:
-        del self.apps[step["app"]]
+        if step["forget"]:
+            del self.apps[step["app"]]
 
     def _ship_marks(self, step: Mapping[str, Any]) -> None:
         assert step["paths"]

@@ -12,7 +12,7 @@ from colonnade.model.design import Design, ServerDesign
 from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role
-from tests.apply.world import applied, carry_out, machines, read
+from tests.apply.world import applied, carry_out, in_order, machines, read
 from tests.sites import NAMES, design_of, designed, example, with_options, without
 
 each_example = pytest.mark.parametrize("name", NAMES)
@@ -98,6 +98,18 @@ def test_a_role_that_moves_away_takes_its_units_along_and_its_files_after_them()
     assert [change.target for change in web2[:5]] == [*access_log, *gone]
     assert "/etc/nginx/nginx.conf" in web2[5].target.split()
     assert all(change.stops and not change.first for change in web2[:5])
+
+
+def test_a_removed_app_ends_its_background_work_before_it_loses_a_service_and_its_workers_afterwards() -> None:
+    (world, _), site = applied("pair"), example("pair")
+    world["a"].apps["notes"] = {"settings": "any", "is_whole": True}
+    plan = make_plan(design_of(replace(site, apps=site.apps[:1])), read(world))
+    changes = [change for change in in_order(plan) if change.server == "a"]
+    first, last = (index for index, change in enumerate(changes) if change.step["op"] == "stop-app")
+    assert changes[first].step == {"op": "stop-app", "app": "notes", "forget": False, "jobs": True}
+    assert changes[last].step["forget"]
+    services = [index for index, c in enumerate(changes) if c.component in ("endpoints", "pgbouncer", "valkey")]
+    assert first < min(services) and max(services) < last
 
 
 def test_a_unit_that_shall_not_run_is_stopped_once() -> None:

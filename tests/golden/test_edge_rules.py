@@ -126,6 +126,17 @@ def test_other_paths_reach_the_app_as_they_were_sent(server: RunningServer, path
     assert server.ask(path).echo["path"] == path
 
 
+@pytest.mark.parametrize("host", [ADDRESS, f"{ADDRESS}:443"])
+def test_a_request_that_names_an_address_is_for_the_domain(server: RunningServer, host: str) -> None:
+    assert server.ask("/", host).echo["app"] == "web"
+
+
+@pytest.mark.parametrize(("host", "status"), [("removed.example.com", 421), (DOMAIN, 200), ("[2001:db8::11]", 200)])
+def test_nginx_gives_a_host_that_has_left_the_spec_to_no_app(server: RunningServer, host: str, status: int) -> None:
+    curl = f"curl -sk -o /dev/null -w '%{{http_code}}' -H 'Host: {host}' https://{ADDRESS}:8443/"
+    assert server.succeeds(f"test $({curl}) = {status}")
+
+
 def test_a_redirected_host_has_a_certificate(server: RunningServer) -> None:
     assert server.ask("/", WWW, certified=WWW).status == 308
 

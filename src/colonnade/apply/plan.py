@@ -27,6 +27,7 @@ from colonnade.onhost.plan_steps import (
     NewFile,
     RemoveFiles,
     RunTask,
+    StopApp,
     WriteFiles,
 )
 
@@ -43,6 +44,7 @@ def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = Fa
             changes += adoptions
             changes += _prepare(server, state)
             changes += app_package_changes(design.layout, name, state)
+            changes += _background_of_removed_apps(design, name, state)
             changes += _programs(server, state)
             changes += _leftovers(server, state, list(removed_apps(design, name, state)))
             hashes = {file.path: file.sha256 for _, file in server.all(File)}
@@ -181,6 +183,13 @@ def _task(server: str, component: str, task: Task, hashes: Mapping[str, str], ac
         op="task", component=component, name=task.name, command=task.command, within=task.within, key=key, stamp=stamp
     )
     yield Change(server, component, "run", task.name, step=step)
+
+
+def _background_of_removed_apps(design: Design, server: str, actual: Actual) -> Iterator[Change]:
+    """Lets processes and jobs finish while their app has its database and cache. Workers serve until the cleanup."""
+    for app in sorted(actual.apps.keys() - {app.name for app in design.layout.site.apps}):
+        step = StopApp(op="stop-app", app=app, forget=False, jobs=True)
+        yield Change(server, PREPARE, "stop", f"background work of {app}", "none, it is no longer needed", step=step)
 
 
 def _leftovers(design: ServerDesign, actual: Actual, apps: list[Change]) -> Iterator[Change]:

@@ -136,6 +136,8 @@ class StopApp(TypedDict):
     app: str
     forget: bool
     """Whether the app leaves the server. Otherwise only its processes stop, until the next boot."""
+    jobs: NotRequired[bool]
+    """Whether its jobs and their timers stop together with its processes."""
 
 
 class SetMarker(TypedDict):
