@@ -21,3 +21,14 @@ tests:
   - expr: 'count by (alertname) (ALERTS{alertname="TwoPrimaries",alertstate="firing"})'
     eval_time: 200s
     exp_samples: []
+# The monitor has crashed with a, and has no end for the series from before.
+- interval: 10s
+  input_series:
+  - series: 'patroni_primary{server="a"}'
+    values: '1x5'
+  - series: 'patroni_primary{server="b"}'
+    values: '_x6 1x23'
+  promql_expr_test:
+  - expr: 'count_over_time(ALERTS{alertname="TwoPrimaries",alertstate="firing"}[5m])'
+    eval_time: 290s
+    exp_samples: []

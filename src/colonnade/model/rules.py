@@ -50,3 +50,11 @@ class Recording:
 
 
 Rule = AlertRule | Recording
+
+
+def recent(series: str) -> str:
+    """Returns the series without those that the last two scrapes lack.
+
+    A monitor that has restarted does not know which series have ended, and would count them for five more minutes.
+    """
+    return f"({series} and timestamp({series}) > time() - 20)"

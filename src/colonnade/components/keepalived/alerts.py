@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.programs.mover import METRIC
 from colonnade.model.layout import Layout
-from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.model.rules import AlertRule, Rule, Severity, recent
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
@@ -18,7 +18,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     held, before = (f"count by (address, server) ({expression})" for expression in (series, f"{series} offset 5m"))
     yield AlertRule(
         "AddressHeldTwice",
-        f"count by (address) ({held}) > 1",
+        f"count by (address) (count by (address, server) {recent(series)}) > 1",
         Severity.CRITICAL,
         "balancer",
         "{{ $labels.address }} is held by {{ $value }} balancers",

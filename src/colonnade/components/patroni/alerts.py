@@ -10,7 +10,7 @@ from colonnade.components.shared.postgres.connections import budgets, database_c
 from colonnade.components.shared.postgres.disk import reserve
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.layout import Layout
-from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.model.rules import AlertRule, Rule, Severity, recent
 from colonnade.model.site import Role
 
 WARNING, CRITICAL, INFO = Severity.WARNING, Severity.CRITICAL, Severity.INFO
@@ -38,7 +38,7 @@ def _leader() -> Iterable[Rule]:
     )
     yield AlertRule(
         "TwoPrimaries",
-        "sum(patroni_primary) > 1",
+        f"sum{recent('patroni_primary')} > 1",
         CRITICAL,
         "database",
         "{{ $value }} PostgreSQL servers claim to be primary",

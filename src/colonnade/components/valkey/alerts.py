@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.model.layout import Layout
-from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.model.rules import AlertRule, Rule, Severity, recent
 
 PRIMARIES = 'redis_instance_info{role="master"}'
 
@@ -48,7 +48,7 @@ def _leader(apps: Iterable[str], of: str) -> Iterable[Rule]:
     )
     yield AlertRule(
         "TwoCachePrimaries",
-        f"sum by (app) ({PRIMARIES}) > 1",
+        f"sum by (app) {recent(PRIMARIES)} > 1",
         Severity.WARNING,
         "cache",
         f"{{{{ $value }}}} Valkey servers{of} claim to be primary",

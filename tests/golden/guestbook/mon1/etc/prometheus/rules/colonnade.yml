@@ -405,7 +405,7 @@ groups:
 
         - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
   - alert: TwoPrimaries
-    expr: sum(patroni_primary) > 1
+    expr: sum(patroni_primary and timestamp(patroni_primary) > time() - 20) > 1
     for: 20s
     labels:
       severity: critical
@@ -848,8 +848,8 @@ groups:
 - name: balancer
   rules:
   - alert: AddressHeldTwice
-    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"}))
-      > 1
+    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"}
+      and timestamp(node_network_address_info{address=~"203[.]0[.]113[.]10|203[.]0[.]113[.]11"}) > time() - 20)) > 1
     for: 20s
     labels:
       severity: critical
@@ -984,7 +984,8 @@ groups:
 
         - If the servers are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
-    expr: (sum by (app) (redis_instance_info{role="master"}) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    expr: (sum by (app) (redis_instance_info{role="master"} and timestamp(redis_instance_info{role="master"}) > time() - 20)
+      > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning

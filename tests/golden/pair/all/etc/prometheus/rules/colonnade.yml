@@ -477,7 +477,7 @@ groups:
 
         - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
   - alert: TwoPrimaries
-    expr: sum(patroni_primary) > 1
+    expr: sum(patroni_primary and timestamp(patroni_primary) > time() - 20) > 1
     for: 20s
     labels:
       severity: critical
@@ -920,8 +920,8 @@ groups:
 - name: balancer
   rules:
   - alert: AddressHeldTwice
-    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}))
-      > 1
+    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}
+      and timestamp(node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}) > time() - 20)) > 1
     for: 20s
     labels:
       severity: critical
@@ -1057,7 +1057,8 @@ groups:
 
         - If the servers are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
-    expr: (sum by (app) (redis_instance_info{role="master"}) > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    expr: (sum by (app) (redis_instance_info{role="master"} and timestamp(redis_instance_info{role="master"}) > time() - 20)
+      > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
       severity: warning
