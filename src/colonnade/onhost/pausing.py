@@ -69,7 +69,8 @@ def measure_pause(app: str) -> None:
 def stop_app(step: StopApp) -> None:
     """Stops the app's processes, and waits until they have finished their work. With `forget`, removes all units."""
     app = step["app"]
-    units = written_units(app) if step["forget"] else [unit for unit in _without_workers(app) if "@" in unit]
+    background_units = [unit for unit in _without_workers(app) if "@" in unit or step.get("jobs")]
+    units = written_units(app) if step["forget"] else background_units
     if step["forget"]:
         # `apply` has refused before. A site that begins to stand by must end them.
         units += map(os.path.basename, detached.unit_files(app))
