@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from tests.lab import repackage
 from tests.lab.life.model import Site
 from tests.lab.life.step import APPLY, AppStep, Script, Step
 
@@ -140,7 +141,9 @@ class Patch(Step):
         each = f"for server in {' '.join(site.servers)}; do ssh -F ssh_config $server"
         update = f'[{{"{self.package}": "+test{self.number}"}}, []]'
         publish = f"""update='{update}'; {each} "python3 -I - '$update'" <"$LIFE/../repackage.py"; done"""
-        return Script("colonnade patch -e lab --watch 0", [publish], [f"{each} dpkg-query -W {self.package}; done"])
+        # Later steps install packages from Debian's sources again.
+        after = [f"{each} dpkg-query -W {self.package}; done", f"{each} rm {repackage.CONFIG}; done"]
+        return Script("colonnade patch -e lab --watch 0", [publish], after)
 
     def expected_output(self, site):
         return rf"(.*\+test{self.number}\n){{{len(site.servers)}}}"
