@@ -113,7 +113,7 @@ def test_apps_without_a_release_or_in_maintenance_are_named_and_not_asked(site):
         "shop serves only web: a visitor's request to web was answered",
         "api has no release: colonnade deploy --app api",
     ]
-    site.maintenance, site.requests = "web", []
+    site.maintenance, site.requests = "maintenance web", []
     text = site.visit(WEB + API)
     assert "serves" not in text
     assert "web is in maintenance: colonnade maintenance off --app web" in text
