@@ -97,11 +97,11 @@ def test_the_lock_names_its_holder(tmp_path: Path) -> None:
     assert first.stdin and first.stdout
     first.stdin.write(program)
     first.stdin.flush()
-    assert json.loads(first.stdout.readline()) == {"held": True, "holder": "ada@desk, apply"}
+    assert json.loads(first.stdout.readline()) == {"held": True, "holder": "ada@desk, apply", "previous": ""}
     second = program.replace(b"ada@desk", b"bob@desk")
     assert run(second) == {"held": False, "holder": "ada@desk, apply"}
     first.communicate()
-    assert run(second) == {"held": True, "holder": "bob@desk, apply"}
+    assert run(second) == {"held": True, "holder": "bob@desk, apply", "previous": "ada@desk, apply"}
 
 
 def test_the_agent_ends_with_its_operators_connection(tmp_path: Path) -> None:

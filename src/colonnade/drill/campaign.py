@@ -163,7 +163,9 @@ async def open_drill(target: DrillTarget, name: str, log: Log, *, locked: bool =
     async with AsyncExitStack() as stack:
         fleet = await stack.enter_async_context(open_fleet(target.site.servers, target.site.access))
         if locked:
-            await stack.enter_async_context(site_lock(target.site, target.layout.vault, fleet, f"drill {name}"))
+            # A drill's own faults may end the lock, and the drill must go on to revert them.
+            lock = site_lock(target.site, target.layout.vault, fleet, f"drill {name}", log=log, stops=False)
+            await stack.enter_async_context(lock)
         for line in _log_outcome(await undo_leftovers(fleet)):
             log(line)
         yield fleet

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from colonnade.onhost.shared import exclusive
 
@@ -15,6 +15,8 @@ class Holder(TypedDict):
     held: bool
     """Whether this request has the lock."""
     holder: str
+    previous: NotRequired[str]
+    """Who had the lock before this request got it; empty after a boot. A deploy key's older code does not say."""
 
 
 def hold_lock(holder: str, wait: float) -> Iterator[Holder]:
@@ -26,8 +28,10 @@ def hold_lock(holder: str, wait: float) -> Iterator[Holder]:
             yield {"held": False, "holder": held.read().strip()}
         return
     with file:
+        file.seek(0)
+        previous = file.read().strip()
         file.truncate(0)
         file.write(holder + "\n")
         file.flush()
-        yield {"held": True, "holder": holder}
+        yield {"held": True, "holder": holder, "previous": previous}
         sys.stdin.buffer.read()

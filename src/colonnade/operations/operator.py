@@ -13,6 +13,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Plan
 from colonnade.model.progress import Log, Progress, TransferProgress, silent
 from colonnade.model.site import Site
+from colonnade.remote.questions import open_question
 
 
 def refuse(question: str) -> None:
@@ -45,7 +46,7 @@ class Operator:
     transfer_progress: Callable[[], AbstractContextManager[TransferProgress]] = lambda: nullcontext(silent)
 
     async def ask(self, question: str) -> None:
-        """Asks as `confirm` does, while connections and locks are kept alive: sshd ends a silent connection."""
+        """Asks as `confirm` does. Connections and locks are kept alive, and made again if they break all the same."""
         answer = Future[None]()
         answer.set_running_or_notify_cancel()
 
@@ -57,6 +58,7 @@ class Operator:
             else:
                 answer.set_result(None)
 
-        # Not asyncio.to_thread: after Ctrl-C, asyncio.run would wait for that thread, and so for an answer.
-        Thread(target=read_answer, daemon=True).start()
-        await asyncio.wrap_future(answer)
+        async with open_question(self.log):
+            # Not asyncio.to_thread: after Ctrl-C, asyncio.run would wait for that thread, and so for an answer.
+            Thread(target=read_answer, daemon=True).start()
+            await asyncio.wrap_future(answer)

@@ -71,14 +71,25 @@ class AgentProcess:
         return line
 
 
-@dataclass(frozen=True)
+@dataclass(eq=False)
 class Remote:
     """An open connection."""
 
     server: Server
     connection: asyncssh.SSHClientConnection
     sudo: bool
-    _idle: dict[str, list[AgentProcess]] = field(default_factory=dict, compare=False, repr=False)
+    _idle: dict[str, list[AgentProcess]] = field(default_factory=dict, repr=False)
+
+    async def is_alive(self) -> bool:
+        """Return whether the server answers over this connection. After a computer's sleep it only seems to be open."""
+        try:
+            return (await self.run("true")).status != -1
+        except LOST:
+            return False
+
+    def replace_connection(self, connection: asyncssh.SSHClientConnection) -> None:
+        self.connection = connection
+        self._idle.clear()
 
     def command(self, words: str) -> str:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""

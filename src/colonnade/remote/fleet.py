@@ -6,12 +6,16 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TypeVar
 
-from colonnade.errors import UserError
+from colonnade.errors import Exit, UserError
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Access, Server
 from colonnade.remote import command_event, first_login
 from colonnade.remote.connection import AGAIN, Remote, connect
+from colonnade.remote.questions import after_each_question
+from colonnade.remote.waiting import waiting_for
 
 Answer = TypeVar("Answer")
 
@@ -91,4 +95,22 @@ async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator
         )
         while first_login.checks and fleet.remotes and not access.deploy_key:
             await first_login.checks.pop()(fleet)
-        yield fleet
+        with after_each_question(partial(_reconnect, fleet, login)):
+            yield fleet
+
+
+async def _reconnect(fleet: Fleet, login: Callable[[Server], Awaitable[Remote | UserError]], log: Log) -> None:
+    """Replace the connections that have broken. Raises UserError if such a server cannot be reached any more."""
+
+    async def reconnect(remote: Remote) -> None:
+        if await remote.is_alive():
+            return
+        new = await login(remote.server)
+        if isinstance(new, UserError):
+            problem = f"was lost during the question, so this was not done: {new.problem}"
+            raise UserError(new.where, problem, new.hint, exit_code=Exit.UNREACHABLE)
+        remote.replace_connection(new.connection)
+        log(f"{remote.server.name}: the connection broke during the question, and is made again")
+
+    with waiting_for(server_lines(log), "servers", "a sign of life after the question"):
+        await fleet.run_or_raise(reconnect)

@@ -5,27 +5,32 @@ A dead runner's connections end, and with them the lock: nothing is left to clea
 
 from __future__ import annotations
 
+import asyncio
 import getpass
-import json
+import math
 import os
 import socket
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import UTC, datetime
-from functools import partial
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.postgres import RECORD, require_supported
-from colonnade.model.site import Role, Site
+from colonnade.model.progress import Log, silent
+from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 from colonnade.observe.standby import require_serving
-from colonnade.onhost.lock import Holder, hold_lock
+from colonnade.operations.opening.lock_holders import LockHolders
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.unfinished_restore import require_no_restore
-from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
-from colonnade.remote.connection import Process, Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.questions import after_each_question, is_asking
+from colonnade.remote.waiting import Wait
 
+# Seconds from the loss of the lock until its command is stopped. A command whose own connections have ended too fails
+# sooner, and says more exactly what is left to do.
+GRACE_SECONDS = 10.0
+POLL_SECONDS = 0.5
 # They start no database and run no migration.
 DURING_RESTORE = ("restore", "maintenance", "drain", "undrain")
 # They need no primary and no app.
@@ -39,12 +44,14 @@ def holder(verb: str) -> str:
 
 
 @asynccontextmanager
-async def site_lock(site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
+async def site_lock(
+    site: Site, vault: Vault, fleet: Fleet, verb: str, wait: float = 0, *, log: Log = silent, stops: bool = True
+) -> AsyncIterator[None]:
     """Hold the lock, and then check that the site may be changed.
 
     Until now another operator may have rotated the secrets, begun a restore, or let the partner take over.
     """
-    async with majority_lock(site, fleet, verb, wait):
+    async with majority_lock(site, fleet, verb, wait, log=log, stops=stops):
         if site.partner and verb not in ON_STANDBY:
             await require_serving(fleet)
         await require_newest(site, vault, fleet)
@@ -61,51 +68,42 @@ async def require_supported_postgres(fleet: Fleet) -> None:
 
 
 @asynccontextmanager
-async def majority_lock(site: Site, fleet: Fleet, verb: str, wait: float = 0) -> AsyncIterator[None]:
+async def majority_lock(
+    site: Site, fleet: Fleet, verb: str, wait: float = 0, *, log: Log = silent, stops: bool = True
+) -> AsyncIterator[None]:
     """Hold the lock on a majority of the etcd servers.
 
-    If it is taken, raises UserError with exit code 5 that names the holder.
+    If it is taken, raises UserError with exit code 5 that names the holder. A lock that is lost during a question is
+    taken again. Any other loss is logged, and ends the block as Ctrl-C does, with a UserError; without `stops` the
+    block goes on.
     """
-    voters = site.with_role(Role.ETCD)
     async with AsyncExitStack() as stack:
-        # One whose connection was lost meanwhile has no voice; the majority decides.
-        agents, _ = await fleet.run_on(partial(_start, stack), fleet.reached(voters))
-
-        async def take(remote: Remote) -> Holder:
-            return await _take(remote, agents[remote.server.name], holder(verb), wait)
-
-        # One after the other: of two who come at once one gets the first, and with it the others.
-        answers: list[Holder] = []
-        errors: list[UserError] = []
-        for name in agents:
-            answered, failed = await fleet.run_on(take, [name])
-            answers += answered.values()
-            errors += failed.values()
-        others = [answer["holder"] for answer in answers if not answer["held"]]
-        if others:
-            hint = "wait until it is done; if its connection was lost, the lock ends within two minutes"
-            raise UserError(site.name, f"locked by {others[0]}", hint, exit_code=Exit.LOCKED)
-        if len(answers) <= len(voters) // 2:
-            raise UserError(
-                site.name,
-                f"the lock needs a majority of {', '.join(v.name for v in voters)}; {len(answers)} answered",
-                "bring one of them back first",
-                exit_code=Exit.UNREACHABLE,
-                detail="\n".join(str(error) for error in errors),
-            )
-        yield
+        holders = LockHolders(site, fleet, holder(verb), stack)
+        await holders.take(wait)
+        command = asyncio.current_task() if stops else None
+        watch = asyncio.create_task(_watch(holders, log, command))
+        try:
+            with after_each_question(holders.take_again):
+                yield
+        finally:
+            if not watch.cancel() and command and not watch.cancelled():
+                command.uncancel()
+                problem = (
+                    f"the connection was lost to {', '.join(holders.lost)}, and with it the lock; {verb} has stopped"
+                )
+                raise UserError(site.name, problem, "run the command again", exit_code=Exit.UNREACHABLE) from None
 
 
-async def _start(stack: AsyncExitStack, remote: Remote) -> Process:
-    process = await stack.enter_async_context(remote.connection.create_process(remote.command(COMMAND), encoding=None))
-    process.stdin.write(opening(remote))
-    stack.callback(process.stdin.write_eof)
-    return process
-
-
-async def _take(remote: Remote, agent: Process, who: str, wait: float) -> Holder:
-    agent.stdin.write(request_line(remote, hold_lock, who, wait))
-    if not (line := await agent.stdout.readline()):
-        raise agent_error(remote, "lock", await agent.stderr.read())
-    answer: Holder = json.loads(line)
-    return answer
+async def _watch(holders: LockHolders, log: Log, command: asyncio.Task[object] | None) -> None:
+    """Wait until the lock is lost outside a question, say so, and cancel the command."""
+    wait = Wait(math.inf, POLL_SECONDS)
+    while True:
+        while holders.has_majority or is_asking():
+            await wait.pause()
+        log(f"warning: the lock of {holders.site.name} has ended with the connection to {', '.join(holders.lost)}")
+        if not command:
+            return
+        await Wait(math.inf, GRACE_SECONDS).pause()
+        if not (holders.has_majority or is_asking()):
+            command.cancel()
+            return

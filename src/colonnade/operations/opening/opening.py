@@ -27,7 +27,7 @@ async def open_operation(session: Session, verb: str, *, record: str = "", subje
 
 @asynccontextmanager
 async def lock_site(
-    session: Session, fleet: Fleet, verb: str, *, record: str = "", subject: str = ""
+    session: Session, fleet: Fleet, verb: str, *, record: str = "", subject: str = "", stops: bool = True
 ) -> AsyncIterator[None]:
     """Hold the site's lock, and record the run.
 
@@ -35,11 +35,11 @@ async def lock_site(
     and of a spec that is behind the site.
 
     `verb` is what the next operator in line reads. `record` is the run's name in the metrics, if it has any, and
-    `subject` what its event says beside that.
+    `subject` what its event says beside that. Without `stops`, the loss of the lock is only a warning.
     """
     site = session.site
     async with (
-        site_lock(site, session.vault, fleet, verb),
+        site_lock(site, session.vault, fleet, verb, log=session.log, stops=stops),
         recorded_run(site, fleet, record, subject) if record else nullcontext(),
     ):
         # An apply has looked before it asked.

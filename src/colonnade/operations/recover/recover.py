@@ -70,7 +70,7 @@ class Recovery:
 
         Returns the primary and the number of steps, or raises UserError if a write does not commit afterwards.
         """
-        async with site_lock(self._servers_left(), self.layout.vault, self.fleet, "recover"):
+        async with site_lock(self._servers_left(), self.layout.vault, self.fleet, "recover", log=self.log):
             done: list[Step] = []
             while step := await self._settled_step(done[-1] if done else None):
                 await (self._promote(step) if step.survivors else self._take(step))
