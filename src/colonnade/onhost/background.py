@@ -15,6 +15,7 @@ from colonnade.onhost import app_units
 from colonnade.onhost.app_settings import index_of
 from colonnade.onhost.app_units import Generation, ask_to_stop, remove_ended, write_unit, written_units
 from colonnade.onhost.release_state import discard, root_of, text
+from colonnade.onhost.schedules import record_schedule
 from colonnade.onhost.shared import Failed, run, write_atomically
 
 SUFFIXES = ("", *ascii_lowercase[1:])
@@ -115,6 +116,8 @@ def write_jobs(app: str, generation: Generation) -> None:
     if stopping := [unit for unit in removed if unit.endswith(".timer")]:
         run(["systemctl", "stop", *stopping])
     remove_ended(removed)
+    for job in jobs:
+        record_schedule(app, job, generation.settings)
     for unit in services:
         write_unit(app, generation, unit, [f"ConditionPathExists=!{pause_mark(app)}"])
     for unit in timers:

@@ -22,14 +22,25 @@ LOOK_EVERY = 0.5
 @one_at_a_time()
 def pause(app: str) -> list[str]:
     """Keeps processes and jobs from starting, and asks those that run to stop. Returns the units that still run."""
+    _mark_paused(app)
+    running = at_work([unit for unit in _without_workers(app) if unit.endswith(".service")])
+    ask_to_stop(running)
+    return running
+
+
+@one_at_a_time()
+def hold_jobs(app: str) -> list[str]:
+    """Begins a pause, and stops nothing: no process or job starts any more. Returns the jobs that still run."""
+    _mark_paused(app)
+    return at_work([unit for unit in background.job_units(app) if unit.endswith(".service")])
+
+
+def _mark_paused(app: str) -> None:
     if is_older(app):
         raise Failed(f"{app} cannot be paused before the first apply of this version of colonnade")
     if not os.path.exists(background.pause_mark(app)):
         write_atomically(background.pause_mark(app), b"paused\n", 0o644)
         measure_pause(app)
-    running = at_work([unit for unit in _without_workers(app) if unit.endswith(".service")])
-    ask_to_stop(running)
-    return running
 
 
 @one_at_a_time()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Literal
 
 from colonnade.components.haproxy.api import turn_off, turn_on
@@ -52,14 +52,24 @@ async def resume(all_servers: Sequence[AppServers], log: Log) -> None:
     await wait_for_all([_require_running(await _resume(servers), log) for servers in all_servers])
 
 
-async def pause_apps(all_servers: Sequence[AppServers], log: Log) -> None:
-    """Waits until no process or job runs. Each has its `drain` seconds to finish."""
+async def pause_apps(all_servers: Sequence[AppServers], log: Log, *, finish_jobs: bool = False) -> None:
+    """Waits until no process or job runs. Each gets SIGTERM, and has its `drain` seconds to finish.
+
+    With `finish_jobs`, running jobs end by themselves first. The processes go on meanwhile, since a job may need them.
+    """
+    if finish_jobs:
+        await _repeat_until_ended(all_servers, pausing.hold_jobs, log)
+    await _repeat_until_ended(all_servers, pausing.pause, log)
+
+
+async def _repeat_until_ended(all_servers: Sequence[AppServers], step: Callable[[str], list[str]], log: Log) -> None:
+    """Repeats a step on all app servers until it returns no running unit."""
     wait = Wait(math.inf, LOOK_EVERY)
     with waiting_for(server_lines(log), "pause", "processes and jobs to end") as waiting:
         while running := [
             f"{unit} on {server}"
             for servers in all_servers
-            for server, units in (await servers.run_on(servers.apps, pausing.pause)).items()
+            for server, units in (await servers.run_on(servers.apps, step)).items()
             for unit in units
         ]:
             waiting.what = f"{', '.join(running)} to end"
