@@ -148,7 +148,7 @@ AREAS = {
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
         "operations/deploy/process_gate onhost/app_ onhost/background onhost/generations onhost/in_use onhost/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
-        "components/app/settings",
+        "components/app/settings onhost/schedules components/app/programs/kill_timer",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),

@@ -9,11 +9,9 @@ takes the lease only after it has seen the row unchanged for EXPIRY seconds. No 
 
 from __future__ import annotations
 
-import ctypes
 import os
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import threading
@@ -23,6 +21,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from colonnade.components.app.programs.job_runs import run_transaction
+from colonnade.components.app.programs.kill_timer import KillTimer, now
 
 # Seconds. TERM outlasts a failover of the database, which takes 26 s at most.
 INTERVAL, TERM, EXPIRY = 2, 30, 40
@@ -106,26 +105,6 @@ class Lease:
         return row
 
 
-class KillTimer:
-    """A timer of the kernel that sends SIGKILL to this program. It fires also while the program hangs or is stopped."""
-
-    def __init__(self) -> None:
-        self._libc, self._timer = ctypes.CDLL(None, use_errno=True), ctypes.c_void_p()
-        # struct sigevent, with SIGEV_SIGNAL.
-        event = struct.pack("Pii48x", 0, signal.SIGKILL, 0)
-        self._require(self._libc.timer_create(time.CLOCK_BOOTTIME, event, ctypes.byref(self._timer)))
-
-    def set(self, moment: float) -> None:
-        # struct itimerspec, with TIMER_ABSTIME: a delay before this call does not move the moment.
-        when = struct.pack("4l", 0, 0, int(moment), int(moment % 1 * 1e9))
-        self._require(self._libc.timer_settime(self._timer, 1, when, None))
-
-    @staticmethod
-    def _require(result: int) -> None:
-        if result:
-            raise OSError(ctypes.get_errno(), "the kernel sets no timer")
-
-
 def main(process: str, server: str, unit: str, *arguments: str) -> int:
     lease, timer = Lease(process, server), KillTimer()
     notify("STATUS=standby\nREADY=1")
@@ -162,10 +141,6 @@ def stop(unit: str) -> bool:
 def notify(message: str) -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.sendto(message.encode(), os.environ["NOTIFY_SOCKET"])
-
-
-def now() -> float:
-    return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 if __name__ == "__main__":
