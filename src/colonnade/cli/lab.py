@@ -26,6 +26,7 @@ from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.lab_bucket import make_up_keys, played_buckets, start_buckets
 from colonnade.operations.own_addresses import require_lab
 from colonnade.spec import Loaded, load
 from colonnade.spec.environments import LAB
@@ -48,6 +49,9 @@ CoresOption = Annotated[
         max=1024,
         help="processor time of each server, like 0.25, until the next `lab up` without it",
     ),
+]
+KeepBucketOption = Annotated[
+    bool, typer.Option("--keep-bucket", help="keep the lab's bucket for the next `lab up`, as after a total loss")
 ]
 
 app = typer.Typer(help="Run the same site on machines of this computer. Requires root.", no_args_is_help=True)
@@ -104,6 +108,7 @@ def up(
 ) -> None:
     """Create the machines, apply the spec and deploy the apps. May be called again at any time."""
     started = perf_counter()
+    make_up_keys(load(file, LAB))
     session = open_session(file, LAB)
     rough.smooth(session.site.name)
     if lab.exists(session.site.name):
@@ -160,6 +165,9 @@ def _start_machines(session: Session, bare: tuple[str, ...] = ()) -> Session:
     removed = lab.removed_machines(spec, host_numbers_of(session))
     lab.up(replace(spec, machines=(*spec.machines, *removed), bare=bare), log)
     require_lab(spec.site)
+    if played_buckets(session.loaded):
+        start_buckets(session, spec)
+        session = open_session(session.loaded.path, LAB)
     if ordered_names(session.site):
         session = _with_internet(session, spec)
     provider.remove_routes(spec)
@@ -185,10 +193,10 @@ def host_numbers_of(session: Session) -> dict[str, str]:
 
 
 @app.command()
-def down(file: FileOption = DEFAULT_FILE) -> None:
-    """Delete the machines; the image stays for the next time."""
+def down(file: FileOption = DEFAULT_FILE, keep_bucket: KeepBucketOption = False) -> None:
+    """Delete the machines and the lab's bucket; the image stays for the next time."""
     spec = _without_packages(load(file, LAB))
-    lab.down(spec, log)
+    lab.down(spec, log, keep_bucket=keep_bucket)
     delete_lab_host_numbers(spec.state)
 
 

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from colonnade.errors import UserError
 from colonnade.lab import (
+    bucket,
     cgroups,
     commands,
     disk,
@@ -56,8 +57,8 @@ def require_own(spec: LabSpec) -> None:
             owner.claim(spec)
 
 
-def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
-    """Deletes the lab's machines with their disks, its package source and its network; also those of a broken lab.
+def down(spec: LabSpec | str, log: host.Log | None = None, *, keep_bucket: bool = False) -> None:
+    """Deletes the lab's machines with their disks, its bucket and its network; also those of a broken lab.
 
     First ends the commands that use the lab. A site's name can be given instead of its spec. The image stays for the
     next time, and so does the operator's key.
@@ -71,9 +72,12 @@ def down(spec: LabSpec | str, log: host.Log | None = None) -> None:
         with locks.lab_lock(site), commands.excluded(site, log or _no_log):
             _run_on_each(machines_on_disk(site), _delete)
             package_source.stop(site)
+            bucket.stop(site)
             network.remove(_recorded_bridge(site))
             _delete_site(site)
         (log or _no_log)(f"{site}: gone")
+    if not keep_bucket:
+        bucket.delete(site)
     if isinstance(spec, LabSpec):
         network.remove(spec.bridge)
         spec.known_hosts.unlink(missing_ok=True)

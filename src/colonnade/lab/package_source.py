@@ -1,20 +1,12 @@
-"""The lab's package source: one process that serves this computer's Debian mirror, and apt's files on a machine.
-
-It has a network namespace and a link on the bridge, like a machine. So only the lab reaches it, and neither this
-computer's firewall nor a web server on its port 80 is in the way.
-"""
+"""The lab's package source: one process that serves this computer's Debian mirror, and apt's files on a machine."""
 
 from __future__ import annotations
 
 import json
-import os
-import shlex
-import subprocess
 import sys
 from pathlib import Path
 
-from colonnade.errors import UserError
-from colonnade.lab import apt_sources, cgroups, host, keys, locks, network, nspawn, package_server
+from colonnade.lab import apt_sources, keys, locks, network, nspawn, package_server, services
 from colonnade.lab.spec import LabSpec, Machine
 
 NAME = ".packages"
@@ -54,27 +46,6 @@ def apt_files(spec: LabSpec, suite: str) -> dict[str, str]:
 
 
 def _spawn(source: Machine) -> None:
-    """The namespace and the link end with the process."""
-    with Path("/proc/self/ns/net").open("rb") as namespace, source.log.open("wb") as log:
+    with Path("/proc/self/ns/net").open("rb") as namespace:
         server = [sys.executable, "-I", "-S", package_server.__file__, str(source.folder), str(namespace.fileno())]
-        # Machines remember the link address, so it stays the same after a restart.
-        card = f"host0 address {network.link_address(source.id)}"
-        script = [
-            f"ip link add {card} type veth peer name {source.link} netns {os.getpid()}",
-            f"ip address add {network.with_prefix(source.address)} dev host0",
-            "ip link set host0 up",
-            f"exec {shlex.join(server)}",
-        ]
-        done = subprocess.run(
-            [*cgroups.enter(source), "unshare", "--net", "sh", "-ec", "; ".join(script)],
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=log,
-            pass_fds=[namespace.fileno()],
-            cwd="/",
-            env=host.environment(),
-            check=False,
-        )
-    if done.returncode:
-        detail = host.last_lines(source.log.read_text(errors="replace").splitlines())
-        raise UserError(source.site, "the lab's package source did not start", f"see {source.log}", detail=detail)
+        services.spawn(source, "package source", server, Path("/"), [namespace.fileno()])

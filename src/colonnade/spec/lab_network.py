@@ -62,6 +62,11 @@ class LabNetwork:
         return f"{self.prefix}.4"
 
     @property
+    def bucket(self) -> str:
+        """The address of the S3 server that plays the buckets."""
+        return f"{self.prefix}.6"
+
+    @property
     def public_provider(self) -> str:
         return f"{self.public_prefix}.4"
 

@@ -12,6 +12,7 @@ from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.public_certificates.api import CertificateOptions, DnsTable
 from colonnade.model.site import Access, Role, Server, Site, VirtualAddress, is_ipv6
+from colonnade.spec.lab_buckets import backups_in_lab, uploads_in_lab
 from colonnade.spec.lab_network import LabNetwork, lab_host_numbers, lab_network
 
 INTERNET_CAS = "internet-ca.pem"
@@ -39,6 +40,7 @@ def to_lab(site: Site, state: Path, first: Site | None = None) -> Site:
         site,
         vips=tuple(replace(vip, address=_virtual(site, network, j, vip)) for j, vip in enumerate(site.vips, taken)),
         servers=servers,
+        apps=tuple(uploads_in_lab(app, network, state) for app in site.apps),
         operators=operators,
         access=Access(
             user="root",
@@ -66,7 +68,7 @@ def _virtual(site: Site, network: LabNetwork, j: int, vip: VirtualAddress) -> st
 
 
 def _options_in_lab(options: object, network: LabNetwork, operators: tuple[str, ...], state: Path) -> object:
-    """No limit counts the operator, and the lab's own CA takes the place of the one that visitors trust."""
+    """No limit counts the operator, and the lab's own CA, provider and bucket replace those outside."""
     if isinstance(options, HaproxyOptions):
         front = (f"{network.front}/32",) if options.front else ()
         return options.model_copy(update={"trusted": (*options.trusted, *operators), "front": front})
@@ -80,7 +82,6 @@ def _options_in_lab(options: object, network: LabNetwork, operators: tuple[str, 
         server = {"auth_token": ":".join(DNS_KEY), "ddns_server": network.internet}
         dns = DnsTable(provider="ddns", options=server) if options.dns else None
         return options.model_copy(update={"authority": directory, "ca": trusted, "dns": dns, "profile": None})
-    if isinstance(options, BackupOptions) and not options.endpoint.startswith(f"{network.prefix}."):
-        # Lab machines reach no bucket outside.
-        return BackupOptions(days=options.days)
+    if isinstance(options, BackupOptions):
+        return backups_in_lab(options, network, state)
     return options

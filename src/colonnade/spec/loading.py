@@ -10,7 +10,6 @@ from typing import Any, TypeVar
 
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nginx.api import NginxOptions
-from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
@@ -116,16 +115,14 @@ def load(
     if not (pair := partners.pair_of(path, environment, drafts)):
         return load_alone(environment)
     first = load_alone(pair[0])
-    if first.is_lab and not first.site.option(BackupOptions).bucket:
-        if environment == LAB:
-            return first
-        hint = "give the lab a bucket on this computer: docs/standby.md#try-it-in-the-lab"
-        raise UserError(str(environment), "a standby follows a bucket, and the lab reaches none", hint)
     try:
         standby = load_alone(pair[1], first)
     except UserError as error:
         remark = f"This concerns the standby (-e {pair[1]}). Its overlay can give a key another value."
         raise UserError(error.where, error.problem, error.hint, detail=f"{error.detail}\n{remark}".lstrip()) from None
+    if environment == LAB and standby.site.by_name.keys() & first.site.by_name.keys():
+        # The lab has one machine for each name, so it runs without this standby.
+        return first
     own, other = _paired(first, standby)[:: 1 if environment == pair[0] else -1]
     return replace(own, partner=other)
 

@@ -87,16 +87,8 @@ def test_the_spec_itself_names_no_partner(tmp_path):
         load(spec)
 
 
-def test_a_lab_without_a_bucket_has_no_standby(tmp_path):
-    spec = write_pair(tmp_path)
-    assert load(spec, "lab").site.partner is None
-    with pytest.raises(UserError, match="the lab reaches none"):
-        load(spec, "lab-standby")
-
-
 def test_in_the_lab_both_sites_share_a_network_and_the_labs_secrets(tmp_path):
     spec, network = write_pair(tmp_path), lab_network("shop")
-    (tmp_path / "colonnade.lab.toml").write_text(f'[backups]\nendpoint = "{network.gateway}:9443"\n')
     first, standby = load(spec, "lab"), load(spec, "lab-standby")
     assert [server.address for server in (*first.site.servers, *standby.site.servers)] == [
         *map(network.server, range(4))

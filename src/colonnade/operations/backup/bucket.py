@@ -11,6 +11,7 @@ from colonnade.model.vault import Vault
 from colonnade.onhost.try_bucket import Bucket, try_bucket
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
+from colonnade.spec.lab_network import lab_network
 
 HINTS = {
     0: "check endpoint and ca in [backups], and the provider's firewall",
@@ -33,4 +34,6 @@ async def bucket_error(site: Site, vault: Vault, remote: Remote) -> UserError | 
     where = f"{options.bucket} at {options.endpoint}"
     problem = f"{remote.server.name} cannot {failure['step']} a test object in {where}: {failure['reason']}"
     hint = HINTS.get(failure["status"], "check endpoint, region and uri_style in [backups]")
+    if options.host == lab_network(site.partner.name if site.partner and site.partner.is_first else site.name).bucket:
+        hint = "colonnade lab up, which starts the lab's bucket with the name and the key of the spec"
     return UserError("backups.bucket", problem, hint, exit_code=Exit.FAILED if failure["status"] else Exit.UNREACHABLE)

@@ -1,4 +1,4 @@
-"""Finds and downloads conda-forge's build of a Python, for the servers' processor."""
+"""Finds and downloads conda-forge's builds: a Python for the servers, and the lab's S3 server."""
 
 from __future__ import annotations
 
@@ -38,14 +38,20 @@ def newest_packages(version: str, machine: str, where: str, limit: float = LIMIT
 
     `where` is the spec's key, for errors. `limit` is in seconds.
     """
+    if packages := solve(f"python {version}.*", f"Python {version}", machine, where, limit):
+        return packages
+    hint = "choose another version, or run the app from a Dockerfile"
+    raise UserError(where, f"{CHANNEL} has no Python {version} for {machine}", hint)
+
+
+def solve(requirement: str, title: str, machine: str, where: str, limit: float = LIMIT) -> list[Package]:
+    """Returns the newest package that meets a requirement, with its libraries. Empty if the channel has none."""
     # Here, not above: the library takes a fifth of a second to load.
     import rattler
     from rattler.exceptions import GatewayError, SolverError
 
-    hint = "choose another version, or run the app from a Dockerfile"
-    missing = UserError(where, f"{CHANNEL} has no Python {version} for {machine}", hint)
     if machine not in PLATFORMS:
-        raise missing
+        return []
     mirror = os.environ.get(MIRROR)
     channel = rattler.Channel(f"{mirror.rstrip('/')}/{CHANNEL}" if mirror else CHANNEL)
     system = [
@@ -54,18 +60,18 @@ def newest_packages(version: str, machine: str, where: str, limit: float = LIMIT
     ]
     platforms = [rattler.Subdir(PLATFORMS[machine]), rattler.Subdir("noarch")]
     gateway = rattler.Gateway(client=_client())
-    solving = rattler.solve([channel], [f"python {version}.*"], gateway, platforms, virtual_packages=system)
+    solving = rattler.solve([channel], [requirement], gateway, platforms, virtual_packages=system)
     try:
         records = asyncio.run(asyncio.wait_for(solving, limit))
-    except SolverError as error:
-        raise missing from error
+    except SolverError:
+        return []
     except (GatewayError, TimeoutError) as error:
-        raise _unreachable(where, f"cannot look up Python {version}", error) from error
+        raise _unreachable(where, f"cannot look up {title}", error) from error
     packages = (Package(r.name.normalized, str(r.version), r.url, (r.sha256 or b"").hex()) for r in records)
     return sorted(packages, key=lambda package: package.name)
 
 
-def download(packages: Sequence[Package], folder: Path, where: str) -> None:
+def download(packages: Sequence[Package], folder: Path, where: str, title: str = "Python") -> None:
     """Unpacks each package to a folder of its name. Raises UserError if a package lacks the channel's hash."""
     from rattler.package_streaming import download_to_path, extract
 
@@ -78,12 +84,12 @@ def download(packages: Sequence[Package], folder: Path, where: str) -> None:
     try:
         asyncio.run(download_all())
     except RuntimeError as error:
-        raise _unreachable(where, "cannot download Python", error) from error
+        raise _unreachable(where, f"cannot download {title}", error) from error
     for package, archive in archives.items():
         # The library compares no hash by itself.
         if hashlib.sha256(archive.read_bytes()).hexdigest() != package.sha256:
             problem = f"{archive.name} does not have the hash that {CHANNEL} lists; nothing was changed"
-            raise UserError(where, problem, "deploy again. If the error stays, check your proxy or mirror")
+            raise UserError(where, problem, "run the command again. If the error stays, check your proxy or mirror")
         extract(archive, folder / package.name)
 
 
