@@ -27,7 +27,7 @@ class Member:
     is_full: bool = False
     """The app's role has all its connections."""
     is_slow: bool = False
-    """PostgreSQL answers a probe late."""
+    """PostgreSQL answers a probe only after a minute."""
     listeners: dict = field(default_factory=dict)
     """By port."""
     logins: list = field(default_factory=list)
@@ -65,7 +65,7 @@ class Member:
             if startup.startswith(CANCEL):
                 self.cancels.append(startup[4:])
             elif startup == GSSENC:
-                sleep(0.3 if self.is_slow else 0)
+                sleep(60 if self.is_slow else 0)
                 client.sendall(b"N")
             elif startup:
                 client.sendall(self._login(startup))

@@ -17,6 +17,12 @@ from tests.lua.members import VERSION, message
 CONFIG = "/etc/colonnade/endpoints/haproxy.cfg"
 PRIMARY, REPLICAS, SESSIONS = ("127.0.0.2", 15432), ("127.0.0.2", 15433), ("127.0.0.1", 6433)
 PATIENCE = 20
+LONGER_LIMITS = {
+    "ANSWER_SECONDS = 0.1": "ANSWER_SECONDS = 10",
+    "1s\n    tcp-request content lua.prefer_own_replica": "15s\n    tcp-request content lua.prefer_own_replica",
+    "SLOW_MILLISECONDS = 100": "SLOW_MILLISECONDS = 2000",
+}
+"""The proxy avoids a replica that needs 0.1 s to answer. On a busy computer any stand-in can need that long."""
 
 
 def write_files(design, server, folder):
@@ -25,7 +31,10 @@ def write_files(design, server, folder):
         if file.path.startswith(("/etc/colonnade/endpoints/", "/etc/colonnade/tls/")):
             path = folder / file.path.lstrip("/")
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(re.sub(r"/(etc|run|var/lib)/colonnade", rf"{folder}\g<0>", file.content))
+            text = re.sub(r"/(etc|run|var/lib)/colonnade", rf"{folder}\g<0>", file.content)
+            for limit, longer in LONGER_LIMITS.items():
+                text = text.replace(limit, longer)
+            path.write_text(text)
 
 
 def until(condition, what):
