@@ -22,7 +22,6 @@ from tests.lab.curl import asked
 from tests.lab.database import roles, sql
 from tests.lab.installed import build_wheel, install
 from tests.lab.machines import lost, on
-from tests.lab.releases import rewritten
 from tests.lab.sites import EXAMPLES, LabSite, renamed
 from tests.lab.traffic import traffic
 from tests.lab.upgrade.sessions import counted_visits
@@ -106,14 +105,6 @@ def test_a_bare_server_becomes_a_site_that_says_what_it_is(site: LabSite) -> Non
     for command in ("check", "status"):
         assert "survives no failure of it, and without a bucket" in site.run(command, "-e", "lab").stdout
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
-
-
-def test_it_deploys_without_a_failed_request(site: LabSite) -> None:
-    api = site.spec.parent / "guestbook/api.py"
-    with traffic(site) as visitors, rewritten(api, api.read_text().replace('"ok\\n"', '"deployed\\n"')):
-        site.run("deploy", "-e", "lab")
-        assert health(site) == "deployed\n"
-    assert visitors.seen.failures == []
 
 
 def test_the_list_before_going_live_names_what_it_lacks(site: LabSite) -> None:

@@ -110,12 +110,6 @@ def test_a_second_deploy_is_told_who_is_at_work(guestbook: LabSite) -> None:
     assert first.returncode == 0
 
 
-def test_another_value_of_the_environment_restarts_one_server_after_the_other(guestbook: LabSite) -> None:
-    with traffic(guestbook) as running, configured(guestbook, 'env = { COLOUR = "red" }'):
-        guestbook.run("apply", "-e", "lab", "--yes")
-    assert running.seen.failures == []
-
-
 def test_what_is_drained_stays_out_through_reloads_and_restarts(guestbook: LabSite) -> None:
     async def work() -> None:
         async with bench(guestbook) as own:

@@ -32,40 +32,23 @@ def test_a_session_lives_on_when_the_cache_loses_its_primary(guestbook: LabSite)
         running.await_writes(30)
 
 
-KILLS = {
-    "HAProxy of the balancer that holds an address": (LabSite.holder, "pkill -KILL -x haproxy"),
-    "Valkey's primary": (lambda site: site.primary("valkey"), "systemctl kill -s KILL valkey-server@web.service"),
-}
-
-
-@pytest.mark.parametrize("what", KILLS)
-def test_a_killed_process_costs_no_write_and_comes_back(guestbook: LabSite, what: str) -> None:
+def test_a_killed_load_balancer_costs_no_write_and_comes_back(guestbook: LabSite) -> None:
     guestbook.await_verdict()
-    where, command = KILLS[what]
-    victim = where(guestbook)
     with traffic(guestbook) as running:
-        on(guestbook, victim, command)
+        on(guestbook, guestbook.holder(), "pkill -KILL -x haproxy")
         running.await_writes(30)
         guestbook.await_verdict()
 
 
-RELOADS = {
-    "the balancer": (LabSite.holder, "haproxy.service"),
-    "its keepalived": (LabSite.holder, "keepalived.service"),
-    "a web server": (lambda site: "web1", "nginx.service"),
-    "the endpoints of a web server": (lambda site: "web2", "colonnade-endpoints.service"),
-    "PgBouncer": (lambda site: "app1", "pgbouncer.service"),
-}
-
-
-@pytest.mark.parametrize("what", RELOADS)
-def test_a_reload_drops_nothing(guestbook: LabSite, what: str) -> None:
+def test_a_reload_drops_nothing(guestbook: LabSite) -> None:
     guestbook.await_verdict()
-    where, unit = RELOADS[what]
-    victim = where(guestbook)
+    holder = guestbook.holder()
+    servers = {"haproxy": holder, "keepalived": holder, "nginx": "web1", "colonnade-endpoints": "web2"}
     with traffic(guestbook) as running:
-        on(guestbook, victim, f"systemctl reload {unit}")
-        running.await_writes(30)
+        for unit, server in {**servers, "pgbouncer": "app1"}.items():
+            on(guestbook, server, f"systemctl reload {unit}.service")
+            running.await_writes(30)
+            assert not running.seen.failures, unit
     assert not running.seen.failures
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from colonnade.components.valkey.instance import ASK
 from tests.lab.machines import on
+from tests.lab.releases import applied
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
@@ -15,6 +16,13 @@ STEPS, KEYS = 500, 10_000
 FILL = f"for i = 1, {KEYS} do redis.call('SET', ARGV[1] .. ':' .. i, string.rep('x', 140)) end"
 
 
+@pytest.fixture
+def large_cache(site: LabSite):
+    with applied(site, '[cache]\nmax_memory = "2gb"'):
+        yield
+
+
+@pytest.mark.usefixtures("large_cache")
 def test_a_killed_valkey_with_a_gigabyte_is_replaced_and_returns_as_a_replica(site: LabSite):
     former = site.primary("valkey")
     # `ask` gives up after 2 s, which a step can take while three servers rewrite their files.

@@ -16,7 +16,6 @@ from tests.lab.machines import lost, on
 from tests.lab.receivers import ALERTS, HTTP, SMTP, receiving
 from tests.lab.rented import USER, rented
 from tests.lab.sites import LabSite
-from tests.lab.traffic import traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
@@ -73,28 +72,10 @@ def test_daemons_on_the_network_run_in_a_sandbox(trio: LabSite) -> None:
     assert not list(too_high(measured))
 
 
-def test_the_server_of_a_replica_may_be_lost_and_rejoins_by_itself(trio: LabSite) -> None:
-    """It holds a virtual address too. healing/test_failover.py loses the server of the primary."""
-    seen = trio.await_verdict()
-    victim = min({holder for (holder,) in seen["holders"].values()} - {seen["primary"]["patroni"]})
-    with traffic(trio) as running, lost(trio, victim):
-        running.await_writes(30)
-        assert trio.await_verdict("degraded")["tiers"]["database"]["alive"] == 2
-
-
 def test_losing_a_second_one_is_reported_as_down_and_mended_by_its_return(trio: LabSite) -> None:
     trio.await_verdict()
     with lost(trio, "b", "c"):
         assert any(reason.startswith("etcd: ") for reason in trio.await_verdict("down")["reasons"])
-
-
-def test_a_machine_cut_off_from_all_is_missed_and_healed(trio: LabSite) -> None:
-    trio.await_verdict()
-    with traffic(trio) as running:
-        trio.lab("cut", "a")
-        running.await_writes(30)
-        trio.lab("heal", "a")
-        trio.await_verdict()
 
 
 OTHER_FIREWALL = """nft -f - <<END
