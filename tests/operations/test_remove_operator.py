@@ -26,6 +26,7 @@ from colonnade.spec.operators import operator_line, without_operator
 from colonnade.spec.secrets import operators, rotation
 from colonnade.spec.secrets.contents import Rotation, Secret
 from colonnade.spec.secrets.store import change, open_contents, set_secret
+from tests.operations.standby.pairs import OVERLAY
 from tests.spec.conftest import ALL, APP, HEAD
 
 
@@ -214,3 +215,39 @@ def test_the_keys_stay_out_of_the_spec(site):
     with pytest.raises(UserError, match="ann has a key that was removed"):
         require_no_former_operator(write_spec(site.loaded.path, OperatorKeys("ann", ANNA.ssh_key, BEN.secrets_key)))
     require_no_former_operator(write_spec(site.loaded.path, new_keys("anna")))
+
+
+@pytest.fixture
+def pair(site, steps, monkeypatch):
+    """The site has a standby with the server s1. `rotated` has the environment of each rotation."""
+    backups = (
+        '[backups]\nbucket = "backups"\nendpoint = "s3.example.com"\naccess_key = "S3_ID"\nsecret_key = "S3_KEY"\n'
+    )
+    steps.spec.write_text(steps.spec.read_text() + backups)
+    steps.spec.with_name("colonnade.standby.toml").write_text(OVERLAY)
+    for name in ("S3_ID", "S3_KEY", "BACKUP_PASSPHRASE"):
+        set_secret(load(steps.spec), name, "x" * 40)
+    site.has_key.add("s1")
+    site.rotated, rotate = [], removing.rotate
+
+    async def note_rotation(session, *arguments, **options):
+        site.rotated.append(session.loaded.environment)
+        await rotate(session, *arguments, **options)
+
+    monkeypatch.setattr(removing, "rotate", note_rotation)
+    steps.note(removing, "serving_partner", lambda fleet: "s1" in fleet.remotes)
+    return site
+
+
+@pytest.mark.parametrize("environment", [None, "standby"])
+def test_a_key_is_revoked_on_both_sites_before_the_serving_site_rotates(pair, steps, environment):
+    left = asyncio.run(removing.remove_operator(load_session(steps.spec, environment), "anna", yes=True))
+    assert (pair.has_key, pair.rotated, steps.events.count("apply")) == (set(), [None], 2)
+    assert not any("Run this command" in step for step in left)
+
+
+def test_no_secret_is_replaced_while_the_standby_may_have_the_key(pair):
+    pair.down = {"s1"}
+    with pytest.raises(UserError, match="s1: anna may still log in"):
+        pair.remove()
+    assert (pair.has_key, pair.rotated) == ({"s1"}, [])

@@ -7,8 +7,8 @@ finished run it only looks again.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from datetime import UTC, datetime
 from time import perf_counter
 
@@ -20,7 +20,8 @@ from colonnade.model.operator_keys import OperatorKeys
 from colonnade.model.plurals import counted
 from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import History, applied_values
-from colonnade.onhost.operator_access import revoke_key
+from colonnade.observe.standby import serving_partner
+from colonnade.onhost.operator_access import ServerAccess, revoke_key
 from colonnade.operations.apply import apply
 from colonnade.operations.opening.last_apply import read_history
 from colonnade.operations.opening.secrets_revision import require_newest
@@ -28,6 +29,7 @@ from colonnade.operations.operator import Preview
 from colonnade.operations.operator_access import lockout_error, read_server_access, unknown_key_error
 from colonnade.operations.rotate.rotate import rotate
 from colonnade.operations.rotate.texts import effect
+from colonnade.operations.serving_site import partner_session
 from colonnade.operations.session import Session, load_session
 from colonnade.operations.site_state import read_site_state, review_data
 from colonnade.remote.agent import ask
@@ -44,25 +46,35 @@ from colonnade.spec.secrets.operators import former_operators
 from colonnade.spec.secrets.store import change, open_contents
 from colonnade.spec.toml.document import read_text
 
+Sites = Sequence[tuple[Session, Fleet]]
+"""The site at which the command is aimed, and then its partner if it has one."""
+
 
 async def remove_operator(session: Session, name: str, *, yes: bool = False) -> list[str]:
     """Remove the operator, and return what the team must still change by hand."""
     site = session.site
-    async with open_fleet(site.servers, site.access) as fleet:
+    async with _open_sites(session) as sites:
+        _, fleet = sites[0]
         if not fleet.remotes:
             raise next(iter(fleet.failures.values()))
         leaver = find_leaver(session.loaded, name, await read_history(site, fleet))
-        await _require_other_operator(site, fleet, leaver)
-        agrees_to_apply = yes or await _confirm(session, leaver)
+        for own, servers in sites:
+            await _require_other_operator(own.site, servers, leaver)
+        agrees_to_apply = yes or await _confirm(sites, leaver)
         # First, and without the site's lock: an open login of the leaver may hold the lock.
-        had_access, failures = await _revoke(session, fleet, leaver)
+        had_access, failures = await _revoke(sites, leaver)
         await require_newest(site, session.vault, fleet)
+        # A rotation begins on the site that serves, and takes the standby along.
+        sessions = [own for own, _ in sites]
+        if site.partner and await serving_partner(fleet):
+            sessions.reverse()
     change(session.loaded, lambda old: departures.begin(old, leaver, had_access=had_access))
     try:
         # Also if a server is down: the apply that replaces the server must not bring the key back.
-        _edit_spec(session, leaver)
+        for own in sessions:
+            _edit_spec(own, leaver)
         _require_all_revoked(leaver, failures)
-        await _replace_secrets(session, leaver, agrees_to_apply)
+        await _replace_secrets(sessions, leaver, agrees_to_apply)
         other_keys = await _look_again(_reloaded(session), leaver)
     except UserError as error:
         # An apply or a rotation alone would not finish the removal.
@@ -71,6 +83,16 @@ async def remove_operator(session: Session, name: str, *, yes: bool = False) -> 
         raise UserError(error.where, error.problem, hint, detail=detail, exit_code=error.exit_code) from None
     change(session.loaded, lambda old: departures.finish(old, leaver))
     return list(manual_steps(_reloaded(session), leaver, other_keys))
+
+
+@asynccontextmanager
+async def _open_sites(session: Session) -> AsyncIterator[Sites]:
+    """Connect to the site, and to its partner: a rotation sends the new secrets to both."""
+    sessions = [session, partner_session(session)] if session.site.partner else [session]
+    async with AsyncExitStack() as stack:
+        yield [
+            (own, await stack.enter_async_context(open_fleet(own.site.servers, own.site.access))) for own in sessions
+        ]
 
 
 def find_leaver(loaded: Loaded, name: str, history: History) -> OperatorKeys:
@@ -102,14 +124,15 @@ async def _require_other_operator(site: Site, fleet: Fleet, leaver: OperatorKeys
         raise UserError(leaver.name, problem, "ask another operator to run this command")
 
 
-async def _confirm(session: Session, leaver: OperatorKeys) -> bool:
+async def _confirm(sites: Sites, leaver: OperatorKeys) -> bool:
     """Ask once for all steps. Returns False if the apply must ask again, because its plan could not be shown."""
-    has_shown_plan = await _show_pending_changes(session)
+    has_shown_plans = [await _show_pending_changes(own) for own, _ in sites]
+    session, _ = sites[0]
     session.log(f"This removes the keys of {leaver.name}, ends their logins, and applies the spec without them.")
     rotation = Rotation(secret=Secret.ALL, began=datetime.now(UTC))
     session.log(effect(session.site, rotation, session.vault, session.ca_path, now=True))
     await session.operator.ask(f"Remove {leaver.name}?")
-    return has_shown_plan
+    return all(has_shown_plans)
 
 
 async def _show_pending_changes(session: Session) -> bool:
@@ -125,8 +148,14 @@ async def _show_pending_changes(session: Session) -> bool:
     return False
 
 
-async def _revoke(session: Session, fleet: Fleet, leaver: OperatorKeys) -> tuple[bool, dict[str, UserError]]:
+async def _revoke(sites: Sites, leaver: OperatorKeys) -> tuple[bool, dict[str, UserError]]:
     """Remove the SSH key and its logins. Returns whether there were any, and the error of each server that failed."""
+    results = [await _revoke_on_site(session, fleet, leaver) for session, fleet in sites]
+    failures = {server: error for _, errors in results for server, error in errors.items()}
+    return any(had_access for had_access, _ in results), failures
+
+
+async def _revoke_on_site(session: Session, fleet: Fleet, leaver: OperatorKeys) -> tuple[bool, dict[str, UserError]]:
     user, servers = session.site.access.user, list(fleet.remotes) if leaver.ssh_key else []
     answers, errors = await fleet.run_on(lambda remote: ask(remote, revoke_key, leaver.fingerprint, user), servers)
     for server, revoked in answers.items():
@@ -166,8 +195,11 @@ def _reloaded(session: Session) -> Session:
     return load_session(session.loaded.path, session.loaded.environment, session.operator)
 
 
-async def _replace_secrets(session: Session, leaver: OperatorKeys, yes: bool) -> None:
-    await apply(_reloaded(session), yes=yes)
+async def _replace_secrets(sessions: Sequence[Session], leaver: OperatorKeys, yes: bool) -> None:
+    """Apply the spec to each site, and rotate the secrets through the first, which serves."""
+    for session in sessions:
+        await apply(_reloaded(session), yes=yes)
+    session = sessions[0]
     # An unfinished rotation must end first, even if the leaver knows its secrets.
     if begun := open_contents(session.loaded).rotation:
         await rotate(_reloaded(session), begun.secret, begun.app, now=True, yes=True)
@@ -178,17 +210,19 @@ async def _replace_secrets(session: Session, leaver: OperatorKeys, yes: bool) ->
 async def _look_again(session: Session, leaver: OperatorKeys) -> dict[str, str]:
     """Check the servers after the rotation. Returns the other SSH keys that can log in, with their comments."""
     site = session.site
-    async with open_fleet(site.servers, site.access) as fleet:
-        had_access, failures = await _revoke(session, fleet, leaver)
+    async with _open_sites(session) as sites:
+        had_access, failures = await _revoke(sites, leaver)
         if had_access:
             change(session.loaded, lambda old: departures.begin(old, leaver, had_access=True))
             problem = f"the key of {leaver.name} was added again during the rotation, and may have read the new secrets"
             raise UserError(site.name, problem, "find out what has added it; colonnade doctor lists the other keys")
         _require_all_revoked(leaver, failures)
-        await _require_new_certificates(session, fleet)
-        accesses = await read_server_access(site, fleet, list(fleet.remotes))
+        accesses: list[ServerAccess] = []
+        for own, fleet in sites:
+            await _require_new_certificates(own, fleet)
+            accesses += (await read_server_access(own.site, fleet, list(fleet.remotes))).values()
     listed = {operator.fingerprint for operator in site.operator_keys}
-    return {key: text for access in accesses.values() for key, text in access["home_keys"].items() if key not in listed}
+    return {key: text for access in accesses for key, text in access["home_keys"].items() if key not in listed}
 
 
 async def _require_new_certificates(session: Session, fleet: Fleet) -> None:
@@ -224,8 +258,9 @@ def manual_steps(session: Session, leaver: OperatorKeys, other_keys: dict[str, s
     if ordered_names(site) or site.option(CertificateOptions).files:
         yield "Ask your CA to revoke the former certificates: they stay valid until they expire."
     environments = [None, *(name for name in known_environments(loaded.path) if name != LAB)]
+    done = [loaded.environment, *([site.partner.environment] if site.partner else [])]
     for environment in environments if not loaded.is_lab else ():
-        if environment != loaded.environment:
+        if environment not in done:
             option = f"with -e {environment}" if environment else "without -e"
             yield f"Run this command {option} too: each environment has its own servers and secrets."
     yield f"Remove {leaver.name} from the repository, CI, the provider's console, DNS, and your apps' own accounts."
