@@ -79,7 +79,7 @@ AREAS = {
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
-        "operations/backup/*bucket operations/readiness operations/try_alerts onhost/try_bucket "
+        "operations/backup/*bucket operations/readiness operations/try_alerts onhost/*bucket "
         "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
         "onhost/try_receivers",
     ),

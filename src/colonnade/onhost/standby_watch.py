@@ -19,13 +19,15 @@ from colonnade.onhost.follower import HEARTBEAT, psql, read_follower
 from colonnade.onhost.release_state import text
 from colonnade.onhost.shared import Failed, run, write_atomically
 from colonnade.onhost.standby_paths import FOLLOWER, FOLLOWS, FROZEN, STANDS_BY, STATE
-from colonnade.onhost.takeover_record import Place
+from colonnade.onhost.takeover_record import Place, Takeover
 
 # Seconds between two looks.
 EVERY = 10
 # Seconds for which a boot waits for the bucket. After that the database starts, or an outage of the bucket would end
 # the site.
 AT_BOOT = 30
+# Seconds in which one look repeats a failed request. A takeover waits only a little longer than EVERY.
+PATIENCE = 2.0
 PREFIX = "colonnade_standby_"
 REPLAYED = f"{STATE}/replayed"
 """The time of the last replayed commit. The follower itself does not run while the bucket is down."""
@@ -53,11 +55,12 @@ def main(path: str) -> None:
     while not obey_bucket(settings) and not os.path.exists(STANDS_BY) and time.monotonic() < deadline:
         time.sleep(1)
     notify_ready()
+    looked = time.monotonic()
     while True:
-        began = time.monotonic()
         gauges = watch_standby(settings) if os.path.exists(STANDS_BY) else commit_heartbeat(settings)
         report(settings["metrics"], gauges)
-        time.sleep(max(0, began + EVERY - time.monotonic()))
+        time.sleep(max(0, looked + EVERY - time.monotonic()))
+        looked = time.monotonic()
         obey_bucket(settings)
 
 
@@ -67,20 +70,25 @@ def obey_bucket(settings: Settings) -> bool:
     Only `take-over` lets a site serve again, whatever the bucket says later.
     """
     try:
-        theirs, own = takeover_record.fetch(settings["place"]), takeover_record.read_local()
-        newest = takeover_record.newest(theirs, own)
-        if newest and newest["serving"] != settings["site"] and may_take_writes():
-            print(f"<2>{newest['serving']} has taken over: the database and the apps stop", flush=True)
-            print(run([settings["role"], "fence"]).stdout, end="", flush=True)
+        # An operator may have brought the record, and the bucket may be out of reach.
+        obey(settings, takeover_record.read_local())
+        theirs, own = takeover_record.fetch(settings["place"], PATIENCE), takeover_record.read_local()
+        obey(settings, newest := takeover_record.newest(theirs, own))
         if newest and newest != own:
             takeover_record.write_local(newest)
         # The bucket is a new one, or was down during the takeover.
         if newest and newest != theirs:
-            takeover_record.publish(settings["place"], newest)
+            takeover_record.publish(settings["place"], newest, PATIENCE)
     except (Failed, OSError) as error:
         print(f"<4>{error}", flush=True)
         return False
     return True
+
+
+def obey(settings: Settings, takeover: Takeover | None) -> None:
+    if takeover and takeover["serving"] != settings["site"] and may_take_writes():
+        print(f"<2>{takeover['serving']} has taken over: the database and the apps stop", flush=True)
+        print(run([settings["role"], "fence"]).stdout, end="", flush=True)
 
 
 def may_take_writes() -> bool:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import hmac
-import http.client
 import json
 from typing import TypedDict
 
+from colonnade.onhost.bucket import PATIENCE, Bucket, send
 from colonnade.onhost.release_state import text
 from colonnade.onhost.shared import Failed, write_atomically
 from colonnade.onhost.standby_paths import TAKEOVER
-from colonnade.onhost.try_bucket import Bucket, send
 
 NAME = "takeover.json"
 
@@ -41,9 +40,9 @@ def write_local(takeover: Takeover) -> None:
     write_atomically(TAKEOVER, json.dumps(takeover).encode(), 0o644)
 
 
-def fetch(place: Place) -> Takeover | None:
+def fetch(place: Place, patience: float = PATIENCE) -> Takeover | None:
     """Returns the bucket's record, or None before the first takeover. Raises Failed if the bucket does not say."""
-    status, body = _request(place, "GET")
+    status, body = _request(place, "GET", b"", patience)
     if status == 404 and b"NoSuchBucket" not in body:
         return None
     if status != 200:
@@ -55,13 +54,13 @@ def fetch(place: Place) -> Takeover | None:
     return takeover
 
 
-def publish(place: Place, takeover: Takeover) -> None:
+def publish(place: Place, takeover: Takeover, patience: float = PATIENCE) -> None:
     """Writes the record to the bucket. Raises Failed unless the bucket gives the same record back."""
     record = json.dumps(takeover)
-    status, _ = _request(place, "PUT", f"{record}\n{_signature(place, record)}\n".encode())
+    status, _ = _request(place, "PUT", f"{record}\n{_signature(place, record)}\n".encode(), patience)
     if status != 200:
         raise Failed(f"the bucket answers {status} when told which site serves")
-    if fetch(place) != takeover:
+    if fetch(place, patience) != takeover:
         raise Failed("the bucket does not return the record that was written")
 
 
@@ -74,9 +73,9 @@ def _signature(place: Place, record: str) -> str:
     return hmac.digest(place["key"].encode(), record.encode(), "sha256").hex()
 
 
-def _request(place: Place, method: str, body: bytes = b"") -> tuple[int, bytes]:
+def _request(place: Place, method: str, body: bytes, patience: float) -> tuple[int, bytes]:
     bucket = place["bucket"]
     try:
-        return send(bucket, method, f"{bucket['folder']}/{NAME}", "", body)
-    except (OSError, ValueError, http.client.HTTPException) as error:
-        raise Failed(f"the bucket does not answer: {str(error) or type(error).__name__}") from error
+        return send(bucket, method, f"{bucket['folder']}/{NAME}", "", body, patience)
+    except Failed as error:
+        raise Failed(f"the bucket does not answer: {error.problem}") from error

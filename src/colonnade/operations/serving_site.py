@@ -34,8 +34,10 @@ def partner_session(session: Session) -> Session:
 async def read_takeover(session: Session, fleet: Fleet, *others: Fleet) -> tuple[Takeover | None, UserError | None]:
     """Returns the last takeover that the bucket or any server knows, and the error if the bucket does not say."""
     place = record_place(session.site, session.vault)
-    # Every server asks, because only some have a way out before the first apply.
-    fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place))
+    # Every server asks, because only some have a way out before the first apply. The others must not hold this up.
+    fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place, 0))
+    if not fetched:
+        fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place))
     local = [await own.run_or_raise(lambda remote: ask(remote, takeover_record.read_local)) for own in (fleet, *others)]
     error = None if fetched else next(iter(errors.values()), None)
     newest = takeover_record.newest(*fetched.values(), *(record for answers in local for record in answers.values()))

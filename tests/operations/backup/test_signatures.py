@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.keepalived.programs import claim_aws
-from colonnade.onhost import try_bucket
+from colonnade.onhost.bucket import signed
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
 
@@ -19,7 +19,7 @@ NOW = datetime(2026, 1, 15, 12, tzinfo=UTC)
 
 def bucket_request(method, path, query="", body=""):
     bucket, host = {"access_key": "id", "secret_key": "key", "region": REGION}, f"backups.s3.{REGION}.amazonaws.com"
-    headers = try_bucket.signed(bucket, method, host, path, query, body.encode(), f"{NOW:%Y%m%dT%H%M%SZ}")
+    headers = signed(bucket, method, host, path, query, body.encode(), f"{NOW:%Y%m%dT%H%M%SZ}")
     return "s3", method, f"https://{host}{path}?{query}", headers, body
 
 

@@ -17,9 +17,9 @@ def bucket(monkeypatch):
     """The objects by key. `down` makes it unreachable."""
     objects = {}
 
-    def send(bucket, method, key, query, body):
+    def send(bucket, method, key, query, body, patience):
         if "down" in objects:
-            raise TimeoutError
+            raise Failed("timed out")
         if method == "PUT":
             objects[key] = body
         return (200, objects[key]) if key in objects else (404, b"<Code>NoSuchKey</Code>")
@@ -69,6 +69,12 @@ def test_a_database_that_an_interrupted_handover_has_left_running_is_stopped(loo
 def test_a_bucket_that_is_down_stops_no_site(look, bucket):
     bucket["down"] = True
     assert not look()
+
+
+def test_a_record_that_an_operator_has_brought_stops_a_site_without_its_bucket(look, bucket):
+    bucket["down"] = True
+    takeover_record.write_local(record(1, "shop-b"))
+    assert look()
 
 
 def test_an_older_record_stops_no_site_and_is_replaced(look):

@@ -48,9 +48,11 @@ class ReleaseStore:
         index.write_text(json.dumps(_index(bundle)))
         await self._put(index.name, index)
         own = ".".join([f"{app}-{bundle.release}", *(layer.name for layer in bundle.layers), "json"])
-        # A server that an earlier colonnade has set up refuses this name from a deploy key.
-        with suppress(UserError):
-            await self._put(own, index)
+        # A takeover reads from the time of this file when the release had been migrated.
+        if own not in there:
+            # A server that an earlier colonnade has set up refuses this name from a deploy key.
+            with suppress(UserError):
+                await self._put(own, index)
         for name in unneeded(app, there | {own}, {bundle.release, *kept}):
             await self._keep("rm", name)
 
@@ -64,8 +66,10 @@ class ReleaseStore:
     async def _names(self) -> set[str]:
         status, output, errors = await self._keep("ls")
         if status:
-            hint = "after the loss of all servers: colonnade restore --from-nothing"
-            raise UserError(self.remote.server.name, errors.decode(errors="replace").strip(), hint)
+            problem, hint = errors.decode(errors="replace").strip(), "colonnade status, then deploy again"
+            if "no backups of this database" in problem:
+                hint = "only if these servers replace a site that is lost: colonnade restore --from-nothing"
+            raise UserError(self.remote.server.name, problem, hint)
         return set(output.decode().split())
 
     async def load(self, app: str) -> Bundle | None:

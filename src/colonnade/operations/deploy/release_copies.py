@@ -47,3 +47,6 @@ async def _change_bucket(
             except UserError as error:
                 failure = str(error)
     log(f"warning: the release is live, but not in the backups: {failure}")
+    if partner := deployer.site.partner:
+        log(f"warning: a site without its bucket does not learn of a takeover by {partner.name}. If there was one,")
+        log(f"stop this site with colonnade stand-by, and deploy {partner.option}")

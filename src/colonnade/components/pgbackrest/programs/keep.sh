@@ -19,8 +19,13 @@ ls)
     id=$(setpriv --reuid=postgres --regid=postgres --init-groups psql -h "$SOCKETS" -d postgres \
         -Atqc "SELECT system_identifier FROM pg_control_system()")
     # The last database is the current one. The others are those of lost servers, which may have returned.
-    if ! ask --stanza="$STANZA" --output=json info | grep -o '"system-id":[0-9]*' | tail -n 1 | grep -q ":$id$"; then
-        echo "the bucket has no backups of this database" >&2
+    info=$(ask --stanza="$STANZA" --output=json info)
+    if ! printf %s "$info" | grep -o '"system-id":[0-9]*' | tail -n 1 | grep -q ":$id$"; then
+        # pgBackRest succeeds also when it cannot read a repository, and gives that repository this code.
+        case $info in
+        *'"code":99'*) echo "the bucket does not answer, or cannot be read" >&2 ;;
+        *) echo "the bucket has no backups of this database" >&2 ;;
+        esac
         exit 1
     fi
     ask repo-ls releases
