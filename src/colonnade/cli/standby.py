@@ -8,6 +8,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.errors import Exit, UserError
@@ -16,6 +17,7 @@ from colonnade.operations.serving_site import require_partner
 from colonnade.operations.standby import rehearsal, texts
 from colonnade.operations.standby import stand_by as standing_by
 from colonnade.operations.standby import take_over as taking_over
+from colonnade.operations.visit import connect_and_visit
 
 LostOption = Annotated[
     bool, typer.Option("--lost", help="without the other site; loses its last writes and its Valkey")
@@ -54,13 +56,15 @@ def take_over(
 
     def on_serving() -> None:
         print(
-            f"{name} serves, after {perf_counter() - started:.0f} s",
+            f"visitors are let in, after {perf_counter() - started:.0f} s",
             *texts.dns_steps(session.site),
             sep="\n",
             flush=True,
         )
 
-    if asyncio.run(taking_over.take_over(session, lost=lost, yes=yes, on_serving=on_serving)):
+    has_taken_over = asyncio.run(taking_over.take_over(session, lost=lost, yes=yes, on_serving=on_serving))
+    print(with_given_options(str(asyncio.run(connect_and_visit(session)))))
+    if has_taken_over:
         print(f"{name} has taken over. Commands reach it {session.loaded.option}.")
         log(f"To make {partner.name} its standby, run stand-by {partner.option}.")
     else:

@@ -52,7 +52,7 @@ async def wind_down(old: SiteServers, new: SiteServers) -> None:
     await catch_up(old, new)
     await mark_stage(old.fleet, Stage.HANDS_OVER)
     if any(app.processes or app.jobs for app in old.site.apps):
-        await pause_apps(old.app_servers, old.session.log)
+        await pause_apps(old.app_servers, old.session.log, finish_jobs=True)
         await catch_up(old, new)
 
 
