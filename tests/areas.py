@@ -81,7 +81,7 @@ AREAS = {
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
         "operations/backup/*bucket operations/readiness operations/try_alerts onhost/*bucket "
         "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
-        "onhost/try_receivers",
+        "onhost/try_receivers operations/lab_bucket lab/bucket lab/s3_server",
     ),
     "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
     "certificates": Area(_in("lab/certificates", "orders renewals outages"), "components/public_certificates"),

@@ -77,6 +77,7 @@ def test_it_deploys_and_rolls_back_without_a_failed_request(job: Job) -> None:
     with traffic(job.site) as visitors:
         done = job.deploy("from CI")
         assert "migrated on a" in done.stderr and "a runs collect" in done.stderr
+        assert "checked from this computer" not in done.stderr
         assert health(job) == "from CI\n"
         assert asked(job.site, HOST, "/static/made.txt")[2] == "made\n"
         assert "is live already" in job.run("colonnade deploy").stdout

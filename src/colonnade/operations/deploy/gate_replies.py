@@ -49,20 +49,20 @@ class Reply:
     @property
     def problem(self) -> str:
         """Describes a reply that is not good enough."""
-        worker, path, status = f"worker {self.worker}", self.path, self.status
+        worker, path, status = self.worker, self.path, self.status
         if self.error:
-            return f"cannot reach {worker} {self.error}"
+            return f"cannot reach worker {worker} {self.error}"
         if self.is_silence:
-            return f"{worker} does not answer {path} within {self.within:.0f} s"
+            return f"worker {worker} does not answer {path} within {self.within:.0f} s"
         if self.by == self.worker:
-            return f"{worker} answers {status} on {path}"
+            return f"worker {worker} answers {status} on {path}"
         if self.by and CLIENT_ERROR <= status < SERVER_ERROR:
-            return f"{worker} is not in rotation yet, and worker {self.by} answers {status} on {path}"
+            return f"worker {worker} is not in rotation yet, and worker {self.by} answers {status} on {path}"
         if self.by:
-            return f"{worker} is not in rotation yet"
+            return f"worker {worker} is not in rotation yet"
         if status == NO_WORKER:
-            return f"{worker} accepts no connections"
-        return f"no response for {worker} on {path}: {status}"
+            return f"worker {worker} accepts no connections"
+        return f"no response for worker {worker} on {path}: {status}"
 
 
 def needs_visit(replies: Sequence[Reply], elapsed: float, patience: float) -> bool:
