@@ -12,7 +12,7 @@ from colonnade.components.forwarding.options import ForwardOptions
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.design import design
-from colonnade.model.app import Job, Uploads
+from colonnade.model.app import Job, Process, Uploads
 from colonnade.model.design import Design
 from colonnade.model.layout import Facts
 from colonnade.model.partner import Partner
@@ -98,7 +98,8 @@ def with_uploads(site: Site, url: str | None = "/media/") -> Site:
 def with_every_alert() -> Site:
     """trio, which has several monitors and every role, with what alerts need that no example has."""
     site = with_uploads(example("trio"))
-    site = replace(site, apps=(replace(site.apps[0], jobs=(Job("tidy", "true", "daily UTC"),)),))
+    jobs, processes = (Job("tidy", "true", "daily UTC"),), (Process("bot", "true", once=True),)
+    site = replace(site, apps=(replace(site.apps[0], jobs=jobs, processes=processes),))
     site = with_options(site, ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write"}}))
     site = replace(site, partner=Partner("trio-b", "standby", ("198.51.100.7",), False, None, "spec"))
     return with_options(with_options(site, LETSENCRYPT), MoverOptions(provider="aws"))

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 import pytest
 
 from colonnade.components.app.environment import environment, overrides
+from colonnade.components.pgbouncer import CONFIG
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.postgres.connections import RESERVED, budgets, database_connections
 from colonnade.design import lay_out
@@ -14,7 +16,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import Database
 from colonnade.model.layout import Facts
 from colonnade.spec import load
-from tests.sites import VAULT, example, with_uploads
+from tests.sites import VAULT, design_of, example, file_of, with_every_alert, with_uploads
 from tests.spec.conftest import ALL, APP, HEAD
 
 
@@ -35,6 +37,18 @@ def test_all_limits_fit_and_pools_leave_room_for_sessions(gigabytes, apps, datab
     for budget in budgets(layout).values():
         assert 2 <= budget.pool <= budget.limit * 2 / 3 / 6
     assert budgets(layout)["web"].limit == database.get("connections", budgets(layout)["web"].limit)
+
+
+@pytest.mark.parametrize("limit", range(27, 46))
+def test_leases_and_jobs_have_pools_of_their_own_within_the_two_thirds(limit):
+    site = with_every_alert()
+    app = replace(site.apps[0], database=Database(connections=limit))
+    design = design_of(replace(site, apps=(app,)))
+    pools = dict(re.findall(r"^(\S+) = .* dbname=web .*pool_size=(\d+)", file_of(design, "a", CONFIG), re.MULTILINE))
+    assert 3 * sum(map(int, pools.values())) <= limit * 2 / 3
+    urls = [file_of(design, "a", f"/etc/colonnade/apps/web.{name}.env") for name in ("leases", "runs")]
+    urls.append(dict(environment(design.layout, app))["DATABASE_URL"])
+    assert len({re.search(r":6432/([\w-]+)", url)[1] for url in urls} & pools.keys()) == 3
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
+from queue import Queue
 from types import SimpleNamespace
 
 import pytest
@@ -202,6 +203,20 @@ def test_only_a_confirmed_renewal_extends_the_term_and_from_its_beginning(monkey
     with pytest.raises(StopIteration):
         lease.keep(SimpleNamespace(set=moments.append))
     assert moments == [TERM, 20]
+
+
+def test_a_renewal_that_is_not_answered_is_logged_before_the_kill(monkeypatch):
+    lease, lines = Lease("bot", "a"), Queue()
+
+    def hanging_query(statement):
+        raise DatabaseError(lines.get(timeout=30))
+
+    monkeypatch.setattr(program, "LATE", 0)
+    monkeypatch.setattr(program, "time", SimpleNamespace(sleep=lambda seconds: None))
+    monkeypatch.setattr(program, "print", lambda line, flush: lines.put(line), raising=False)
+    monkeypatch.setattr(lease, "query", hanging_query)
+    with pytest.raises(DatabaseError, match="bot: the database has not renewed its lease"):
+        lease.keep(None)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="servers run Linux")

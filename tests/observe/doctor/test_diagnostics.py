@@ -70,6 +70,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     "certificates": [certificate_until("2056-01-08")],
     PUBLIC: [certificate(end=NOW + 31 * DAY, renewal=NOW + DAY), certificate(end=NOW + 29 * DAY, renewal=NOW - DAY)],
     "destinations of alerts": [""],
+    "free space": ["2100000 40000000 /\n0 0 /sys/x\n", "df: /mnt: Input/output error\n900 1000 /srv/my files\n"],
     "disks": [""],
     "ballast": [""],
     "last patch": [f"{METRIC} {NOW - 20 * DAY:.0f}\n"],
@@ -241,6 +242,14 @@ def test_every_diagnostic_is_tested() -> None:
 )
 def test_a_fault_is_a_problem(name: str, text: str, expected: str) -> None:
     assert problems(name, text) == [expected]
+
+
+def test_a_full_disk_needs_no_trend() -> None:
+    assert problems("free space", "1000000 40000000 /\n0 60000 /srv/colonnade-disks/store/mount\n") == [
+        "0 the disk / is full: 1,024.0 MB are free; a larger disk, or delete old data",
+        "0 the disk /srv/colonnade-disks/store/mount is full: 0.0 kB are free; "
+        "raise the size of the app's disk, and apply",
+    ]
 
 
 def test_a_disk_that_fills_steadily() -> None:

@@ -1,10 +1,13 @@
-"""Alerts on work that no visitor sees: units that keep restarting, and jobs that fail or do not run."""
+"""Alerts on work that no visitor sees: units that keep restarting or run nowhere, and jobs that fail or do not run."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import starmap
 
 from colonnade.components.app.jobs import job_unit
+from colonnade.components.shared.once_units import program_pattern, supervisor_pattern
+from colonnade.model.app import App, Process
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 
@@ -29,8 +32,33 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         'It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.',
         for_="1m",
     )
+    if once := [(app, process) for app in apps for process in app.processes if process.once and process.settle]:
+        yield _runs_nowhere(once)
     if jobs := "|".join(sorted(job_unit(app, job) for app in apps for job in app.jobs)):
         yield from _of_jobs(jobs)
+
+
+def _runs_nowhere(processes: Sequence[tuple[App, Process]]) -> AlertRule:
+    def units(patterns: Iterable[str], states: str) -> str:
+        return f'node_systemd_unit_state{{name=~"({"|".join(sorted(patterns))})[.]service",state=~"{states}"}}'
+
+    def by_process(states: str) -> str:
+        named = f'label_replace({states}, "name", "$1", "name", "(.+)@.+")'
+        return f'max by (app, name) (label_replace({named}, "app", "$1", "name", "colonnade-([^-]+)-.+")) == 1'
+
+    # Before the first deploy there is no supervisor. The range also has the supervisors of servers that are lost.
+    expected = by_process(f"max_over_time({units(starmap(supervisor_pattern, processes), 'active')}[1d])")
+    running = by_process(units(starmap(program_pattern, processes), "active|deactivating"))
+    return AlertRule(
+        "ProcessRunsNowhere",
+        f"{expected} unless {running} unless on (app) colonnade_app_paused == 1",
+        Severity.WARNING,
+        "app",
+        "the process {{ $labels.name }} runs on no server",
+        "It has `once`, and no server has run it for two minutes.",
+        # Another server takes a lease after 40 s, and a failover of the database may come first.
+        for_="2m",
+    )
 
 
 def _of_jobs(units: str) -> Iterable[Rule]:

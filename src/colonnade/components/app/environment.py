@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
-from colonnade.components.shared.postgres.clients import PORTS, Client
+from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -102,9 +102,11 @@ def _passwords(vault: Vault, app: App) -> dict[str, str]:
     }
 
 
-def runs_variable(layout: Layout, app: App) -> tuple[str, str]:
+def runs_variable(layout: Layout, app: App, pool: str = RUNS_POOL) -> tuple[str, str]:
     """Returns where servers agree on who runs a job or holds a lease, whatever database the app itself uses."""
-    return "COLONNADE_RUNS_URL", values(app, "", _passwords(layout.vault, app), Client.POOLS)["DATABASE_URL"]
+    login = layout.vault.login(app.name, f"postgres/app/{app.name}")
+    address = f"{DATABASE_HOST}:{PORTS[Client.POOLS]}/{pool.format(app=app.name)}"
+    return "COLONNADE_RUNS_URL", f"postgresql://{login.user}:{login.password}@{address}"
 
 
 def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:

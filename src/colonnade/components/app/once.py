@@ -13,6 +13,7 @@ from colonnade.components.app.jobs import quoted
 from colonnade.components.app.sandbox import APPLIED, environment_path, unit_properties
 from colonnade.components.app.unit_file import services_of
 from colonnade.components.shared.journals import journal_of
+from colonnade.components.shared.postgres.clients import LEASES_POOL
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Process
 from colonnade.model.app_disks import disk_unit
@@ -36,7 +37,7 @@ def variables_path(app: App) -> str:
 def variables(layout: Layout, app: App) -> Iterable[File]:
     """Yields the supervisors' only variable. They run as root, so they get none of the app's own."""
     if has_once(app):
-        text = render("app", FILE, variables=[runs_variable(layout, app)])
+        text = render("app", FILE, variables=[runs_variable(layout, app, LEASES_POOL)])
         yield File(variables_path(app), text, mode=0o600, secret=True)
 
 

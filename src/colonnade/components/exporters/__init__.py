@@ -15,6 +15,7 @@ from colonnade.components.exporters.patched import MARK_FIRST
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import either
+from colonnade.components.shared.once_units import program_pattern
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey.api import METRICS, purpose
@@ -95,6 +96,13 @@ def web(layout: Layout) -> str:
     return render("exporters", WEB, tls=layout.certificate("exporters", layout.site.servers[0]), clients=CLIENTS)
 
 
+def _unit_patterns(layout: Layout, server: Server) -> Iterable[str]:
+    """Yield the units whose state the server exports."""
+    yield from map(either, layout.monitored_units.get(server.name, ()))
+    for app in layout.site.apps_on(server):
+        yield from (program_pattern(app, process) for process in app.processes if process.once)
+
+
 def _exporter(layout: Layout, server: Server, exporter: Exporter) -> Iterable[Resource]:
     text = render(
         "exporters",
@@ -104,7 +112,7 @@ def _exporter(layout: Layout, server: Server, exporter: Exporter) -> Iterable[Re
         web=WEB,
         textfiles=FOLDER,
         postgres_queries=POSTGRES_QUERIES,
-        units="|".join(either(name) for name in layout.monitored_units.get(server.name, ())),
+        units="|".join(_unit_patterns(layout, server)),
         tls=layout.certificate("exporters", server),
         clients=CLIENTS,
         password=layout.vault.password,

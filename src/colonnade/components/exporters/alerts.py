@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS
-from colonnade.components.shared.disks import DISKS, FREE
+from colonnade.components.shared.disks import DISKS, FREE, FULL
 from colonnade.components.shared.generations import PROCESSES, active
+from colonnade.components.shared.once_units import ANY_PROGRAM
+from colonnade.model import app_disks
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 
@@ -30,6 +32,8 @@ def _there() -> Iterable[Rule]:
     paused = f"{processes} and on (server, app) colonnade_app_paused == 1"
     # A process that must not overlap with its predecessor waits for it, up to a day.
     waiting = active(f',name=~"{PROCESSES}"', "deactivating")
+    # The program of a process with `once` comes and goes with its lease.
+    permanent = active(f',name!~"{ANY_PROGRAM}[.]service"')
     yield AlertRule(
         "ServerDown",
         'up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0',
@@ -52,7 +56,7 @@ def _there() -> Iterable[Rule]:
     )
     yield AlertRule(
         "UnitDown",
-        f"{active()} == 0 unless on (server, name) ({paused} or {waiting} == 1)",
+        f"{permanent} == 0 unless on (server, name) ({paused} or {waiting} == 1)",
         WARNING,
         "server",
         "{{ $labels.name }} does not run on {{ $labels.server }}",
@@ -62,14 +66,15 @@ def _there() -> Iterable[Rule]:
 
 
 def _room() -> Iterable[Rule]:
-    # 5 %: Debian's default reserve for root, past it daemons that are not root cannot write.
+    is_of_app = f'match "^{app_disks.DISKS}/" $labels.mountpoint'
+    effect = "{{ if " + is_of_app + " }}the writes of this disk's app fail{{ else }}databases stop{{ end }}"
     yield AlertRule(
         "DiskFull",
-        f"{FREE} < 0.05",
+        f"{FREE} < {FULL}",
         CRITICAL,
         "server",
         "the disk {{ $labels.mountpoint }} of {{ $labels.server }} is full",
-        f"{PERCENT} of it is left; databases stop when nothing is.",
+        f"{PERCENT} of it is left; {effect} when nothing is.",
         for_="1m",
     )
     # Before a fifth, at which older backups are deleted.

@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS, PATCHED
+from colonnade.components.shared.disks import FULL, list_disks
+from colonnade.model import app_disks
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
+from colonnade.model.plurals import volume
 from colonnade.model.site import Server
 
 # Without the range, one failed scrape would hide a server until the next good one.
@@ -25,8 +28,18 @@ def read_patched(answer: Answer) -> Iterable[Problem]:
 
 
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    yield Diagnostic("exporters", "free space", read_full_disks, f"{list_disks('avail,size')} | tail -n +2")
     yield Diagnostic("exporters", "disks", read_disks, promql=FREE)
     yield Diagnostic("exporters", "last patch", read_patched, f"grep ^{METRIC} {PATCHED}")
+
+
+def read_full_disks(answer: Answer) -> Iterable[Problem]:
+    """Yield a problem for each disk that is full now, whatever its trend. Reads `FREE SIZE PATH`, in KiB."""
+    for free, size, path in (line.split(maxsplit=2) for line in answer.text.splitlines() if not line.startswith("df:")):
+        if int(free) < FULL * int(size):
+            is_of_app = path.startswith(f"{app_disks.DISKS}/")
+            hint = "raise the size of the app's disk, and apply" if is_of_app else "a larger disk, or delete old data"
+            yield Problem(f"the disk {path} is full: {volume(max(0, int(free)) << 10)} are free", hint, 0)
 
 
 def read_disks(answer: Answer) -> Iterable[Problem]:

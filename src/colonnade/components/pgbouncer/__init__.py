@@ -13,8 +13,10 @@ from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres.clients import (
+    LEASES_POOL,
     PRIMARY_PORT,
     REPLICA_PORT,
+    RUNS_POOL,
     Client,
     app_logins,
     client_certificate,
@@ -62,6 +64,8 @@ def config(layout: Layout, path: str) -> str:
         db_name=site.role_name(Role.DB),
         primary_port=PRIMARY_PORT,
         replica_port=REPLICA_PORT,
+        leases_pool=LEASES_POOL,
+        runs_pool=RUNS_POOL,
         budgets=budgets(layout),
         clients=pool_clients(layout).value,
         ends_idle_transactions="idle_in_transaction_session_timeout" not in site.option(PatroniOptions).settings,

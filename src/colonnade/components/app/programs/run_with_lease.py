@@ -25,6 +25,8 @@ from colonnade.components.app.programs.kill_timer import KillTimer, now
 
 # Seconds. TERM outlasts a failover of the database, which takes 26 s at most.
 INTERVAL, TERM, EXPIRY = 2, 30, 40
+# Seconds after which the journal names a renewal that has not been answered. A kill by the kernel leaves no reason.
+LATE = 10
 # A released lease is left to its last server for so long. So a deploy restarts the process once, where it is.
 HANDOVER = 2 * INTERVAL + 1
 # Of `systemctl stop`: the unit has stopped, or is gone already.
@@ -77,9 +79,17 @@ class Lease:
     def keep(self, timer: KillTimer) -> None:
         while True:
             time.sleep(INTERVAL)
+            late = threading.Timer(LATE, self.log_late_renewal)
+            late.daemon = True
+            late.start()
             began, row = now(), self.query(RENEW)
+            late.cancel()
             if row:
                 timer.set(began + TERM if row.holder == self.token else began)
+
+    def log_late_renewal(self) -> None:
+        problem = f"the database has not renewed its lease for {LATE} s"
+        print(f"{self.process}: {problem}; after {TERM} s the process is killed", flush=True)
 
     def release(self) -> None:
         self.query(RELEASE, era=self.era)

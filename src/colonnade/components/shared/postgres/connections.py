@@ -52,6 +52,12 @@ def pooling_servers(site: Site, database: str) -> int:
     return max(1, len(servers))
 
 
+def own_connections(site: Site, database: str) -> int:
+    """Return how many of an app's connections colonnade's own pools take: for leases, and for the records of jobs."""
+    parts = [app for server in site.with_role(Role.APP) for app in site.apps_on(server) if app.name == database]
+    return sum(any(process.once for process in app.processes) for app in parts) + sum(1 for app in parts if app.jobs)
+
+
 def least_limit(site: Site, database: str) -> int:
     """With it the smallest pools take their two thirds."""
     return 3 * LEAST_POOL * pooling_servers(site, database)
@@ -76,7 +82,8 @@ def budgets(layout: Layout) -> Mapping[str, Budget]:
     def budget(name: str, limit: int) -> Budget:
         # The rest is for sessions.
         thirds = 1 if name in apps and apps[name].database.pool == "session" else 2
-        return Budget(limit, max(LEAST_POOL, limit * thirds // 3 // 2 // pooling_servers(site, name)))
+        pooled = limit * thirds // 3 - own_connections(site, name)
+        return Budget(limit, max(LEAST_POOL, pooled // 2 // pooling_servers(site, name)))
 
     return {name: budget(name, (stated | shared)[name]) for name in site.databases}
 

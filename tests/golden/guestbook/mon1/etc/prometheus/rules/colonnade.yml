@@ -731,9 +731,9 @@ groups:
 
         - If the daemon answers on the server itself, check the firewall: `colonnade plan` shows differences from the spec.'
   - alert: UnitDown
-    expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"}, "unit",
-      "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)") == 0
-      unless on (server, name) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"},
+    expr: (label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name!~".+@[0-9]+[b-z]?-run[.]service"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)")
+      == 0 unless on (server, name) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active"},
       "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)"),
       "app", "$1", "name", "colonnade-([^-@]+)-.+@[0-9]+[b-z]?[.]service") and on (server, app) colonnade_app_paused == 1
       or label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="deactivating",name=~"colonnade-([^-@]+)-.+@[0-9]+[b-z]?[.]service"},
@@ -767,7 +767,8 @@ groups:
       tier: server
     annotations:
       summary: the disk {{ $labels.mountpoint }} of {{ $labels.server }} is full
-      description: '{{ $value | humanizePercentage }} of it is left; databases stop when nothing is.'
+      description: '{{ $value | humanizePercentage }} of it is left; {{ if match "^/srv/colonnade-disks/" $labels.mountpoint
+        }}the writes of this disk''s app fail{{ else }}databases stop{{ end }} when nothing is.'
       runbook_url: docs/runbooks/DiskFull.md
       steps: 'Look at:
 
