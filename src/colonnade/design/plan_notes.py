@@ -6,7 +6,12 @@ from collections.abc import Iterator
 
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import has_own_backups, one_server_warning
-from colonnade.components.shared.postgres.connections import budgets, database_connections, pooling_servers
+from colonnade.components.shared.postgres.connections import (
+    budgets,
+    database_connections,
+    own_connections,
+    pooling_servers,
+)
 from colonnade.design.body_sizes import body_size_notes
 from colonnade.design.memory_budget import fitting_workers, shortage
 from colonnade.design.single_points_of_failure import placement_notes, single_points_of_failure
@@ -34,7 +39,8 @@ def connection_notes(layout: Layout) -> tuple[Note, ...]:
     def note(app: App) -> Note:
         budget, pools = budgets(layout)[app.name], 2 * pooling_servers(layout.site, app.name)
         text = f"{app.spec_name} may have {budget.limit} of {total} connections to the database"
-        pooled = "" if app.database.pool == "session" else f", up to {budget.pool * pools} of them in pools"
+        in_pools = budget.pool * pools + own_connections(layout.site, app.name)
+        pooled = "" if app.database.pool == "session" else f", up to {in_pools} of them in pools"
         return Note("info", f"{text}{pooled}; connections in [apps.{app.spec_name}.database] changes that")
 
     return tuple(map(note, layout.site.apps))

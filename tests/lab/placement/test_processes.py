@@ -1,14 +1,18 @@
 """Processes and jobs on dedicated servers, and a process that runs once in the site."""
 
+import json
 import os
 import re
+import shlex
 import signal
 import subprocess
 import time
 
 import pytest
 
+from colonnade.components.app.programs.run_with_lease import TERM
 from tests.lab.curl import asked
+from tests.lab.firing import ASK, impatient
 from tests.lab.generations.shop_site import HOST
 from tests.lab.machines import on
 from tests.lab.placement.programs import BOT, await_bot_on, holder, never_twice, running
@@ -17,7 +21,22 @@ from tests.lab.waiting import until
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
 TASKS = "python shop.py tasks"
+SUPERVISOR = "/usr/bin/python3 -I /etc/colonnade/apps/run-with-lease"
 OTHER = {"w1": "w2", "w2": "w1"}
+# More queries than any pool has connections. Prints how many of them still wait for one after so many seconds.
+SLOW_QUERIES = """
+import os, sys, threading, time, psycopg2
+waiting = set(range(45))
+def query(number):
+    connection = psycopg2.connect(os.environ["DATABASE_URL"])
+    connection.cursor().execute("SELECT 1")
+    waiting.remove(number)
+    threading.Event().wait()
+for number in list(waiting):
+    threading.Thread(target=query, args=(number,), daemon=True).start()
+time.sleep(int(sys.argv[1]))
+print(len(waiting))
+"""
 
 
 def test_only_the_named_servers_run_a_process_or_job_and_they_get_no_requests(shop):
@@ -66,14 +85,29 @@ def test_a_repeated_maintenance_off_waits_for_the_bot_and_a_restart_replaces_it(
     assert before != after
 
 
+def test_the_bot_outlasts_a_full_pool_and_an_alert_fires_when_it_runs_nowhere(shop):
+    def fires():
+        alerts = json.loads(on(shop.site, "a", ASK))["data"]["alerts"]
+        return any((a["labels"]["alertname"], a["state"]) == ("ProcessRunsNowhere", "firing") for a in alerts)
+
+    before, server = running(shop, BOT), holder(shop)
+    with impatient(shop.site, "a"):
+        queries = f"set -a; . /etc/colonnade/apps/shop.env; python3 -c {shlex.quote(SLOW_QUERIES)} {TERM + 10}"
+        assert int(on(shop.site, server, queries)) > 0
+        assert running(shop, BOT) == before
+        assert not fires()
+        for name in set(running(shop, SUPERVISOR).values()):
+            on(shop.site, name, "systemctl stop 'colonnade-shop-bot@*'")
+        until(fires, "ProcessRunsNowhere does not fire", 120)
+        assert re.search(r"shop.bot +0 of ", shop.run("status", check=False).stdout)
+        shop.run("restart", "bot")
+        until(lambda: not fires(), "ProcessRunsNowhere still fires", 120)
+
+
 def test_the_bot_moves_and_never_runs_twice_when_its_supervisor_hangs_or_its_server_is_cut_off(shop):
     with never_twice(shop, BOT):
         first = holder(shop)
-        (supervisor,) = (
-            process
-            for process, server in running(shop, "/usr/bin/python3 -I /etc/colonnade/apps/run-with-lease").items()
-            if server == first
-        )
+        (supervisor,) = (process for process, server in running(shop, SUPERVISOR).items() if server == first)
         before = running(shop, BOT).keys()
         os.kill(supervisor, signal.SIGSTOP)
         until(lambda: bool(running(shop, BOT).keys() - before), "no other bot has started", 120)
