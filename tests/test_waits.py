@@ -17,7 +17,7 @@ SHELL_LOOP = re.compile(r"(?ms)^( *)(?:[^\n]*\| *)?((?:while|until)\b(?:[^\n]*\b
 SHELL_WAITS = (r"\bflock (?!-[nw]\b)", r"(?m)^ *wait\b", r"(?m)\bcurl (?!.*(-m |--max-time ))", r"\bWHILE\b")
 
 DAEMON = "the main loop of a daemon"
-IN_UNIT = "run_in_unit shows its progress, and stops it after SILENCE"
+IN_UNIT = "run_in_unit stops it after SILENCE"
 # Each wait without a deadline of its own. A Python file's waits are named by their function.
 WITHOUT_DEADLINE = {
     "app/end_workers.py:close_one_by_one": "closes at least one connection in each round",

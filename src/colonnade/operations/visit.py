@@ -59,11 +59,14 @@ async def visit_apps(session: Session, fleet: Fleet, failed: Collection[App] = (
     The requests go to the site's own addresses, whatever DNS says. Apps without a release or in maintenance are
     left out, and so are the apps in `failed`, of which the caller knows that they have not started.
     """
-    site, left_out = session.site, await _left_out(session, fleet)
+    site, released = session.site, await _released_apps(session.site, fleet)
+    left_out = await _left_out(session, fleet, released)
     left_out |= {app: f"{app.spec_name} has not started" for app in failed}
     apps = [app for app in site.apps if app not in left_out]
     problems = await asyncio.gather(*(_await_answer(session, fleet, app) for app in apps))
-    errors = [error for error in problems if error] or [*(await await_mounts(session, fleet, apps)).values()]
+    # A blank server gets its mounts from the next apply.
+    in_use = Fleet({name: fleet.remotes[name] for name, names in released.items() if names})
+    errors = [error for error in problems if error] or [*(await await_mounts(session, in_use, apps)).values()]
     if errors:
         first, *others = errors
         answered = [f"{app.spec_name} answers" for app, error in zip(apps, problems, strict=True) if not error]
@@ -72,29 +75,23 @@ async def visit_apps(session: Session, fleet: Fleet, failed: Collection[App] = (
     return Visit(site.name, tuple(app.spec_name for app in apps), tuple(left_out.values()))
 
 
-async def _left_out(session: Session, fleet: Fleet) -> dict[App, str]:
-    """Return the apps that cannot be expected to answer, with the reason."""
-    site, reasons = session.site, {}
-    in_maintenance, deployed = await apps_in_maintenance(session.layout(), fleet), await _deployed(site, fleet)
-    for app in site.apps:
-        if app.name in in_maintenance:
-            reasons[app] = f"{app.spec_name} is in maintenance: colonnade maintenance off --app {app.spec_name}"
-        elif app not in deployed:
-            reasons[app] = f"{app.spec_name} has no release: colonnade deploy --app {app.spec_name}"
-    return reasons
-
-
-async def _deployed(site: Site, fleet: Fleet) -> set[App]:
-    """Return the apps that have a release on an app server, or whose servers do not say."""
+async def _released_apps(site: Site, fleet: Fleet) -> dict[str, list[str]]:
+    """Return the apps that have a release, for each app server that answers."""
     script = "\n".join(f"[ ! -L {root(app)}/current ] || echo {app.name}" for app in site.apps)
     results, _ = await fleet.run_on(lambda remote: remote.run(script), fleet.reached(site.with_role(Role.APP)))
-    answers = {name: result.text.split() for name, result in results.items() if not result.status}
-    return {
-        app
-        for app in site.apps
-        if any(app.name in names for names in answers.values())
-        or not any(server.name in answers for server in site.servers_of(app))
-    }
+    return {name: result.text.split() for name, result in results.items() if not result.status}
+
+
+async def _left_out(session: Session, fleet: Fleet, released: Mapping[str, list[str]]) -> dict[App, str]:
+    """Return the apps that cannot be expected to answer, with the reason."""
+    site, in_maintenance, reasons = session.site, await apps_in_maintenance(session.layout(), fleet), {}
+    for app in site.apps:
+        is_known = any(server.name in released for server in site.servers_of(app))
+        if app.name in in_maintenance:
+            reasons[app] = f"{app.spec_name} is in maintenance: colonnade maintenance off --app {app.spec_name}"
+        elif is_known and not any(app.name in names for names in released.values()):
+            reasons[app] = f"{app.spec_name} has no release: colonnade deploy --app {app.spec_name}"
+    return reasons
 
 
 async def _await_answer(session: Session, fleet: Fleet, app: App) -> UserError | None:

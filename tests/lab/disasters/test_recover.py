@@ -12,6 +12,7 @@ from colonnade import lab
 from colonnade.cli.lab import spec_of
 from colonnade.lab import root_filesystem
 from tests.lab.backups.queries import ask, keys
+from tests.lab.curl import asked
 from tests.lab.database import limited, roles, rows, sql
 from tests.lab.disasters.documented import documented, run_documented
 from tests.lab.disasters.recovered import (
@@ -54,7 +55,9 @@ def test_the_last_server_takes_writes_and_the_lost_ones_return_as_replicas(site:
     assert refused.returncode == 4 and f"--lost {primary}" in refused.stderr and "not declared lost" in refused.stderr
     recover, apply = documented(TWO_LOST, db2=primary, db3=other)
     assert site.run(*recover[:-1], check=False).returncode == 3
-    output = site.run(*recover).stderr
+    recovered = site.run(*recover)
+    assert f"{site.name} serves: " in recovered.stdout and asked(site, site.session.site.domain, "/")[0] == 200
+    output = recovered.stderr
     assert f"promote {survivor}" in output and start <= lost_after(output) <= end
     assert "No acknowledged commit is lost" not in output
     assert "nothing to recover" in site.run(*recover).stdout

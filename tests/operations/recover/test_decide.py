@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from colonnade.components.etcd.api import Comparison
-from colonnade.operations.recover.decide import Action, next_step
+from colonnade.operations.recover.decide import Action, foreseen_steps, next_step
 from colonnade.operations.recover.read import outvoted
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
 from tests.sites import example
@@ -127,3 +127,14 @@ def test_a_primary_commits_alone_only_if_no_replica_comes():
 def test_the_cache_and_a_load_balancer_need_other_servers():
     assert outvoted(example("trio"), {"a", "b"}) == []
     assert outvoted(example("trio"), {"b"}) == ["b"]
+
+
+def test_the_first_question_covers_exactly_the_steps_that_a_last_server_must_take():
+    lost, alone = frozenset("ab"), State((Voter("c", has_quorum=False),), (replica("c"),), None, 2, 3, outvoted=("c",))
+    promoted = replace(alone, voters=(Voter("c"),), members=(Member("c", role="primary"),), cluster=QUORUM)
+    writing = replace(promoted, cluster=replace(QUORUM, is_strict=False))
+    first, *later = (next_step(state, lost) for state in (alone, promoted, writing))
+    assert [step.action for step in later] == [Action.WITHOUT_REPLICA, Action.WITHOUT_MAJORITY]
+    assert foreseen_steps(first, alone, lost) == later
+    two_left = replace(alone, members=(replica("b"), replica("c")), outvoted=())
+    assert foreseen_steps(first, two_left, frozenset("a")) == []

@@ -25,6 +25,7 @@ class Scene:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.now = 0.0
         self.lines: list[str] = []
+        self.waiting = waiting.Waiting("")
         self.step: Callable[[float], Step | None] = lambda now: PROMOTE
         self.progress: Callable[[float], str] = lambda now: ""
         monkeypatch.setattr(waiting, "monotonic", lambda: self.now)
@@ -40,7 +41,7 @@ class Scene:
 
     def settle(self, last: Step | None = None) -> Step | None:
         recovery = recover.Recovery(designed("guestbook").layout, Fleet({}), frozenset(), self.lines.append, print)
-        return asyncio.run(recovery._settled_step(last))
+        return asyncio.run(recovery._settled_step(last, self.waiting))
 
 
 @pytest.fixture
@@ -64,7 +65,7 @@ def test_a_site_that_heals_needs_no_step(scene: Scene) -> None:
 def test_the_time_counts_from_the_last_progress(scene: Scene) -> None:
     scene.progress = lambda now: f"replayed {min(now // 20, 3):.0f} GB"
     assert (scene.settle(), scene.now) == (PROMOTE, 90)
-    assert scene.lines == [f"db1: replayed {size} GB" for size in range(4)]
+    assert (scene.lines, scene.waiting.what) == ([], "db1 (replayed 3 GB)")
 
 
 def test_a_step_without_effect_is_not_taken_twice(scene: Scene) -> None:

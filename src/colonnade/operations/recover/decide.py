@@ -46,6 +46,17 @@ def next_step(state: State, lost: frozenset[str]) -> Step | None:
     return _etcd(state, lost) or _database(state, lost) or _other_tiers(state) or _etcd_members(state, lost)
 
 
+def foreseen_steps(step: Step, state: State, lost: frozenset[str]) -> list[Step]:
+    """Return the steps that must follow a step with a risk, so that one question can cover all of them."""
+    members = [member.name for member in state.members if member.name not in lost]
+    steps = []
+    if step.survivors and len(members) == 1 < state.members_in_spec:
+        steps.append(_without_replica(members[0], 0))
+    if step.risk and step.action is not Action.WITHOUT_MAJORITY and (last := _other_tiers(state)):
+        steps.append(last)
+    return steps
+
+
 def _etcd(state: State, lost: frozenset[str]) -> Step | None:
     if any(voter.has_quorum for voter in state.voters):
         return None
@@ -139,13 +150,17 @@ def _has_all_commits(state: State, survivors: list[Member]) -> bool:
 def _writes(primary: Member, cluster: Cluster, *, has_others: bool) -> Step | None:
     if primary.is_confirming or not cluster.is_strict:
         return None
+    return _without_replica(primary.name, SELF_HEALING if has_others else 0)
+
+
+def _without_replica(primary: str, after: float) -> Step:
     return Step(
         Action.WITHOUT_REPLICA,
-        (primary.name,),
-        f"writes hang: {primary.name} is the primary, and no replica confirms its commits",
-        "let it commit alone, until a replica streams again",
-        f"Until then, the loss of {primary.name} loses all commits that are not archived.",
-        after=SELF_HEALING if has_others else 0,
+        (primary,),
+        f"writes hang: {primary} is the primary, and no replica confirms its commits",
+        f"let {primary} commit alone, until a replica streams again",
+        f"Until then, the loss of {primary} loses all commits that are not archived.",
+        after=after,
     )
 
 
@@ -156,7 +171,7 @@ def _other_tiers(state: State) -> Step | None:
         Action.WITHOUT_MAJORITY,
         state.outvoted,
         f"the load balancer or the cache on {_list(state.outvoted)} has too few other servers to serve",
-        "let it serve without them, until an apply reaches all servers",
+        f"let {_list(state.outvoted)} serve without the lost servers, until an apply reaches all servers",
         "The cache can lose its last seconds of writes.",
     )
 

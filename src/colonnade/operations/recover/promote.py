@@ -26,7 +26,7 @@ from colonnade.operations.recover.wal import format_position
 from colonnade.operations.uploads.mounts import SKIP_NUMBERS
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait
+from colonnade.remote.waiting import Wait, waiting_for
 
 WORK = "/var/lib/postgresql/recover"
 DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
@@ -103,7 +103,8 @@ class Takeover:
         name = promotion.survivor.name
         hint = f"run the command again; {WITHOUT_ARCHIVE}; to give up the data of {name}, add --lost {name}"
         script = replay_script(self.layout.postgres, promotion)
-        await run_in_unit(self.fleet.remotes[name], "postgres", script, "the replay has failed", hint, self.log)
+        with waiting_for(server_lines(self.log), name, "the replay of its last commits"):
+            await run_in_unit(self.fleet.remotes[name], "postgres", script, "the replay has failed", hint)
         self.log(f"{name} has replayed all WAL that is left, and begins timeline {promotion.new_timeline}")
 
     async def write_keys(self, promotion: Promotion) -> None:
@@ -116,10 +117,11 @@ class Takeover:
         script = new_etcd_script(self.layout.site.by_name[name], await self._keys_script(promotion))
         voters = [voter.name for voter in self.state.voters]
         problem = "etcd does not start as a cluster of one member"
-        await self.fleet.require("systemctl stop 'etcd.servic[e]'", "etcd does not stop", voters)
-        await run_in_unit(self.fleet.remotes[name], "etcd", script, problem, "run the command again", self.log)
         start = f"[ ! -e {etcd.JOIN} ] || systemctl start --no-block etcd"
-        await self.fleet.require(start, "etcd does not start", voters)
+        with waiting_for(server_lines(self.log), name, "etcd to start with one member"):
+            await self.fleet.require("systemctl stop 'etcd.servic[e]'", "etcd does not stop", voters)
+            await run_in_unit(self.fleet.remotes[name], "etcd", script, problem, "run the command again")
+            await self.fleet.require(start, "etcd does not start", voters)
 
     async def start_patroni(self, promotion: Promotion) -> None:
         # Patroni does not promote a server that is drained.
@@ -133,7 +135,7 @@ class Takeover:
         if not (apps := apps_with_uploads(self.layout.site)):
             return
         remote = self.fleet.remotes[promotion.survivor.name]
-        wait = Wait(STARTING, 0.2, server_lines(self.log))
+        wait = Wait(STARTING, 0.2)
         late = UserError(remote.server.name, "is not the primary yet", "colonnade logs -u patroni")
         while not (databases := (await remote.run(psql("postgres"), DATABASES_OF_PRIMARY)).text.split()):
             await wait.pause_or_raise(late)
@@ -155,12 +157,12 @@ class Takeover:
         return keys_script(self.layout.site.name, server, promotion.survivor.system_id, config.decode())
 
 
-async def run_in_unit(remote: Remote, account: str, script: str, problem: str, hint: str, log: Log) -> None:
-    """Runs the script to its end, and logs its progress. Raises UserError if it fails or falls silent."""
+async def run_in_unit(remote: Remote, account: str, script: str, problem: str, hint: str) -> None:
+    """Runs the script to its end. Raises UserError if it fails or falls silent."""
     name = remote.server.name
     start = shell_script("operations/recover", "start-unit", UNIT=UNIT, ACCOUNT=account)
     await remote.require(start, problem, stdin=script.encode())
-    wait = Wait(SILENCE, 0.5, server_lines(log))
+    wait = Wait(SILENCE, 0.5)
     while True:
         answer = await remote.require(f"systemctl show -P SubState {UNIT}; {JOURNAL} -n 1 || true", problem)
         state, _, line = answer.decode(errors="replace").strip().partition("\n")

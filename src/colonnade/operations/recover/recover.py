@@ -3,30 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection
-from dataclasses import dataclass, replace
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
 from colonnade.components.pgbackrest.api import BackupOptions, backup_servers
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Status
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.database_servers import server_with_role
 from colonnade.operations.opening.lock import site_lock
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.recover.act import Repair
-from colonnade.operations.recover.decide import Action, Step, next_step
+from colonnade.operations.recover.decide import Action, Step, foreseen_steps, next_step
 from colonnade.operations.recover.promote import Takeover
 from colonnade.operations.recover.promotion import Promotion, describe_loss, describe_plan
 from colonnade.operations.recover.read import read_state, still_running
-from colonnade.operations.recover.state import State
+from colonnade.operations.recover.state import Member, State
 from colonnade.operations.recover.survey import BUCKET, Survey
 from colonnade.operations.selection import require_lost_servers
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.remote.waiting import Wait
+from colonnade.remote.waiting import Wait, Waiting, waiting_for
 
 POLL_SECONDS = 1.0
 # Seconds for a step to take effect. A primary's lease of 20 s may have to end first.
@@ -64,6 +65,8 @@ class Recovery:
     confirm: Callable[[], Awaitable[None]]
     """Raises UserError unless the operator agrees."""
     without_archive: bool = False
+    _agreed: set[tuple[object, ...]] = field(default_factory=set)
+    """The essence of each step that an earlier question has covered."""
 
     async def run(self) -> tuple[str, int]:
         """Take steps until none is needed.
@@ -72,10 +75,22 @@ class Recovery:
         """
         async with site_lock(self._servers_left(), self.layout.vault, self.fleet, "recover", log=self.log):
             done: list[Step] = []
-            while step := await self._settled_step(done[-1] if done else None):
+            while True:
+                with self._waiting("the state of the servers") as waiting:
+                    step = await self._settled_step(done[-1] if done else None, waiting)
+                if step is None:
+                    break
                 await (self._promote(step) if step.survivors else self._take(step))
                 done.append(step)
-            return await self._committing_primary(), len(done)
+            with self._waiting("a write to succeed"):
+                return await self._committing_primary(), len(done)
+
+    def _waiting(self, what: str) -> AbstractContextManager[Waiting]:
+        return waiting_for(server_lines(self.log), self.layout.site.name, what)
+
+    async def _state(self) -> State:
+        with self._waiting("the state of the servers"):
+            return await read_state(self.layout, self.fleet, self.lost)
 
     def _servers_left(self) -> Site:
         """Return the site with only the servers that answer: the majority for the usual lock may be lost."""
@@ -86,7 +101,7 @@ class Recovery:
             raise UserError(site.name, "no server of the database or of etcd answers", hint, exit_code=Exit.UNREACHABLE)
         return left
 
-    async def _settled_step(self, last: Step | None) -> Step | None:
+    async def _settled_step(self, last: Step | None, waiting: Waiting) -> Step | None:
         """Return the step that is still needed after the site has had time to heal, and the last step to act."""
         seen: tuple[object, ...] = ()
         wait = Wait(0, POLL_SECONDS)
@@ -100,8 +115,7 @@ class Recovery:
             progress = [] if step.action is Action.WITHOUT_REPLICA else [m for m in state.members if m.progress]
             if (now := (step.finding, *(member.progress for member in progress))) != seen:
                 seen, wait = now, Wait(patience, POLL_SECONDS)
-                for member in progress:
-                    self.log(f"{member.name}: {member.progress}")
+                waiting.what = _awaited(progress, is_repeated=is_repeated)
                 if patience and not is_repeated and not progress:
                     self.log(f"{step.finding}; waiting up to {patience:.0f} s for that to end by itself")
             # The same finding may lead to a step on other servers.
@@ -113,26 +127,34 @@ class Recovery:
                 return step
 
     async def _take(self, step: Step) -> None:
-        self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
-        if step.risk:
-            await self._require_lost()
-        await self._confirmed_state(step)
-        await Repair(self.layout, self.fleet, self.lost).carry_out(step)
+        if _essence(step) in self._agreed:
+            self.log(f"Now: {step.plan}.")
+        else:
+            self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
+            if step.risk:
+                await self._require_lost()
+            await self._confirmed_state(step, await self._state())
+        with self._waiting("the servers to take this step"):
+            await Repair(self.layout, self.fleet, self.lost).carry_out(step)
 
     async def _promote(self, step: Step) -> None:
         """Says what a promotion loses, and asks. Until then it only reads."""
         self.log(f"Found: {step.finding}.")
         await self._require_lost()
-        state = await read_state(self.layout, self.fleet, self.lost)
+        state = await self._state()
         places = [] if step.has_all_commits else self._archive_places(state)
         survey = Survey(self.layout.postgres, self.fleet, step.survivors, places)
-        announced = await survey.promotion()
+        with self._waiting("the search for the last commit"):
+            announced = await survey.promotion()
         plan = ". Then ".join(filter(None, (describe_plan(announced), step.plan)))
-        self.log(f"Next: {plan}. {step.risk}\n{_loss(step, announced, state)}")
-        takeover = Takeover(self.layout, self.fleet, await self._confirmed_state(step), self.lost, self.log)
-        await takeover.hold_patroni()
+        self.log(f"Next: {plan}. {step.risk}")
+        state = await self._confirmed_state(step, state, _loss(step, announced, state))
+        takeover = Takeover(self.layout, self.fleet, state, self.lost, self.log)
+        with self._waiting("the database to stop"):
+            await takeover.hold_patroni()
         # Until Patroni was stopped, the WAL could still grow.
-        promotion = await survey.promotion()
+        with self._waiting("the search for the last commit"):
+            promotion = await survey.promotion()
         if announced.end.is_ahead_of(promotion.end):
             raise UserError(self.layout.site.name, "less WAL is left than a moment ago", "run the command again")
         await takeover.replay(promotion)
@@ -140,9 +162,10 @@ class Recovery:
             await takeover.new_etcd(step.servers[0], promotion)
         else:
             await takeover.write_keys(promotion)
-        await takeover.start_patroni(promotion)
-        if not step.has_all_commits:
-            await takeover.skip_upload_numbers(promotion)
+        with self._waiting(f"{promotion.survivor.name} to start as the primary"):
+            await takeover.start_patroni(promotion)
+            if not step.has_all_commits:
+                await takeover.skip_upload_numbers(promotion)
 
     def _archive_places(self, state: State) -> list[str]:
         site = self.layout.site
@@ -152,11 +175,18 @@ class Recovery:
             return [BUCKET]
         return [member.name for member in state.members if member.has_repository]
 
-    async def _confirmed_state(self, step: Step) -> State:
-        """Asks the operator, and returns the state afterwards. Raises UserError if that calls for another step."""
+    async def _confirmed_state(self, step: Step, before: State, loss: str = "") -> State:
+        """Ask about the step and those that must follow it, and return the state afterwards.
+
+        Raises UserError if that state calls for another step.
+        """
+        foreseen = foreseen_steps(step, before, self.lost)
+        for line in filter(None, (*(f"Then: {later.plan}. {later.risk}" for later in foreseen), loss)):
+            self.log(line)
         await self.confirm()
+        self._agreed.update(map(_essence, foreseen))
         # The operator may have read for minutes.
-        state = await read_state(self.layout, self.fleet, self.lost)
+        state = await self._state()
         now = next_step(state, self.lost)
         if now is None or _essence(now) != _essence(step):
             raise UserError(self.layout.site.name, "the site has changed meanwhile", "run the command again")
@@ -169,7 +199,9 @@ class Recovery:
         """
         site = self.layout.site
         away = [name for name in self.fleet.failures if any(map(site.by_name[name].has, VOTING))]
-        if running := await still_running(site, self.fleet, away):
+        with self._waiting("a sign of life of the lost servers"):
+            running = await still_running(site, self.fleet, away)
+        if running:
             problem = "does not answer SSH, but its database or etcd answers other servers; nothing was changed"
             hint = "turn it off at your provider, or repair its SSH"
             raise UserError(" and ".join(running), problem, hint, exit_code=Exit.UNREACHABLE)
@@ -190,6 +222,12 @@ class Recovery:
                 return primary
             problem = commits.text if commits else "there is no primary"
             await wait.pause_or_raise(UserError(primary, problem, "colonnade status"))
+
+
+def _awaited(progressing: Collection[Member], *, is_repeated: bool) -> str:
+    if progressing:
+        return " and ".join(f"{member.name} ({member.progress})" for member in progressing)
+    return "the last step to take effect" if is_repeated else "the site to heal by itself"
 
 
 def _loss(step: Step, promotion: Promotion, state: State) -> str:

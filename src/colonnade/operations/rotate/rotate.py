@@ -11,6 +11,7 @@ from contextlib import nullcontext
 from datetime import UTC, datetime, timedelta
 
 from colonnade.errors import Exit, UserError
+from colonnade.model.progress import server_lines
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Role, Site
 from colonnade.onhost.processes_with_passwords import find_units_with
@@ -24,7 +25,7 @@ from colonnade.operations.site_state import read_site_state, require_all
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.remote.waiting import Wait
+from colonnade.remote.waiting import Wait, waiting_for
 from colonnade.spec.secrets.contents import Contents, Rotation, Secret
 from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
 from colonnade.spec.secrets.store import change, open_contents
@@ -153,12 +154,13 @@ async def _wait_until_unused(session: Session, contents: Contents, fleet: Fleet)
     """Wait, without a time limit, for jobs and commands that still have the old passwords."""
     passwords = _old_passwords(session, contents)
     last_text, wait = "", Wait(math.inf, POLL_SECONDS)
-    while units_on := await units_with_passwords(fleet, session.site, passwords):
-        text = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
-        if text != last_text:
-            session.log(f"waiting for {text}, which has an old password (--now does not wait)")
-            last_text = text
-        await wait.pause()
+    with waiting_for(server_lines(session.log), session.site.name, "the programs with an old password to end"):
+        while units_on := await units_with_passwords(fleet, session.site, passwords):
+            text = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
+            if text != last_text:
+                session.log(f"waiting for {text}, which has an old password (--now does not wait)")
+                last_text = text
+            await wait.pause()
 
 
 def _old_passwords(session: Session, contents: Contents) -> list[str]:

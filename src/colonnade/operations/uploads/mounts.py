@@ -51,7 +51,7 @@ async def unmounted_uploads(site: Site, fleet: Fleet) -> AsyncIterator[None]:
 
 
 async def await_mounts(session: Session, fleet: Fleet, apps: Collection[App]) -> dict[App, UserError]:
-    """Wait until each app server that answers has the uploaded files of these apps. Returns the failures."""
+    """Wait until each app server of the fleet has the uploaded files of these apps. Returns the failures."""
     if not (apps := [app for app in apps if app.uploads]):
         return {}
     layout, wait = session.layout(), Wait(MOUNT_SECONDS, POLL_SECONDS)
