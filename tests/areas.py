@@ -121,7 +121,8 @@ AREAS = {
         "cli/exec cli/output/detached */detached onhost/in_use onhost/transient",
     ),
     "disasters": Area(
-        _in("lab/disasters", "recover"), "operations/recover components/etcd/programs/join apply/markers cli/recover"
+        _in("lab/disasters", "recover"),
+        "operations/recover operations/visit components/etcd/programs/join apply/markers cli/recover",
     ),
     "drills": Area(
         _in("lab/guestbook", "faults undoing workloads drills"),
