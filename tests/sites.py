@@ -101,6 +101,7 @@ def with_every_alert() -> Site:
     jobs, processes = (Job("tidy", "true", "daily UTC"),), (Process("bot", "true", once=True),)
     site = replace(site, apps=(replace(site.apps[0], jobs=jobs, processes=processes),))
     site = with_options(site, ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write"}}))
+    site = replace(site, apps=(replace(site.apps[0], custom_domains="/domains"), *site.apps[1:]))
     site = replace(site, partner=Partner("trio-b", "standby", ("198.51.100.7",), False, None, "spec"))
     return with_options(with_options(site, LETSENCRYPT), MoverOptions(provider="aws"))
 

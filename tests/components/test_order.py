@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -13,11 +14,13 @@ from pathlib import Path
 from threading import Thread
 
 import pytest
-from acme import messages
+import requests
+from acme import errors, messages
+from acme.client import ClientNetwork
 
 from colonnade.components.public_certificates.names import account_key
 from colonnade.components.public_certificates.programs import order
-from colonnade.components.public_certificates.programs.order import NONCES, retried
+from colonnade.components.public_certificates.programs.order import NONCES, reason, retried, was_refused
 from colonnade.components.shared.private_keys import as_pem
 from tests.sites import LETSENCRYPT, VAULT
 
@@ -60,12 +63,19 @@ def test_any_other_refusal_counts_at_once() -> None:
     assert len(made) == 1
 
 
+@pytest.mark.parametrize(("code", "counts"), [("caa", True), ("serverInternal", False)])
+def test_an_order_that_fails_after_its_finalization_has_the_cas_reason(code, counts):
+    error = errors.IssuanceError(refusal(code))
+    assert (reason(error), was_refused(error, 0)) == (f"{code} for the test", counts)
+
+
 @dataclass
 class Authority:
     """Refuses all that it is asked."""
 
     folder: Path
     status: int = 403
+    code: str = "unauthorized"
     headers: dict[str, str] = field(default_factory=dict)
     requests: int = 0
 
@@ -90,7 +100,7 @@ def authority(tmp_path: Path) -> Iterator[Authority]:
                 self.send_header(name, value)
             self.end_headers()
             if ca.status < 500:
-                self.wfile.write(b'{"type": "urn:ietf:params:acme:error:unauthorized", "detail": "no"}')
+                self.wfile.write(json.dumps({"type": f"urn:ietf:params:acme:error:{ca.code}", "detail": "no"}).encode())
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
         Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
@@ -113,7 +123,27 @@ def test_after_a_refusal_the_timer_waits_and_an_operator_does_not(authority: Aut
 
 
 @pytest.mark.slow
+def test_a_rate_limit_is_a_pause_and_no_refusal(authority):
+    authority.status, authority.code, authority.headers = 429, "rateLimited", {"Retry-After": "36"}
+    assert authority.is_asked(**TIMER)
+    state = json.loads((authority.folder / "error").read_text())
+    assert (state["failures"], state["retry_at"]) == (0, state["allowed_at"])
+    assert not authority.is_asked(**TIMER)
+
+
+@pytest.mark.slow
 def test_a_ca_that_is_down_has_refused_nothing(authority: Authority) -> None:
     authority.status = 503
     assert authority.is_asked(**TIMER)
     assert authority.is_asked(**TIMER)
+
+
+def test_a_ca_that_takes_no_connection_has_refused_nothing():
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        network = ClientNetwork(None)
+        network.session.trust_env = False
+        # Which of the two the client raises depends on the wording of urllib3's message.
+        with pytest.raises((ValueError, requests.ConnectionError)) as raised:
+            network.get(f"https://127.0.0.1:{closed.getsockname()[1]}/dir")
+    assert not was_refused(raised.value, 0)

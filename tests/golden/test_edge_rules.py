@@ -169,7 +169,10 @@ def test_a_rule_holds_for_each_spelling_of_its_path(server: RunningServer, path:
         (DOMAIN.upper(), 403),
         (f"{DOMAIN}:443", 403),
         (ADDRESS, 403),
-        (f"{DOMAIN}.", 421),
+        (f"{DOMAIN}.", 403),
+        (f"{DOMAIN}.:443", 403),
+        (f"{DOMAIN}..", 421),
+        ("api.example.com.", 200),
         ("api.example.com,other", 400),
         (f"{DOMAIN}:a.tenants.example.com", 400),
         ("api.example.com", 200),
@@ -184,6 +187,8 @@ def test_rules_hold_over_http2(server: RunningServer) -> None:
     curl = f"curl -sk --http2 --path-as-is --resolve {DOMAIN}:443:{ADDRESS} {shown}"
     for path, status in (("/", 200), ("//admin", 403), ("/blog/a", 308)):
         assert server.succeeds(f'[ "$({curl} https://{DOMAIN}{path})" = "2 {status}" ]'), path
+    for path, status in (("/", 200), ("/admin", 403)):
+        assert server.succeeds(f'[ "$({curl} -H "Host: {DOMAIN}." https://{DOMAIN}{path})" = "2 {status}" ]'), path
 
 
 def test_a_path_that_cannot_be_decoded_is_refused(server: RunningServer) -> None:

@@ -1,6 +1,7 @@
 """Daemons with a site's own files, which talk over loopback. The CA, DNS and the app's page are stand-ins."""
 
 import json
+import re
 import socket
 import subprocess
 import sys
@@ -14,11 +15,13 @@ import pytest
 
 from colonnade.components.custom_domains import PROGRAM, SETTINGS
 from colonnade.components.custom_domains.paths import FOLDER
+from colonnade.components.custom_domains.probes import read_lists
 from colonnade.components.custom_domains.programs import leader, serve_domains
 from colonnade.components.custom_domains.programs.neighbours import serve_neighbours
 from colonnade.components.custom_domains.programs.running_haproxy import Haproxy
 from colonnade.components.public_certificates.programs.account import Account
 from colonnade.components.public_certificates.programs.certificate import Certificate
+from colonnade.model.diagnostic import Answer
 from tests.components.test_public_certificates import Authority
 from tests.sites import LETSENCRYPT, design_of, example, file_of, with_options
 
@@ -53,7 +56,9 @@ class World:
         for key in ("bundle", "site_ca"):
             (folder / key).write_text(file_of(self.design, server, settings[key]))
         moved = {"bundle": f"{folder}/bundle", "site_ca": f"{folder}/site_ca", "haproxy": f"{folder}/none"}
-        (folder / "settings.json").write_text(json.dumps({**settings, **moved, "port": self.port}))
+        (folder / "settings.json").write_text(
+            json.dumps({**settings, **moved, "port": self.port, "metrics": f"{folder}/metrics"})
+        )
         (self.folder / "seed").write_text(seed)
         account = Account(str(folder))
         account.order = lambda name: self._sign(server, account, name)
@@ -76,6 +81,12 @@ class World:
 
     def state(self, server, name):
         return json.loads((self.folder / server / "status.json").read_text())["web"]["names"][name]
+
+    def warnings(self, server):
+        """Returns the findings of `doctor` with their days, and the metrics that are not 0."""
+        problems = read_lists(Answer(time.time(), (self.folder / server / "status.json").read_text()))
+        metrics = re.findall(r"(?m)^colonnade.* [1-9]\d*$", (self.folder / server / "metrics").read_text())
+        return [(problem.text, round(problem.days)) for problem in problems], metrics
 
     def served(self, server):
         lines = (self.folder / server / "certificates.list").read_text().splitlines()
@@ -113,19 +124,41 @@ def test_one_load_balancer_orders_and_all_serve_the_same_certificate(world):
     assert "PRIVATE" not in a.answer([ADA])[ADA]
 
 
-def test_the_next_one_takes_over_with_the_budget_and_the_first_one_catches_up(world):
+def test_the_next_one_takes_over_with_the_pauses_and_the_first_one_catches_up(world):
     a, b = world.start("a"), world.start("b")
     settle(a, b)
-    spent = a.registry.budget_full_at
     world.stop("a")
     world.names.append(BEN)
     b.leads_from = 0
     settle(b)
-    assert b.registry.budget_full_at == spent + 45
+    assert b.registry.domains[ADA].retry_at == a.registry.domains[ADA].retry_at > 0
     a = world.start("a")
     assert world.served("a") == world.served("b")
     settle(a, b)
     assert world.orders == [("a", ADA), ("b", BEN)]
+
+
+def test_each_load_balancer_warns_before_names_are_removed_in_bulk(world):
+    world.names.append(BEN)
+    a, b = world.start("a"), world.start("b")
+    settle(a, b)
+    assert world.warnings("b") == ([], [])
+    world.names.clear()
+    settle(a, b)
+    assert world.warnings("a") == world.warnings("b")
+    assert world.warnings("b") == (
+        [("2 custom domains of web will be removed, because its list lacks them", 1)],
+        ['colonnade_custom_domains_leaving{app="web"} 2'],
+    )
+
+
+def test_a_certificate_that_is_not_renewed_is_reported(world):
+    world.age = timedelta(days=70)
+    settle(world.start("a"))
+    assert world.warnings("a") == (
+        [("certificates of web's custom domains are not renewed: 1 overdue", 20)],
+        ['colonnade_custom_domains_unrenewed{app="web"} 1'],
+    )
 
 
 def test_a_load_balancer_with_a_full_disk_does_not_lead(world, monkeypatch):

@@ -27,6 +27,8 @@ def test_a_listed_name_gets_one_certificate_and_reaches_its_app_without_a_reload
         visitor.await_state(app, name, "active")
         assert len(visitor.serials(name)) == 1
         assert visitor.ask(f"{name.upper()}:443", "/a?b").json == {"app": app, "host": name, "path": "/a?b"}
+    assert visitor.state("blog", f"{WRITER.upper()}.")["state"] == "active"
+    assert visitor.ask(f"{WRITER}.").json == {"app": "blog", "host": WRITER, "path": "/"}
     assert visitor.ask(ADA, "/a", port=80).location == f"https://{ADA}/a"
     http2 = ["curl", "-sk", "--noproxy", "*", "--http2", "--resolve", f"{WRITER}:443:{visitor.address}"]
     assert f'"blog", "host": "{WRITER}"' in subprocess.check_output([*http2, f"https://{WRITER}/"], text=True)
@@ -90,6 +92,13 @@ def test_a_doubtful_list_removes_nothing(visitor, entries, status, words):
     visitor.set_list("web", entries, status)
     visitor.await_summary("web", words)
     assert all(len(visitor.serials(name)) == 1 for name in NAMES)
+
+
+def test_doctor_and_the_metrics_warn_of_a_doubtful_list(site):
+    said = site.run("doctor", "-e", "lab", check=False)
+    assert said.returncode == 1 and "6 custom domains of web will be removed" in said.stdout, said
+    metrics = on(site, "lb1", "runuser -u prometheus -- cat /var/lib/colonnade-metrics/custom_domains.prom")
+    assert 'colonnade_custom_domains_leaving{app="web"} 6' in metrics
 
 
 def test_one_name_leaves_and_comes_back_with_its_certificate(visitor):

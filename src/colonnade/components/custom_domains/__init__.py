@@ -4,7 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.custom_domains.paths import CRT_LIST, FOLDER, ROUTES, STATES, STATUS, configuration_digest
+from colonnade.components.custom_domains.alerts import alerts
+from colonnade.components.custom_domains.paths import (
+    CRT_LIST,
+    FOLDER,
+    METRIC,
+    METRICS,
+    ROUTES,
+    RUNTIME,
+    STATES,
+    STATUS,
+    configuration_digest,
+)
 from colonnade.components.custom_domains.probes import NAME, UNIT, diagnostics, probes
 from colonnade.components.public_certificates.api import (
     CREDENTIALS,
@@ -16,6 +27,7 @@ from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.components.shared.programs import json_settings, program
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
+from colonnade.model import textfile
 from colonnade.model.component import Component
 from colonnade.model.custom_domains import apps_with_custom_domains, nginx_host
 from colonnade.model.layout import ANYWHERE, Layout, Listener, Offer
@@ -42,7 +54,19 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield User(USER, groups=("haproxy",))
     yield Directory(ROOT)
     yield Directory(FOLDER, owner=USER, group="haproxy", mode=0o750)
-    service = render(NAME, SERVICE, program=PROGRAM, root=ROOT, user=USER, folder=FOLDER, credentials=CREDENTIALS)
+    yield Directory(textfile.FOLDER)
+    service = render(
+        NAME,
+        SERVICE,
+        program=PROGRAM,
+        root=ROOT,
+        user=USER,
+        folder=FOLDER,
+        credentials=CREDENTIALS,
+        runtime=RUNTIME,
+        metrics=METRICS,
+        link=textfile.path_of(NAME),
+    )
     files = (
         *account_files(layout, ROOT),
         File(SETTINGS, settings(layout, server)),
@@ -84,6 +108,8 @@ def settings(layout: Layout, server: Server) -> str:
         routes=ROUTES,
         states=STATES,
         status=STATUS,
+        metrics=METRICS,
+        metric_prefix=METRIC,
         **account_settings(site.option(CertificateOptions), ROOT),
     )
 
@@ -96,4 +122,5 @@ COMPONENT = Component(
     resources=resources,
     probes=probes,
     diagnostics=diagnostics,
+    alerts=alerts,
 )

@@ -15,6 +15,9 @@ ROUTES = f"{FOLDER}/routes.map"
 STATES = f"{FOLDER}/states.map"
 """The state as JSON, by `NAME@APP`."""
 STATUS = f"{FOLDER}/status.json"
+RUNTIME = "colonnade-domains"
+"""Below /run, where node-exporter can read."""
+METRICS, METRIC = f"/run/{RUNTIME}/metrics", "colonnade_custom_domains_"
 
 
 def configuration_digest(layout: Layout) -> str:

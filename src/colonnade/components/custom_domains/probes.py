@@ -8,7 +8,7 @@ from functools import partial
 
 from colonnade.components.custom_domains.paths import STATUS
 from colonnade.model.custom_domains import apps_with_custom_domains
-from colonnade.model.diagnostic import Answer, Diagnostic, Problem
+from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, ProbeFacts, Result, Status, unit_probe
 from colonnade.model.site import Server
@@ -19,6 +19,16 @@ NAME, UNIT = "custom_domains", "colonnade-custom-domains.service"
 COMMAND = f"[ -e {STANDS_BY} ] || cat {STATUS} 2>/dev/null || true"
 # Seconds. A deploy or a restore takes less.
 UNREAD = 3600
+DANGERS = {
+    "leaving": (
+        "{names:,} custom domains of {app} will be removed, because its list lacks them",
+        "if they should stay, repair the list: docs/runbooks/CustomDomainsLeave.md",
+    ),
+    "unrenewed": (
+        "certificates of {app}'s custom domains are not renewed: {names:,} overdue",
+        "colonnade status, and docs/runbooks/CustomDomainsNotRenewed.md",
+    ),
+}
 
 
 def read_domains(app: str, output: Output) -> Result:
@@ -40,11 +50,15 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 
 def read_lists(answer: Answer) -> Iterable[Problem]:
-    """Yields the lists that were read once, and not for an hour."""
+    """Yields the lists that were read once and not for an hour, and what threatens many names at once."""
     for app, listing in json.loads(answer.text or "{}").items():
         if 0 < listing["read_at"] < answer.now - UNREAD:
             reason = listing["problem"] or "no load balancer asks for the list"
             yield Problem(f"{app} gets no new custom domains: {reason}", "see docs/custom-domains.md", 0)
+        for kind, (text, hint) in DANGERS.items():
+            # The daemon of an earlier version reports no dangers.
+            if (danger := listing.get(kind)) and danger["names"]:
+                yield Problem(text.format(app=app, **danger), hint, max(0, danger["at"] - answer.now) / DAY)
 
 
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:

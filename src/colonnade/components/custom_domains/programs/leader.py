@@ -18,7 +18,7 @@ from contextlib import closing
 from http.client import HTTPException, HTTPSConnection
 from typing import Any
 
-from colonnade.components.custom_domains.programs.registry import Registry, SiteNames
+from colonnade.components.custom_domains.programs.registry import DNS_FAILS, Registry, SiteNames
 from colonnade.components.custom_domains.programs.schedule import (
     MOST_LOOKUPS,
     MOST_ORDERS,
@@ -140,7 +140,7 @@ class Leader:
                     note_certificate(domain)
             elif domain:
                 reason = printable(f"the CA has not signed: {result['error']}")
-                note_failure(domain, reason, result["failures"] > 0, result["allowed_at"], time.time())
+                note_failure(registry, name, reason, result["failures"] > 0, result["allowed_at"], time.time())
 
 
 def finished(jobs: dict[str, Future[Any]], seconds: float) -> Iterator[tuple[str, Future[Any]]]:
@@ -173,7 +173,7 @@ def dns_problem(name: str, host: str, site_addresses: list[str]) -> str:
     try:
         addresses = resolve(name)
     except OSError as error:
-        return "it has no DNS record" if error.errno in (socket.EAI_NONAME, socket.EAI_NODATA) else "its DNS fails"
+        return "it has no DNS record" if error.errno in (socket.EAI_NONAME, socket.EAI_NODATA) else DNS_FAILS
     try:
         expected = set(site_addresses) or resolve(host)
     except OSError:

@@ -18,6 +18,7 @@ PLAIN_TEXT = re.compile(r"(?=.*\.)[a-z0-9._*-]{1,253}")
 # Seconds for which a name stays after the list has lost it. A list that has lost many names may be wrong.
 GRACE, LONG_GRACE = 30, 86400
 MANY = 1 / 5
+DNS_FAILS = "its DNS fails"
 
 
 @dataclass
@@ -31,7 +32,11 @@ class Domain:
     dns_problem: str = ""
     ca_problem: str = ""
     refusals: int = 0
+    silences: int = 0
+    """Orders that have failed without a refusal, and without a pause that the CA has asked for."""
     retry_at: float = 0
+    allowed_at: float = 0
+    """The earliest order, if the app asks for one before `retry_at`."""
 
 
 @dataclass
@@ -42,6 +47,10 @@ class Listing:
     problem: str = ""
     refused: dict[str, str] = field(default_factory=dict)
     """The reason for each entry that is not served."""
+    leaving: int = 0
+    """How many names a doubtful list lacks."""
+    leaving_at: float = 0
+    """When the first of them is removed."""
 
 
 @dataclass(frozen=True)
@@ -62,8 +71,10 @@ class Registry:
 
     domains: dict[str, Domain] = field(default_factory=dict)
     listings: dict[str, Listing] = field(default_factory=dict)
-    budget_full_at: float = 0
-    """When the site can place a whole burst of orders again."""
+    paused_until: float = 0
+    """No order is placed before."""
+    turn: int = 0
+    """Counts orders, so that the lanes take turns."""
     read_at: float = 0
     changed_at: float = 0
 
@@ -93,10 +104,13 @@ class Registry:
     def take_list(self, app: str, entries: list[Any], site_names: SiteNames, now: float) -> None:
         """Adds the app's new names, and removes the names that its list has lacked for long enough."""
         listed = dict.fromkeys(map(normalized, entries))
-        listing = Listing(now, self._remove_missing(app, listed, now))
+        listing = self._remove_missing(app, listed, now)
         for name in listed:
             if not (reason := self._refusal(app, name, site_names)):
-                self.domains.setdefault(name, Domain(app, now)).missing_since = 0
+                domain = self.domains.setdefault(name, Domain(app, now))
+                if domain.missing_since:
+                    # This is how an app asks for an order after a customer's repair.
+                    domain.missing_since, domain.retry_at = 0, min(domain.retry_at, domain.allowed_at)
             elif len(listing.refused) < MOST_NAMES:
                 listing.refused[name] = reason
         self.listings[app], self.read_at = listing, max(self.read_at, now)
@@ -112,8 +126,8 @@ class Registry:
             return f"the site has {MOST_NAMES:,} custom domains, and takes no more"
         return ""
 
-    def _remove_missing(self, app: str, listed: Collection[str], now: float) -> str:
-        """Returns a warning if the list has lost so many names that they stay for a day."""
+    def _remove_missing(self, app: str, listed: Collection[str], now: float) -> Listing:
+        """Returns the listing, with a warning if the list has lost so many names that they stay for a day."""
         held = {name: domain for name, domain in self.domains.items() if domain.app == app}
         missing = [name for name in held if name not in listed]
         # Names that have come since do not make the loss any smaller.
@@ -124,8 +138,11 @@ class Registry:
             held[name].missing_since = held[name].missing_since or now
             if now - held[name].missing_since >= (LONG_GRACE if is_doubtful else GRACE):
                 del self.domains[name]
-        staying = sum(name in self.domains for name in missing)
-        return f"the list lacks {staying} of {len(held)} names, which stay for a day" if is_doubtful and staying else ""
+        staying = [held[name].missing_since for name in missing if name in self.domains]
+        if not (is_doubtful and staying):
+            return Listing(now)
+        problem = f"the list lacks {len(staying)} of {len(held)} names, which stay for a day"
+        return Listing(now, problem, leaving=len(staying), leaving_at=min(staying) + LONG_GRACE)
 
 
 def normalized(entry: Any) -> str:

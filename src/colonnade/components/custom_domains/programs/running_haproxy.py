@@ -79,8 +79,8 @@ class Haproxy:
         return ask_haproxy(self.admin_socket, command)
 
 
-def write_changed(path: str, text: str) -> None:
+def write_changed(path: str, text: str, mode: int = 0o640) -> None:
     with suppress(FileNotFoundError), open(path) as file:
         if file.read() == text:
             return
-    write(path, text)
+    write(path, text, mode)

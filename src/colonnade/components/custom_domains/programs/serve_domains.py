@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
+from colonnade.components.custom_domains.programs.dangers import as_metrics, dangers_of
 from colonnade.components.custom_domains.programs.leader import Leader
 from colonnade.components.custom_domains.programs.neighbours import ask_neighbour, serve_neighbours
 from colonnade.components.custom_domains.programs.registry import PLAIN_TEXT, Registry, SiteNames
@@ -110,20 +111,23 @@ class Daemon:
             self.registry.changed_at = max(time.time(), self.registry.changed_at + 0.001)
 
     def _publish(self, reports: dict[str, Report]) -> list[str]:
-        """Updates HAProxy and the file for `status`. Returns the names for which HAProxy has a valid certificate."""
+        """Updates HAProxy, `status` and the metrics. Returns the names for which HAProxy has a valid certificate."""
         domains, newest, settings = self.registry.domains, self.store.newest, self.settings
         self.files_in_use = {newest[name].path: name for name in domains if name in newest}
         loaded = self.haproxy.set_certificates(settings["crt_list"], self.files_in_use)
         self.haproxy.set_map(settings["routes"], {name: domain.app for name, domain in domains.items()})
         served = [name for path, name in self.files_in_use.items() if path in loaded and time.time() < newest[name].end]
         everywhere = set(served).intersection(*(report["served"] for report in reports.values()))
+        dangers = {app: dangers_of(self.registry, app, newest, time.time()) for app in self.registry.listings}
         status, pages = {}, dict[str, str]()
         for app, listing in self.registry.listings.items():
             states = states_of(self.registry, app, newest, everywhere, bool(settings["directory"]))
             status[app] = {"read_at": listing.read_at, "problem": listing.problem, "names": states}
+            status[app] |= {kind: vars(danger) for kind, danger in dangers[app].items()}
             pages |= {f"{name}@{app}": json.dumps(it) for name, it in states.items() if PLAIN_TEXT.fullmatch(name)}
         self.haproxy.set_map(settings["states"], pages)
         write_changed(settings["status"], json.dumps(status))
+        write_changed(settings["metrics"], as_metrics(settings["metric_prefix"], dangers), mode=0o644)
         return served
 
 

@@ -91,4 +91,4 @@ class Store:
     def _stored(self, name: str, path: str, certificate: Certificate) -> Stored:
         has_current_key = self.account.key_of(name, certificate.chain[0]) is not None
         renewal = self.account.renewal(name, certificate) if has_current_key else 0
-        return Stored(certificate.end, renewal, path, certificate.age, has_current_key)
+        return Stored(certificate.end, renewal, path, certificate.age, has_current_key, start=certificate.start)

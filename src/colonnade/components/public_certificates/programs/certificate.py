@@ -77,8 +77,8 @@ def parse(text: bytes) -> Certificate:
     return Certificate(x509.load_pem_x509_certificates(text), key)
 
 
-def write(path: str, text: str) -> None:
-    descriptor = os.open(f"{path}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o640)
+def write(path: str, text: str, mode: int = 0o640) -> None:
+    descriptor = os.open(f"{path}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
     with open(descriptor, "w") as file:
         file.write(text)
         # HAProxy would not start with a certificate that a power cut has left empty.

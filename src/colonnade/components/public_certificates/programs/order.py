@@ -5,7 +5,8 @@
 HAProxy answers the HTTP-01 challenges of this account on every load balancer, so nothing has to be prepared for them.
 For a wildcard, a CA asks for a DNS record instead: `dns-record` adds it, and removes it afterwards.
 What the CA refuses is in the file MEMORY. The timer asks again later after each refusal; an operator or an apply that
-starts the service waits only as long as the CA has asked for. A CA that is down is asked again with the next run.
+starts the service waits only as long as the CA has asked for. A CA that is down is asked again with the next run,
+and a CA with a rate limit after its Retry-After.
 """
 
 from __future__ import annotations
@@ -56,7 +57,7 @@ def main() -> int:
         requested = max((int(value) for value in retry_after if value.isdecimal()), default=0)
         allowed_at = time.time() + requested
         state = {"error": reason(error), "failures": failures, "retry_at": allowed_at, "allowed_at": allowed_at}
-        if was_refused(error):
+        if was_refused(error, requested):
             wait = max(requested, min(HOUR * 2**failures, DAY))
             state |= {"failures": failures + 1, "retry_at": time.time() + wait}
         print(f"{name}: no certificate: {reason(error)}", file=sys.stderr)
@@ -68,13 +69,15 @@ def main() -> int:
     return 0
 
 
-def was_refused(error: Exception) -> bool:
+def was_refused(error: Exception, retry_after: int = 0) -> bool:
     """Whether the CA has heard of it, and may count it. The client turns errors of the network into its own."""
+    if isinstance(error, errors.IssuanceError):
+        return was_refused(error.error, retry_after)
     if isinstance(error, messages.Error):
-        return error.code != "serverInternal"
+        return error.code != "serverInternal" and not (error.code == "rateLimited" and retry_after)
     if any(isinstance(answer, requests.Response) and answer.status_code >= 500 for answer in error.args):
         return False
-    return not isinstance(error.__context__ or error, requests.ConnectionError)
+    return not any(isinstance(cause, requests.ConnectionError) for cause in (error, error.__context__))
 
 
 def retried(attempt: Callable[[], str]) -> str:
@@ -164,12 +167,14 @@ def reason(error: Exception) -> str:
     if isinstance(error, errors.ValidationError):
         failed = [challenge.error for resource in error.failed_authzrs for challenge in resource.body.challenges]
         return "; ".join(reason(problem) for problem in failed if problem)
+    if isinstance(error, errors.IssuanceError):
+        return reason(error.error)
     if isinstance(error, errors.TimeoutError):
         return f"the CA did not answer within {PATIENCE.seconds} s"
     if isinstance(error, messages.Error):
         details = [error.detail, *(problem.detail for problem in error.subproblems or ())]
         return "; ".join(detail for detail in details if detail) or str(error.typ)
-    return str(error)
+    return str(error) or type(error).__name__
 
 
 def read_credential(name: str) -> bytes:
