@@ -164,6 +164,13 @@ AREAS = {
         _in("lab", "foreign_images container_engines"),
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
     ),
+    "interruptions": Area(
+        _in("lab/generations", "interruptions"),
+        "onhost/candidates onhost/own_program onhost/unfinished observe/unfinished_changes operations/deploy/leases",
+    ),
+    "interruptions-model": Area(
+        _in("operations/deploy", "interruptions"), "onhost/generation operations/deploy/rollout"
+    ),
     "life-apps": Area(_in("lab/life", "apps")),
     "life-data": Area(_in("operations/uploads", "mounts") + _in("lab/life", "data"), "operations/opening"),
     "life-servers": Area(_in("lab/life", "servers")),

@@ -18,6 +18,7 @@ OWN_SLEEPS = {
     "operations/top.py": 2,  # samples at an interval
     "operations/patch/health.py": 1,  # watches a healthy site for a fixed time
     "operations/deploy/health_gate.py": 1,  # watches healthy workers for a fixed time
+    "operations/deploy/leases.py": 1,  # renews at an interval
     "operations/deploy/migration.py": 1,  # backs off before the next attempt
 }
 SCRIPT = re.compile(r"\b(SELECT|INSERT INTO|CREATE TABLE|DROP [A-Z]+)\b|; (do|then)\b|\$\(|\|\| exit\b")

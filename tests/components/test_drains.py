@@ -13,7 +13,7 @@ import pytest
 
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
-from colonnade.components.base.leases import drain_script, drained_by_operator, lease_unit, undrain_script
+from colonnade.components.base.leases import drain_script, drained_by_operator, hold_script, lease_unit, undrain_script
 from colonnade.components.keepalived import CHECK
 from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
@@ -253,7 +253,10 @@ class Place:
 @pytest.fixture
 def place(shell: Shell, tmp_path: Path) -> Place:
     armed, drained = tmp_path / "armed", tmp_path / "drained"
-    for name, text in {"systemctl": SYSTEMD.format(armed=armed), "systemd-run": f"#!/bin/sh\ntouch {armed}\n"}.items():
+    for name, text in {
+        "systemctl": SYSTEMD.format(armed=armed),
+        "systemd-run": f"#!/bin/sh\necho $* >{armed}\n",
+    }.items():
         (tmp_path / "bin" / name).write_text(text)
         (tmp_path / "bin" / name).chmod(0o755)
     drain = Drain("app", "app1", "web1", f"touch {drained}", f"rm {drained}", "true", f"test -e {drained}")
@@ -284,6 +287,16 @@ def test_a_lease_ends_with_a_reboot(place: Place) -> None:
     assert place.run(after_boot(place)) == 0
     assert not place.drained.exists()
     assert list((place.folder / "leases").iterdir()) == []
+
+
+def test_a_reboot_begins_the_drain_of_a_candidate_anew(place: Place) -> None:
+    """The candidate may still run on another server."""
+    assert place.run(hold_script(place.drain)) == 0
+    place.armed.unlink()
+    assert place.run(after_boot(place)) == 0
+    assert place.drained.exists() and place.run(drained_by_operator(place.drain)) != 0
+    assert place.run(f"$(grep -o '/bin/sh .*' {place.armed})") == 0
+    assert not place.drained.exists() and list((place.folder / "leases").iterdir()) == []
 
 
 def test_who_cannot_be_undrained_after_boot_is_tried_again(place: Place) -> None:

@@ -17,6 +17,7 @@ from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.observe.doctor.diagnose import diagnose
+from colonnade.observe.unfinished_changes import find_unfinished_changes
 from colonnade.operations.old_python import find_old_pythons
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
@@ -41,9 +42,10 @@ def doctor(
 async def _diagnose(session: Session) -> list[Finding]:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         findings = [*await diagnose(session.layout(), fleet), *settings_findings(session.site)]
+        unfinished = await find_unfinished_changes(session.site, fleet)
         # Also in JSON: without its -e, a command that deletes would mean production.
         left = (*await find_unused_data(session.site, fleet), *await find_old_pythons(session.site, fleet))
-        for finding in (*left, *secrets_findings(session.loaded)):
+        for finding in (*unfinished, *left, *secrets_findings(session.loaded)):
             findings.append(replace(finding, hint=with_given_options(finding.hint)))
         # For the dashboard. A monitor that cannot be reached is a finding already.
         await write_metrics(session.site, fleet, "doctor", as_samples(Diagnosis(time(), tuple(findings))), HELP)

@@ -21,6 +21,7 @@ from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
 from colonnade.model.plan import Plan
 from colonnade.observe.acme_challenge import challenge_problems
+from colonnade.observe.unfinished_changes import read_unfinished_changes
 from colonnade.operations.opening.secrets_revision import revision_error
 from colonnade.operations.opening.stale_spec import stale_spec_error
 from colonnade.operations.site_state import SiteState, read_site_state, read_warnings, require_room, review_data
@@ -50,6 +51,7 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         if plan.changes and (error := stale_spec_error(session.loaded, state.history)):
             log(f"warning: {error}")
         warnings = await read_warnings(session, state)
+        warnings += map(str, () if state.stands_by else await read_unfinished_changes(session.site, state.fleet))
     if not (session.loaded.is_lab or state.stands_by):
         serving = not any(change.component == "haproxy" for change in plan.changes)
         for problem in await challenge_problems(session.site, session.vault, serving=serving):

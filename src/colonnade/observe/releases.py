@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from colonnade.model.probe import Readings
 
@@ -17,7 +17,7 @@ def releases_by_app(readings: Readings) -> dict[str, tuple[str, ...]]:
     return {release: tuple(sorted(names)) for release, names in sorted(servers_by_release.items())}
 
 
-def mixed_releases(readings: Readings) -> Iterable[str]:
+def mixed_releases(readings: Readings, without_advice: Collection[str] = ()) -> Iterable[str]:
     """Apps whose servers have different releases: a deploy has failed, or is running."""
     for app in sorted({r.facts.app for server_readings in readings.values() for r in server_readings if r.facts.app}):
         app_readings = {
@@ -25,4 +25,4 @@ def mixed_releases(readings: Readings) -> Iterable[str]:
         }
         if len(current := releases_by_app(app_readings)) > 1:
             text = ", ".join(f"{release} on {' and '.join(names)}" for release, names in current.items())
-            yield f"{app}: two releases at once, {text}: colonnade deploy"
+            yield f"{app}: two releases at once, {text}" + ("" if app in without_advice else ": colonnade deploy")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
@@ -13,6 +13,7 @@ from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import PlannedOutage, Reading, Readings, Status, stands_by_for
 from colonnade.model.site import Site
+from colonnade.model.unfinished_change import UnfinishedChange
 from colonnade.observe.late_probes import (
     TiersOf,
     is_any_late,
@@ -81,6 +82,16 @@ def verdict(
     by_word = {DOWN: fatal, UNKNOWN: doubts, DEGRADED: degrading}
     word = next((word for word, reasons in by_word.items() if reasons), SERVING)
     return SiteStatus(word, fatal + doubts + degrading, tiers, readings, outside, planned)
+
+
+def with_unfinished(status: SiteStatus, changes: Sequence[UnfinishedChange]) -> SiteStatus:
+    """Adds the changes that were interrupted. Their commands replace the advice for servers on two releases."""
+    if not changes or status.stands_by_for:
+        return status
+    explained = {change.app for change in changes if change.verb in ("deploy", "rollback")}
+    reworded = dict(zip(mixed_releases(status.servers), mixed_releases(status.servers, explained), strict=True))
+    reasons = (*(reworded.get(reason, reason) for reason in status.reasons), *map(str, changes))
+    return replace(status, verdict=DEGRADED if status.verdict == SERVING else status.verdict, reasons=reasons)
 
 
 def _standby_verdict(

@@ -9,9 +9,11 @@ from typing import NotRequired, TypedDict
 
 from colonnade.onhost import app_settings, background, release_state, workers
 from colonnade.onhost.app_settings import Settings, applied_name, describe_settings, folder_of, is_older, live_name
-from colonnade.onhost.app_units import Generation
+from colonnade.onhost.app_units import Generation, at_work
+from colonnade.onhost.candidates import read_candidate
 from colonnade.onhost.release_state import active, described, history, kept, loaded, one_at_a_time, pointed, root_of
 from colonnade.onhost.shared import Document, run, shown_by_systemd
+from colonnade.onhost.unfinished import unfinished_changes
 from colonnade.onhost.worker_ports import unreachable_workers
 
 Units = dict[str, tuple[str, int, str]]
@@ -36,7 +38,11 @@ class Survey(TypedDict):
     releases: dict[str, Document]
     generations: list[SlotState]
     processes: Units
-    """The release is empty for an instance that is missing, or is not of the generation that has taken over."""
+    """The release is empty for an instance that is missing, or is not of the generation that has taken over.
+
+    A job's timer that was stopped is among them.
+    """
+    has_candidate: NotRequired[bool]
     live: NotRequired[Settings | None]
     applied: NotRequired[Settings | None]
     intent: Document | None
@@ -51,7 +57,7 @@ class LiveApp(TypedDict):
 
     settings: str
     is_whole: bool
-    """One generation serves, and none of its units was stopped by hand."""
+    """One generation serves, none of its units was stopped by hand, and no `apply` has left the app unfinished."""
 
 
 @one_at_a_time()
@@ -68,6 +74,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "releases": {name: described(f"{root}/releases/{name}") for name in kept(root)},
         "generations": [_slot(app, slot) for slot in range(len(generations))],
         "processes": _states(app, processes, current) if is_older(app) else _processes(app),
+        "has_candidate": read_candidate(app) is not None,
         "live": describe_settings(app, live, folder_of(app, live)),
         "applied": describe_settings(app, applied_name(app), app_settings.APPLIED),
         "intent": loaded(f"{root}/deploy.json"),
@@ -111,8 +118,10 @@ def live_apps() -> dict[str, LiveApp]:
 
 
 def _is_whole(app: str) -> bool:
-    # The next deploy or rollback deals with what an interrupted deploy has left.
-    if os.path.exists(f"{root_of(app)}/deploy.json"):
+    if "apply" in unfinished_changes(app):
+        return False
+    # The next deploy or rollback deals with what an interrupted deploy has left, and a lease with a candidate.
+    if os.path.exists(f"{root_of(app)}/deploy.json") or read_candidate(app):
         return True
     if not (generation := _taken_over(app)) or workers.serves(app, 1 - generation.slot):
         return False
@@ -138,7 +147,9 @@ def _processes(app: str) -> Units:
     generation, recorded = _taken_over(app), background.processes_of(app)
     own = [unit for unit in recorded if recorded[unit] == generation]
     expected = background.expected_processes(app, generation.settings) if generation else ()
-    missing: Units = dict.fromkeys(set(expected) - set(map(background.first_name, own)), ("inactive", 0, ""))
+    timers = [unit for unit in background.job_units(app) if unit.endswith(".timer")]
+    stopped = {*expected, *timers} - {*map(background.first_name, own), *at_work(timers)}
+    missing: Units = dict.fromkeys(stopped, ("inactive", 0, ""))
     others = _states(app, recorded.keys() - own, "")
     return {**missing, **others, **_states(app, own, generation.release if generation else "")}
 

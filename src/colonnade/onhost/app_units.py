@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
 from colonnade.onhost.app_settings import pinned, template_of
+from colonnade.onhost.candidates import mark_of
 from colonnade.onhost.release_state import discard, link, root_of, text
 from colonnade.onhost.shared import Failed, require, run, shown_by_systemd, write_atomically
 
@@ -26,7 +27,7 @@ class Generation(NamedTuple):
 
 
 def write_unit(app: str, generation: Generation, unit: str, lines: Iterable[str] = (), number: int = 0) -> None:
-    """Writes a unit from its template, with more lines for [Unit], and has it start at boot."""
+    """Writes a unit from its template, with more lines for [Unit]. It starts at boot, unless it is a candidate's."""
     template = template_of(app, generation.settings, re.sub(r"@.*\.", "@.", unit))
     body = pinned(app, template.partition("\n")[2], generation.release, generation.settings)
     body = with_own_python(body, f"{root_of(app)}/releases/{generation.release}")
@@ -34,7 +35,15 @@ def write_unit(app: str, generation: Generation, unit: str, lines: Iterable[str]
     content = FIRST_LINE.format(app=app) + body.replace("[Unit]\n", "[Unit]\n" + "".join(f"{x}\n" for x in lines), 1)
     if text(f"{UNITS}/{unit}") != content.strip():
         write_atomically(f"{UNITS}/{unit}", content.encode(), 0o644)
-    if "[Install]" in body:
+    if os.path.exists(mark_of(app, generation.slot)):
+        discard(boot_link(unit))
+    elif "[Install]" in body:
+        enable([unit])
+
+
+def enable(units: Iterable[str]) -> None:
+    """Has these units start at boot."""
+    for unit in units:
         os.makedirs(os.path.dirname(boot_link(unit)), exist_ok=True)
         link(boot_link(unit), f"{UNITS}/{unit}")
 

@@ -49,6 +49,8 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     generations.start_workers: ("release", "begin"),
     generations.start_release: ("release", "turn"),
     generations.retire_workers: ("release", "retire"),
+    generations.renew_candidate: ("release", "renew"),
+    generations.withdraw_candidate: ("release", "withdraw"),
     app_survey.read_states: ("release", "look"),
     app_survey.read_logs: ("release", "why"),
     migrate.run_migration: ("migrate", ""),
@@ -75,6 +77,8 @@ class Hello(TypedDict):
     python: str
     machine: str
     runtime: str | None
+    candidates: NotRequired[bool]
+    """Whether the server withdraws a generation that nobody approves. Servers of 0.4.0 do not."""
     ca_certs: NotRequired[str]
     passwords: NotRequired[dict[str, str]]
 
@@ -218,6 +222,7 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
 
 def workers_call(app: str, granted: Document, request: Document) -> partial[Any]:
     """Drops the settings that a request names: the server chooses them, and prefers the live settings."""
+    command = matching("([0-9a-f]{16})?", request.get("command", ""), "a command")
     match request["op"]:
         case "survey":
             names = [own["names"] for own in granted["generations"]]
@@ -230,15 +235,18 @@ def workers_call(app: str, granted: Document, request: Document) -> partial[Any]
             return partial(app_survey.read_logs, app, units, number(request["since"], 1e10), age)
         case "begin":
             names = generation(granted, "names", request)["names"]
-            return partial(generations.start_workers, app, release_or_none(request["release"]), names)
+            return partial(generations.start_workers, app, release_or_none(request["release"]), names, "", command)
         case "turn":
             names, name = generation(granted, "names", request)["names"], release_or_none(request["release"])
-            return partial(
-                generations.start_release, app, name, names, granted["processes"], bool(request.get("fresh"))
-            )
+            fresh = bool(request.get("fresh"))
+            return partial(generations.start_release, app, name, names, granted["processes"], fresh, "", command)
         case "retire":
             own = generation(granted, "names", request)
-            return partial(generations.retire_workers, app, own["names"], own["end"], bool(request["kill"]))
+            return partial(generations.retire_workers, app, own["names"], own["end"], bool(request["kill"]), command)
+        case "renew":
+            return partial(generations.renew_candidate, app, command)
+        case "withdraw":
+            return partial(generations.withdraw_candidate, app)
     raise Failed(f"this key cannot ask for {request['op']!r:.80}")
 
 

@@ -1,7 +1,10 @@
-"""The steps by which a server changes what an app runs. docs/design/releases.md
+"""The steps by which a server changes what an app runs. generation_phases.py decides which step may follow.
 
-A generation starts beside the generation that serves. Once it has passed its checks it takes over, and the other ends.
-If it fails, it ends itself. `names` are the workers as the spec has them; here they only say which slot is meant.
+A candidate starts beside the generation that serves. Once its operator has approved it, it takes over, and the other
+generation ends. `names` are the workers as the spec has them; here they only say which slot is meant.
+
+`command` names the operator's command that has a candidate here. A step without it is for a generation that serves
+already, or comes from the deploy key of a colonnade that knows no candidates.
 """
 
 from __future__ import annotations
@@ -10,83 +13,163 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from colonnade.onhost import background, workers
-from colonnade.onhost.app_settings import choose_settings, folder_of, index_of, is_older, variable_names
-from colonnade.onhost.app_units import Generation, reload_systemd, start
+from colonnade.onhost.app_settings import applied_name, choose_settings, folder_of, index_of, is_older, variable_names
+from colonnade.onhost.app_units import Generation, enable, reload_systemd, start
+from colonnade.onhost.candidates import (
+    Candidate,
+    forget_candidate,
+    read_candidate,
+    record_candidate,
+    record_phase,
+    renew_lease,
+)
+from colonnade.onhost.generation_phases import Event, Phase, next_phase
 from colonnade.onhost.pausing import measure_pause
 from colonnade.onhost.release import point
 from colonnade.onhost.release_state import discard, link, one_at_a_time, root_of
 from colonnade.onhost.shared import Failed, run, write_atomically
+from colonnade.onhost.unfinished import forget_changes, unfinished_changes
 
 
 @one_at_a_time()
 def start_release(
-    app: str, release: str, names: Sequence[str], processes: Sequence[str], fresh: bool, settings: str = ""
+    app: str,
+    release: str,
+    names: Sequence[str],
+    processes: Sequence[str],
+    fresh: bool,
+    settings: str = "",
+    command: str = "",
 ) -> None:
     """Starts the workers and processes of a generation. Without `fresh`, those that run already stay.
 
-    Where no other generation serves, it takes over at once. An empty release empties the slot.
+    An empty release empties the slot.
     """
     if is_older(app):
         _start_from_templates(app, release, names, processes, fresh)
         return
+    _begin(app, workers.slot_of(names[0]), command)
     generation = _place(app, release, names, fresh, settings)
     if release:
-        units = background.write_processes(app, generation)
-        reload_systemd()
-        start(workers.units_of(app, generation, workers.workers_in(app, generation.slot)))
-        # A process that must not overlap with its predecessor waits for it.
-        start(units, wait=False)
-    if not workers.serves(app, 1 - generation.slot):
+        _start(app, generation, wait=True)
+    if command:
+        # A worker with a disk has waited for its predecessor, which may take longer than the lease.
+        renew_lease(app)
+    elif not workers.serves(app, 1 - generation.slot):
         _take_over(app, generation)
 
 
 @one_at_a_time()
-def start_workers(app: str, release: str, names: Sequence[str], settings: str = "") -> None:
+def start_workers(app: str, release: str, names: Sequence[str], settings: str = "", command: str = "") -> None:
     """Starts only the workers of a generation, ahead of the server's turn."""
+    if not is_older(app):
+        _begin(app, workers.slot_of(names[0]), command)
     generation = _place(app, release, names, True, settings)
     reload_systemd()
-    start(workers.units_of(app, generation, workers.workers_in(app, generation.slot)))
+    start(_worker_units(app, generation))
 
 
 @one_at_a_time()
-def retire_workers(app: str, names: Sequence[str], end: Sequence[str], kill: bool) -> None:
-    """Ends a generation whose workers get no requests any more. The generation in the other slot takes over."""
-    slot = workers.slot_of(names[0])
-    if not is_older(app):
-        _take_over(app, workers.generation_in(app, 1 - slot))
-    if kill:
-        # A worker that hangs would use all its time to stop.
-        workers.kill_workers(app, slot)
-    else:
-        workers.end_workers(app, slot, end)
-
-
-@one_at_a_time()
-def start_process(app: str, process: str) -> int:
-    """Starts new instances of one process of the generation that serves. Returns the slot in which they are checked."""
+def start_process(app: str, process: str, command: str) -> None:
+    """Starts new instances of one process of the generation that serves, as a candidate in the other slot."""
     serving = _serving(app)
-    beside = serving._replace(slot=1 - serving.slot)
-    _end_processes(app, beside.slot)
-    if not (units := background.write_processes(app, beside, only=process)):
+    if process not in index_of(app, serving.settings)["processes"]:
         raise Failed(f"the live settings of {app} have no process {process}: apply first")
+    beside = serving._replace(slot=1 - serving.slot)
+    _begin(app, beside.slot, command, process)
+    _end_processes(app, beside.slot)
+    units = background.write_processes(app, beside, only=process)
     reload_systemd()
     start(units, wait=False)
-    return beside.slot
 
 
 @one_at_a_time()
-def finish_process(app: str, process: str, keep: bool) -> None:
-    """Ends the old instances of a process after `start_process`, or with `keep` false the new instances."""
-    serving = _serving(app)
-    if keep:
-        background.end_processes(app, background.instances(app, process, background.units_of(app, serving)))
-        for unit in background.instances(app, process, background.processes_of(app)):
-            background.record_process(app, unit, serving)
+def renew_candidate(app: str, command: str) -> None:
+    """Begins the candidate's lease anew. Raises Failed if the candidate was withdrawn."""
+    if not is_older(app):
+        next_phase(_phase(app, command), Event.RENEW)
+        renew_lease(app)
+
+
+@one_at_a_time()
+def retire_workers(app: str, names: Sequence[str], end: Sequence[str], kill: bool, command: str = "") -> None:
+    """Approves the candidate, which takes over, and ends the generation whose workers get no requests any more."""
+    slot, process = workers.slot_of(names[0]), ""
+    if command and not is_older(app):
+        approved = record_phase(app, next_phase(_phase(app, command), Event.APPROVE))
+        _replace_with(app, approved)
+        process = approved.process
+    elif not is_older(app):
+        _take_over(app, workers.generation_in(app, 1 - slot))
+    if kill:
+        workers.kill_workers(app, slot)
+    elif not process:
+        workers.end_workers(app, slot, end)
+    if command:
+        forget_candidate(app)
+
+
+@one_at_a_time()
+def withdraw_candidate(app: str) -> None:
+    """Leaves the server with one generation, whichever command has started the other. The lease runs this too."""
+    _abandon(app)
+
+
+def _phase(app: str, command: str) -> Phase:
+    """Returns the phase of this command's candidate."""
+    candidate = read_candidate(app)
+    return candidate.phase if candidate and candidate.command == command else Phase.ABSENT
+
+
+def _begin(app: str, slot: int, command: str, process: str = "") -> None:
+    """Makes the slot this command's candidate. A server has one candidate at most."""
+    if read_candidate(app) not in (None, Candidate(slot, Phase.CANDIDATE, command, process)):
+        _abandon(app)
+    if command:
+        record_candidate(app, Candidate(slot, next_phase(_phase(app, command), Event.START), command, process))
+
+
+def _abandon(app: str) -> None:
+    """Ends a candidate, or completes the takeover of an approved generation. Each part can be repeated."""
+    if candidate := read_candidate(app):
+        takes_over = next_phase(candidate.phase, Event.ABANDON) is Phase.SERVING
+        if takes_over:
+            _replace_with(app, candidate)
+        loser = 1 - candidate.slot if takes_over and not candidate.process else candidate.slot
+        if not candidate.process:
+            workers.dismiss_workers(app, loser)
+        _end_processes(app, loser)
+        # A worker with a disk and a process without overlap have made room for the candidate.
+        if workers.serves(app, 1 - loser):
+            _start(app, workers.generation_in(app, 1 - loser), wait=False)
+    forget_candidate(app)
+
+
+def _replace_with(app: str, approved: Candidate) -> None:
+    """Lets an approved generation take over, and has it start at boot."""
+    processes = [unit for unit, own in background.processes_of(app).items() if own.slot == approved.slot]
+    enable(processes)
+    if not approved.process:
+        generation = workers.generation_in(app, approved.slot)
+        enable(_worker_units(app, generation))
+        _take_over(app, generation)
         return
-    _end_processes(app, 1 - serving.slot)
-    units = background.write_processes(app, serving, only=process)
+    serving = _serving(app)
+    background.end_processes(app, background.instances(app, approved.process, background.units_of(app, serving)))
+    for unit in processes:
+        background.record_process(app, unit, serving)
+
+
+def _start(app: str, generation: Generation, *, wait: bool) -> None:
+    units = background.write_processes(app, generation) if generation.settings else []
     reload_systemd()
-    start(background.instances(app, process, units), wait=False)
+    start(_worker_units(app, generation), wait=wait)
+    # A process that must not overlap with its predecessor waits for it.
+    start(units, wait=False)
+
+
+def _worker_units(app: str, generation: Generation) -> list[str]:
+    return workers.units_of(app, generation, workers.workers_in(app, generation.slot))
 
 
 def _serving(app: str) -> Generation:
@@ -131,6 +214,8 @@ def _take_over(app: str, generation: Generation) -> None:
     _end_processes(app, 1 - generation.slot)
     background.write_jobs(app, generation)
     measure_pause(app)
+    is_applied = generation.settings == applied_name(app)
+    forget_changes(app, [change for change in unfinished_changes(app) if change != "apply" or is_applied])
 
 
 def _start_from_templates(app: str, release: str, names: Sequence[str], processes: Sequence[str], fresh: bool) -> None:

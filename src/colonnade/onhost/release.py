@@ -17,6 +17,7 @@ from colonnade.onhost.file_lists import GroupNames, Groups
 from colonnade.onhost.layers import USER_BASE, fill, lacking, require_usable_as
 from colonnade.onhost.release_state import discard, history, link, one_at_a_time, root_of
 from colonnade.onhost.shared import Document, Failed, write_atomically
+from colonnade.onhost.unfinished import attend
 
 HISTORY = 200
 METRICS = "/var/lib/colonnade-metrics"
@@ -102,6 +103,7 @@ def write_intent(app: str, intent: Document | None) -> None:
     """Leaves what a deploy intends for the next command. None removes it, when the deploy has ended."""
     path = f"{root_of(app)}/deploy.json"
     if intent is not None:
+        attend(app)
         write_atomically(path, json.dumps(stamp("deploy.json", intent)).encode(), 0o600)
     else:
         discard(path)

@@ -10,6 +10,8 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from contextlib import suppress
+from subprocess import TimeoutExpired
 
 from colonnade.onhost.app_settings import index_of
 from colonnade.onhost.app_units import Generation, at_work, remove_ended, write_unit, written_units
@@ -17,6 +19,8 @@ from colonnade.onhost.release_state import discard, link, pointed, root_of
 from colonnade.onhost.shared import Failed, run, write_atomically
 
 SUFFIXES = ("", "b")
+# Seconds in which dismissed workers can stop by themselves.
+LAST_REQUESTS = 10
 
 
 def slot_of(name: str) -> int:
@@ -83,15 +87,27 @@ def link_worker(app: str, generation: Generation, name: str) -> None:
     link(path, f"../releases/{generation.release}")
 
 
-def stop_workers(app: str, slot: int) -> None:
+def stop_workers(app: str, slot: int, within: float | None = None) -> None:
     """Stops the workers of a slot, and waits for that. They keep their units, so a way back can start them again."""
     if running := at_work(worker_units(app, workers_in(app, slot))):
-        run(["systemctl", "stop", *running])
+        run(["systemctl", "stop", *running], timeout=within)
+
+
+def dismiss_workers(app: str, slot: int) -> None:
+    """Ends workers that have no visitors, and waits for that. A worker that hangs is killed, unless it has a disk."""
+    settings = generation_in(app, slot).settings
+    has_disk = settings and index_of(app, settings).get("has_disk")
+    run(["systemctl", "stop", ending_unit(app, slot)])
+    with suppress(TimeoutExpired):
+        stop_workers(app, slot, None if has_disk else LAST_REQUESTS)
+    kill_workers(app, slot)
 
 
 def end_workers(app: str, slot: int, end: Sequence[str]) -> None:
     """Starts the command `end`, which lets the workers finish what they have begun, and does not wait for it."""
     names, unit = workers_in(app, slot), ending_unit(app, slot)
+    if not names:
+        return
     for name in names:
         write_atomically(f"{root_of(app)}/workers/{name}.retired", b"", 0o644)
     run(["systemctl", "stop", unit])

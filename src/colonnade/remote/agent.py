@@ -39,6 +39,7 @@ while line := sys.stdin.buffer.readline():
     request = json.loads(line)
     for name, source in request["modules"]:
         module = sys.modules[name] = types.ModuleType(name)
+        module.__source__ = source
         exec(compile(source, name.rpartition(".")[2] + ".py", "exec"), module.__dict__)
     step = getattr(sys.modules[request["module"]], request["step"])
     sys.modules["colonnade.onhost.shared"].answer(lambda: step(**request["arguments"]))

@@ -27,7 +27,8 @@ class Shop:
         return done
 
     def begin(self, *words):
-        command = [self.site.command, words[0], "-e", "lab", *words[1:]]
+        # A shell starts a background job with SIGINT ignored, and commands would inherit that.
+        command = ["env", "--default-signal=INT", self.site.command, words[0], "-e", "lab", *words[1:]]
         return subprocess.Popen(command, cwd=self.site.spec.parent, stdout=subprocess.PIPE, text=True)
 
     def apply(self, check=True):

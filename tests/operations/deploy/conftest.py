@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -59,7 +59,7 @@ def bundle(tmp_path: Path, folder: Path, write: Write, cache: Path) -> Build:
 
 
 @pytest.fixture
-def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
+def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Bench]:
     layout = designed("guestbook").layout
     servers = dict.fromkeys((*layout.with_role(Role.APP), *layout.with_role(Role.WEB)))
     folder = tmp_path / "shop"
@@ -69,4 +69,6 @@ def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Bench:
     app = replace(
         layout.site.apps[0], path=folder, asgi=None, command="python main.py", migrate="true", canary=0, start=1
     )
-    return Bench(world(servers, tmp_path / "servers", monkeypatch), folder, app, [])
+    made = Bench(world(servers, tmp_path / "servers", monkeypatch), folder, app, [])
+    yield made
+    made.world.disconnect()

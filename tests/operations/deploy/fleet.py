@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import io
 import json
+import math
 import re
 import subprocess
 import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cache, partial
 from itertools import count
 from pathlib import Path
 from types import SimpleNamespace
@@ -21,10 +22,21 @@ import pytest
 
 from colonnade.components.local_proxy import GATE_HEADER
 from colonnade.components.shared.generations import PLAIN
-from colonnade.model.drain import Drain
+from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
-from colonnade.onhost import app_settings, app_units, collect, in_use, layers, migrate, release
+from colonnade.onhost import (
+    app_settings,
+    app_units,
+    candidates,
+    collect,
+    generations,
+    in_use,
+    layers,
+    migrate,
+    release,
+    unfinished,
+)
 from colonnade.onhost import release_state as survey
 from colonnade.onhost import shared as host
 from colonnade.operations.deploy import health_gate as gate
@@ -49,8 +61,11 @@ class World:
     machines: dict[str, Machine]
     patch: pytest.MonkeyPatch
     steps_left: float = float("inf")
-    out: set[str] = field(default_factory=set)
-    """Workers that get no requests."""
+    drained: dict[tuple[str, str], tuple[float, bool]] = field(default_factory=dict)
+    """By web server and worker: when the drain ends, and whether it holds a candidate back."""
+    on_step: Callable[[], None] = lambda: None
+    on_flush: Callable[[str], None] = lambda server: None
+    """Gets the server that has just made a change durable."""
     log: list[str] = field(default_factory=list)
 
     @property
@@ -62,7 +77,57 @@ class World:
 
     away: set[str] = field(default_factory=set)
 
+    @property
+    def out(self) -> set[str]:
+        """Workers that get no requests."""
+        return {worker for _, worker in self.drained}
+
+    def drain(self, web: str, workers: Iterable[str], seconds: float = math.inf, *, is_hold: bool = False) -> None:
+        self.drained |= {(web, worker): (self.machines[web].now + seconds, is_hold) for worker in workers}
+
+    def undrain(self, web: str, workers: Iterable[str]) -> None:
+        for worker in workers:
+            self.drained.pop((web, worker), None)
+
+    def run(self, server: str, step: Callable[..., Any], *arguments: Any) -> Any:
+        """Runs a step as the server itself or a reading command would."""
+        machine = self.machines[server]
+        return json.loads(FakeRemote(machine.server, machine, self).act(partial(step, *arguments), b""))["answer"]
+
+    def pass_time(self, seconds: float) -> None:
+        """Lets the leases end that are due by then."""
+        for name, machine in self.machines.items():
+            machine.now += seconds
+            self.undrain(
+                name, [worker for (web, worker), (end, _) in self.drained.items() if end <= machine.now and web == name]
+            )
+        for name, machine in self.machines.items():
+            if any(end <= machine.now for end in machine.timers.values()):
+                machine.timers.clear()
+                self.run_leases(name)
+
+    def boot(self, server: str) -> None:
+        """Boots a server up to `undrain-after-boot`, and takes that program's steps for drains."""
+        self.machines[server].boot()
+        for (web, worker), (_, is_hold) in list(self.drained.items()):
+            if web == server and is_hold:
+                self.drain(web, [worker], HOLD_SECONDS, is_hold=True)
+            elif web == server and self.drained[web, worker][0] < math.inf:
+                self.undrain(web, [worker])
+
+    def run_leases(self, server: str) -> None:
+        machine, checked = self.machines[server], set(self.machines[server].checked)
+        if any(machine.folder.glob("leases/*")):
+            self.run(server, generations.withdraw_candidate, "web")
+        machine.checked = checked
+
+    def disconnect(self) -> None:
+        """Ends the agents of the operator."""
+        while unfinished.ATTENDED:
+            unfinished.ATTENDED.popitem()[1].close()
+
     def step(self, what: str) -> None:
+        self.on_step()
         self.log.append(what)
         self.steps_left -= 1
         if self.steps_left < 0:
@@ -140,6 +205,9 @@ class FakeRemote:
 
     def answer(self, call: partial[Any], tar: bytes) -> bytes:
         self.world.step(f"{self.server.name}: {call.func.__name__}")
+        return self.act(call, tar)
+
+    def act(self, call: partial[Any], tar: bytes) -> bytes:
         said: list[Any] = []
         with self.world.patch.context() as patch:
             patch.setattr(app_settings, "APPLIED", str(self.machine.folder / "applied"))
@@ -147,10 +215,12 @@ class FakeRemote:
             patch.setattr(in_use, "PROCESSES", str(self.machine.folder / "proc"))
             patch.setattr(survey, "ROOT", str(self.machine.folder))
             patch.setattr(host, "reply", said.append)
-            for module in [
-                m for name, m in sys.modules.items() if name.startswith("colonnade.onhost.") and "run" in vars(m)
-            ]:
+            patch.setattr(candidates, "LEASES", str(self.machine.folder / "leases"))
+            patch.setattr(candidates, "own_program", lambda *words: b"")
+            for module in modules_with("run", len(sys.modules)):
                 patch.setattr(module, "run", self.machine.systemd)
+            for module in modules_with("flush", len(sys.modules)):
+                patch.setattr(module, "flush", lambda path: self.world.on_flush(self.server.name))
             patch.setattr(survey, "LOCK", str(self.machine.folder / "lock"))
             patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
             patch.setattr(migrate, "reports", lambda unit: self.machine.reports)
@@ -165,6 +235,11 @@ class FakeRemote:
                 patch.setattr(layers, "free_bytes", lambda folder: 1 << 20)
             host.answer(call)
         return json.dumps(said[-1]).encode()
+
+
+@cache
+def modules_with(function: str, loaded: int) -> list[Any]:
+    return [own for name, own in sys.modules.items() if name.startswith("colonnade.onhost.") and function in vars(own)]
 
 
 @dataclass
@@ -215,15 +290,21 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
             {name for drain in drains for name in re.findall(r"app-web/(\S+?)(?:[.]http)? state", drain.drain)}
         )
 
+    def change(drains: Iterable[Drain], word: str, act: Callable[[str, list[str]], None]) -> None:
+        drains = list(drains)
+        made.log += [f"{worker}: {word}" for worker in workers_of(drains)]
+        for drain in (drain for drain in drains if drain.run_on not in made.away):
+            made.step(f"{drain.run_on}: {word}")
+            act(drain.run_on, workers_of([drain]))
+
     async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | None = None) -> None:
-        for worker in workers_of(drains):
-            made.step(f"{worker}: out")
-            made.out.add(worker)
+        change(drains, "out", partial(made.drain, seconds=math.inf if lease is None else lease))
+
+    async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain]) -> None:
+        change(drains, "out", partial(made.drain, seconds=HOLD_SECONDS, is_hold=True))
 
     async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-        for worker in workers_of(drains):
-            made.step(f"{worker}: back")
-            made.out.discard(worker)
+        change(drains, "back", made.undrain)
 
     async def without_operator_drains(fleet: Fleet, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
         return tuple(drains)
@@ -234,6 +315,7 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
 
     fakes: list[Callable[..., Awaitable[Any]]] = [
         drain_servers,
+        hold_back_workers,
         undrain_servers,
         wait_until_idle,
         without_operator_drains,

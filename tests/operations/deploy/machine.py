@@ -42,6 +42,11 @@ class Machine:
     """Processes that are asked to stop have a task to finish."""
     queued: set[str] = field(default_factory=set)
     """Units that start when a unit of their After= has stopped."""
+    now: float = 0
+    timers: dict[str, float] = field(default_factory=dict)
+    """When each timer of a lease elapses."""
+    checked: set[str] = field(default_factory=set)
+    """Workers that have passed the health gate since a command last started them."""
 
     @property
     def root(self) -> Path:
@@ -59,7 +64,7 @@ class Machine:
         elif command[0] == "systemd-run" and any("--unit=colonnade-migrate-" in word for word in command):
             self._migrate(command)
         elif command[0] == "systemd-run":
-            pass
+            self._arm(dict(word.split("=", 1) for word in command if "=" in word))
         elif verb == "reset-failed":
             for unit in set(words) & set(self.units):
                 self.units[unit][1] = 0
@@ -75,7 +80,24 @@ class Machine:
                     (self._start if verb == "start" else self._stop)(unit)
         elif verb == "kill":
             self.killed += words[1:]
+            self.units |= {unit: ["inactive", 0] for unit in words[1:]}
+        if options.get("timeout") and any(self.state(unit) == "deactivating" for unit in words):
+            raise subprocess.TimeoutExpired(command, options["timeout"])
         return subprocess.CompletedProcess(command, code, printed)
+
+    def _arm(self, options: dict[str, str]) -> None:
+        if "--on-active" in options:
+            timer = f"{options['--unit']}.timer"
+            assert timer not in self.timers, "a unit of that name is loaded"
+            self.timers[timer] = self.now + float(options["--on-active"].removesuffix("s"))
+
+    def boot(self) -> None:
+        """Loses all that runs, and starts the units that are enabled."""
+        checked, self.units, self.queued, self.timers = set(self.checked), {}, set(), {}
+        for link in sorted(self.folder.glob("units/*.wants/*")):
+            if link.exists():
+                self._start(link.name)
+        self.checked = checked
 
     def _show(self, unit: str) -> str:
         state = self.units.get(unit, ["inactive", 0])
@@ -85,8 +107,18 @@ class Machine:
 
     def _stop(self, unit: str) -> None:
         is_busy = self.busy and re.match(r"colonnade-web-.*@", unit) and self.state(unit) in ("active", "deactivating")
-        self.units[unit] = ["deactivating" if is_busy else "inactive", 0]
+        if unit.startswith("colonnade-back-"):
+            self.timers.pop(unit, None)
+            return
+        self.units[unit] = ["deactivating" if is_busy or self._hangs(unit) else "inactive", 0]
         self.queued.discard(unit)
+
+    def _hangs(self, unit: str) -> bool:
+        """A sick worker does not obey SIGTERM either."""
+        worker = re.fullmatch(r"colonnade-web@(.*)\.service", unit)
+        return (
+            bool(worker) and self.state(unit) != "inactive" and (self.root / f"workers/{worker[1]}/app/sick").exists()
+        )
 
     def finish_tasks(self) -> None:
         self.busy = False
@@ -125,6 +157,7 @@ class Machine:
             return
         release, is_worker = Path(match[1]), unit.startswith("colonnade-web@")
         if is_worker:
+            self.checked.discard(unit)
             self.starts.append(release.resolve().name)
         flaws = ("app/crash", "root/app/crash") if is_worker else ("app/process-crashes",)
         if any((release / flaw).exists() for flaw in flaws) or "CRASH=" in self.runs_with(unit):

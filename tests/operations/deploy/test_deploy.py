@@ -55,7 +55,8 @@ def test_the_next_workers_start_while_the_first_are_watched(bench: Bench) -> Non
     bench.write(main="x")
     bench.world.log.clear()
     assert bench.world.serving(bench.deploy())
-    steps = ("app2-1b: out", "app2: start_workers", "app1-1b: back", "app2: start_release", "app2-1b: back")
+    early = ("app2-1b: out", "app2: start_workers", "app1-1b: back")
+    steps = (*early, "app2-1b: out", "app2: start_release", "app2-1b: back")
     assert [line for line in bench.world.log if line in steps] == list(steps)
 
 
@@ -100,8 +101,8 @@ def test_a_bad_release_leaves_the_fleet_on_the_old_one(bench: Bench, fault: str)
     assert caught.value.exit_code == Exit.FAILED
     assert bench.world.serving(good)
     assert bench.world.machines["app2"].starts == [good, good]
-    # It may hang, and would take all its time to stop.
-    workers = [] if fault == "migrate_fails" else ["colonnade-web@1b.service", "colonnade-web@2b.service"]
+    # It hangs, and would take all its time to stop.
+    workers = ["colonnade-web@1b.service", "colonnade-web@2b.service"] if fault == "sick" else []
     assert bench.world.machines["app1"].killed == workers
     wanted = "column gone" if fault == "migrate_fails" else "what the app wrote"
     assert wanted in (caught.value.detail or "")
@@ -155,7 +156,7 @@ def test_the_whole_fleet_goes_back_when_a_later_server_fails(bench: Bench) -> No
     assert caught.value.where == "app2"
     assert bad in bench.world.machines["app1"].starts
     assert bench.world.machines["app1"].killed == []
-    assert bench.world.machines["app2"].killed
+    assert [machine.state(f"colonnade-web@{worker}b.service") for worker in (1, 2)] == ["inactive"] * 2
     assert bench.world.serving(good)
 
 

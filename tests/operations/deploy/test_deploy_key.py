@@ -6,10 +6,12 @@ import asyncio
 import inspect
 import json
 import os
+import re
 import subprocess
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -21,11 +23,13 @@ from colonnade.components.deploy_keys.grant import grant
 from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.drain import HOLD_SECONDS
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Role
 from colonnade.onhost.deploy_requests import NAMES, checked
 from colonnade.onhost.shared import Failed
+from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
 from colonnade.operations.deploy.key_servers import KeyServers
 from colonnade.operations.deploy.releases import Releases
@@ -67,15 +71,20 @@ PROTOCOL_1 = {
 }
 
 
-def granted(server: str, app: App = APP) -> Any:
-    return json.loads(json.dumps(grant(LAYOUT, LAYOUT.site.by_name[server], app)))
+def granted(server: str, app: App = APP, layout: Layout = LAYOUT) -> Any:
+    return json.loads(json.dumps(grant(layout, layout.site.by_name[server], app)))
+
+
+@cache
+def require_shell(script: str) -> None:
+    subprocess.run(["sh", "-nc", script], check=True)
 
 
 class Guarded(KeyRemote):
     """A server of the bench behind its grant."""
 
-    def __init__(self, behind: FakeRemote, app: App) -> None:
-        vars(self).update(server=behind.server, behind=behind, grant=granted(behind.server.name, app))
+    def __init__(self, behind: FakeRemote, app: App, layout: Layout = LAYOUT) -> None:
+        vars(self).update(server=behind.server, behind=behind, grant=granted(behind.server.name, app, layout))
 
     @asynccontextmanager
     async def borrow_agent(self, words: str) -> AsyncIterator[Any]:
@@ -91,17 +100,27 @@ class Guarded(KeyRemote):
         call = checked(self.grant, sent)
         if sent["verb"] != "step":
             return self.behind.answer(call, rest)
-        subprocess.run(["sh", "-nc", *call.args], check=True)
-        self.behind.world.log.append(f"{self.server.name}: {sent['name']} {sent['argument']}".strip())
+        require_shell(*call.args)
+        world, web, action = self.behind.world, self.server.name, sent["name"].split()[0]
+        world.step(f"{web}: {sent['name']} {sent['argument']}".strip())
+        workers = re.findall(r"app-web/(\S+?)(?:[.]http)? state", call.args[0])
+        if action == "undrain":
+            world.undrain(web, workers)
+        elif action == "hold":
+            world.drain(web, workers, HOLD_SECONDS, is_hold=True)
+        elif action == "drain":
+            world.drain(web, workers, float(sent["argument"] or "inf"))
         return b""
 
 
 @dataclass
 class KeyBench(Bench):
+    has_candidates: bool = True
+
     @property
     def release(self) -> Releases:
         fleet = Fleet({name: Guarded(remote, self.app) for name, remote in self.world.fleet.remotes.items()})
-        servers = KeyServers(Layout(LAYOUT.site, VAULT, {}), fleet, self.app)
+        servers = KeyServers(Layout(LAYOUT.site, VAULT, {}), fleet, self.app, has_candidates=self.has_candidates)
         return Releases(servers, VAULT.ca_cert, self.said.append, self.folder.parent / "cache")
 
 
@@ -111,12 +130,33 @@ def test_deploys_and_rollbacks_pass_the_grants_of_all_servers(bench: Bench) -> N
     bench.write(main="x")
     assert bench.world.serving(bench.deploy())
     for web in ("web1", "web2"):
-        steps = [f"{web}: drain app2 1 62", f"{web}: undrain app2 1", f"{web}: drain app2 0 90"]
+        steps = [f"{web}: hold app2 1", f"{web}: hold app2 1", f"{web}: undrain app2 1", f"{web}: drain app2 0 90"]
         assert [line for line in bench.world.log if line in steps] == steps
     assert bench.rollback() == first
     assert [line["number"] for line in asyncio.run(bench.release.servers.survey()).history] == [1, 2, 3]
     bench.write(crash="")
     with pytest.raises(UserError, match="keeps exiting"):
+        bench.deploy()
+    assert bench.world.serving(first)
+
+
+def test_a_key_and_servers_of_which_one_knows_no_candidates_deploy_and_go_back(bench: Bench, monkeypatch) -> None:
+    """0.4.0's keys send no `command`, and its servers drop that field and refuse the new requests."""
+    answer = Guarded._answer
+
+    def answer_as_before(remote: Guarded, stdin: bytes) -> bytes:
+        assert not re.search(rb'"(op|name)": ?"(renew|withdraw|hold)', stdin)
+        return answer(remote, re.sub(rb',"command":"\w*"', b"", stdin))
+
+    monkeypatch.setattr(Guarded, "_answer", answer_as_before)
+    monkeypatch.setattr(leases, "RENEW_EVERY", 0)
+    bench = KeyBench(bench.world, bench.folder, replace(bench.app, canary=1), [], has_candidates=False)
+    first = bench.deploy()
+    bench.write(main="x")
+    assert bench.world.serving(bench.deploy())
+    assert bench.rollback() == first
+    bench.write(broken_page="")
+    with pytest.raises(UserError, match="answers 500"):
         bench.deploy()
     assert bench.world.serving(first)
 

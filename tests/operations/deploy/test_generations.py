@@ -14,7 +14,6 @@ from colonnade.errors import UserError
 from colonnade.model.app import Job, Process
 from colonnade.onhost import app_survey, pausing
 from colonnade.operations.deploy.restart import _restart_process
-from tests.operations.deploy.fleet import FakeRemote
 
 QUEUE = Process("queue", "python queue.py", settle=1)
 TICK = Job("tick", "python tick.py", "daily UTC")
@@ -43,13 +42,7 @@ def colors(bench):
 
 def on_server(bench, server, step, *arguments):
     """Runs a step as a plan's reading or another command would."""
-    machine, results = bench.world.machines[server], []
-
-    def run():
-        results.append(step(*arguments))
-
-    FakeRemote(machine.server, machine, bench.world).answer(partial(run), b"")
-    return results[0]
+    return bench.world.run(server, step, *arguments)
 
 
 def is_whole(bench):
@@ -207,6 +200,13 @@ def test_a_pause_lasts_through_a_deploy(bench, live):
 
 def test_a_unit_that_was_stopped_by_hand_calls_for_a_generation(bench, live):
     bench.world.machines["app2"]._stop("colonnade-web-queue@1.service")
+    assert not is_whole(bench)
+    bench.apply()
+    assert is_whole(bench)
+
+
+def test_a_timer_that_was_stopped_calls_for_a_generation(bench, live):
+    bench.world.machines["app2"]._stop("colonnade-web-tick.timer")
     assert not is_whole(bench)
     bench.apply()
     assert is_whole(bench)

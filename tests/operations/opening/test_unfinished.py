@@ -18,7 +18,7 @@ MARKS = {
     "etc/colonnade/unfinished-restore": "colonnade restore --undo",
     "etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf": "",
     "var/lib/colonnade-patch": "",
-    "srv/colonnade/web/deploy.json": "{}",
+    "srv/colonnade/web/deploy.json": '{"verb": "deploy"}',
     "srv/colonnade/removed/deploy.json": "{}",
 }
 
@@ -41,6 +41,15 @@ def warnings(steps, monkeypatch, tmp_path):
 
 def test_a_site_without_marks_has_none(warnings):
     assert warnings("drain") == []
+
+
+def test_a_command_withdraws_the_candidate_of_an_earlier_command_first(warnings, tmp_path):
+    leases = tmp_path / "b/var/lib/colonnade-leases"
+    leases.mkdir(parents=True)
+    for name in ("colonnade-back-generation-web", "colonnade-back-0123456789ab"):
+        (leases / name).write_text('rm "$0"')
+    warnings("undrain")
+    assert [lease.name for lease in leases.iterdir()] == ["colonnade-back-0123456789ab"]
 
 
 def test_each_is_named_with_its_command(steps, warnings, tmp_path):

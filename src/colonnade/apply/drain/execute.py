@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from colonnade.apply.drain.plan import by_run_on
-from colonnade.components.base.api import drain_script, drained_by_operator, undrain_script
+from colonnade.components.base.api import drain_script, drained_by_operator, hold_script, undrain_script
 from colonnade.model.drain import Drain
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -20,6 +20,11 @@ POLL_SECONDS = 0.1
 async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | None = None) -> None:
     """For good, or until the lease (seconds) ends. UserError names the server that would not."""
     await _run_on_all(fleet, drains, lambda drain: drain_script(drain, lease), "could not be drained")
+
+
+async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain]) -> None:
+    """Keeps visitors from the workers of a candidate, until the candidate's own lease must have ended."""
+    await _run_on_all(fleet, drains, hold_script, "could not be drained")
 
 
 async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:

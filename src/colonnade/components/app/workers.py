@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.components.app.sandbox import APPLIED, RETIRED
+from colonnade.components.app.sandbox import APPLIED, RETIRED, WORKERS
 from colonnade.components.shared.generations import instance
 from colonnade.model.app import App
 
@@ -49,5 +49,6 @@ def unit(app: App, worker: int, generation: int = 0) -> str:
 
 
 def serves(instance: str) -> str:
-    """Shell: whether it has a release, and is not about to end. `instance` is the path of its link."""
-    return f"[ -e {instance} ] && [ ! -e {instance}.{RETIRED} ]"
+    """Shell: whether a worker of slot 0 has a release, is approved, and is not about to end. `instance` is its link."""
+    candidate = f"{instance.rpartition(f'/{WORKERS}/')[0]}/candidate-0"
+    return f"[ -e {instance} ] && [ ! -e {instance}.{RETIRED} ] && [ ! -e {candidate} ]"

@@ -1,7 +1,13 @@
 """What other code may import of this component."""
 
 from colonnade.components.base import UNDRAIN, journal_bytes
-from colonnade.components.base.leases import drain_script, drained_by_operator, leased_drain_script, undrain_script
+from colonnade.components.base.leases import (
+    drain_script,
+    drained_by_operator,
+    hold_script,
+    leased_drain_script,
+    undrain_script,
+)
 from colonnade.components.base.operators import KEY_FILES
 
 __all__ = [
@@ -9,6 +15,7 @@ __all__ = [
     "UNDRAIN",
     "drain_script",
     "drained_by_operator",
+    "hold_script",
     "journal_bytes",
     "leased_drain_script",
     "undrain_script",

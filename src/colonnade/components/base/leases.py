@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 
-from colonnade.model.drain import LEASES, Drain
+from colonnade.model.drain import HOLD_SECONDS, LEASES, Drain
 from colonnade.model.scripts import shell_script
 
 
@@ -22,9 +22,14 @@ def drain_script(drain: Drain, lease: float | None) -> str:
     return leased_drain_script(drain, f"{lease:.0f}")
 
 
-def leased_drain_script(drain: Drain, seconds: str) -> str:
-    unit = lease_unit(drain)
-    arm = shell_script("components/base", "arm-lease", FOLDER=LEASES, UNIT=unit, LEASE=seconds, UNDRAIN=drain.undrain)
+def hold_script(drain: Drain) -> str:
+    """Drains the workers of a candidate for longer than their own lease can last. A boot begins that time anew."""
+    return leased_drain_script(drain, str(HOLD_SECONDS), at_boot="renew")
+
+
+def leased_drain_script(drain: Drain, seconds: str, at_boot: str = "undrain") -> str:
+    lease = {"FOLDER": LEASES, "UNIT": lease_unit(drain), "LEASE": seconds, "AT_BOOT": at_boot}
+    arm = shell_script("components/base", "arm-lease", UNDRAIN=drain.undrain, **lease)
     return f"{_end_lease(drain)}\n{arm} && {drain.drain}"
 
 

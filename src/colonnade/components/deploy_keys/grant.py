@@ -14,7 +14,13 @@ from colonnade.components.app.api import (
     process_units,
     unit,
 )
-from colonnade.components.base.api import drain_script, drained_by_operator, leased_drain_script, undrain_script
+from colonnade.components.base.api import (
+    drain_script,
+    drained_by_operator,
+    hold_script,
+    leased_drain_script,
+    undrain_script,
+)
 from colonnade.components.haproxy.api import PASS_HEADER, deploy_passes
 from colonnade.components.local_proxy.api import GATE_HEADER, drainable_servers, gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
@@ -42,7 +48,7 @@ LABEL = r'([^"\\\x00-\x1f\ud800-\udfff]|\\["\\n]){0,300}'
 
 
 def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
-    runs, hello = server.has(Role.APP), {"protocol": PROTOCOL, "terms": terms(layout.site, app)}
+    runs, hello = server.has(Role.APP), {"protocol": PROTOCOL, "terms": terms(layout.site, app), "candidates": True}
     if runs:
         passwords = {"gate": gate_password(layout), "edge": deploy_passes(layout.vault, app)[0]}
         hello |= {"ca_certs": layout.vault.ca_certs, "passwords": passwords}
@@ -89,6 +95,7 @@ def _drains(layout: Layout, web: Server, app: App) -> Steps:
             drain = next(d for d in worker_drains(layout, server, app, (generation,)) if d.run_on == web.name)
             scripts = {
                 "drain": (_for_good_or_leased(drain), "[0-9]{0,5}"),
+                "hold": (hold_script(drain), ""),
                 "undrain": (undrain_script(drain), ""),
                 "drained": (f"if {drained_by_operator(drain)}; then echo yes; fi", ""),
             }

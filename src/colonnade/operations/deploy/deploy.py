@@ -17,7 +17,7 @@ from colonnade.operations.deploy.fleet_state import ServerAppState
 from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.release_copies import save_in_bucket
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_update import Turn
+from colonnade.operations.deploy.rollout import Checks
 from colonnade.operations.deploy.step_back import announce, older_checkout
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.session import Session
@@ -108,6 +108,6 @@ async def make_live(
         app, first = releases.servers.app, releases.servers.apps[0].name
         settings = state.generations(bundle.release, app.runtime, applied=applied)[first].settings
         record["irreversible"] = await Migration(releases.servers, releases.log, settings).run(state, intent)
-        turn = Turn(app.start, app.canary if intent.base else 0, judge_pages=True, judge_processes=True)
-        await releases.roll_out(state, intent, turn, applied=applied)
+        checks = Checks(app.start, app.canary if intent.base else 0, judge_pages=True, judge_processes=True)
+        await releases.roll_out(state, intent, checks, applied=applied)
     return bundle.release

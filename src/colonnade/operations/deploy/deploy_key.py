@@ -96,6 +96,8 @@ class DeployKey:
             fleet = all_servers[0].fleet
             for error in fleet.failures.values():
                 self.operator.log(f"warning: {error}")
+            if not all(servers.has_candidates for servers in all_servers):
+                self.operator.log(f"warning: an interrupted {verb} is not withdrawn until an operator has run apply")
             await stack.enter_async_context(majority_lock(self.site, fleet, verb))
             databases, problem = fleet.reached(self.site.with_role(Role.DB)), "does not say whether it is restored"
             answer = max((await require_step(fleet, databases, "restoring", problem)).values(), default=b"").decode()
@@ -117,7 +119,8 @@ class DeployKey:
             answers = await fleet.run_or_raise(_greet)
             for name, answer in answers.items():
                 require_same_terms(site, app, name, answer)
-            yield KeyServers(_layout(site, app, answers), fleet, app)
+            has_candidates = all(answer.get("candidates") for answer in answers.values())
+            yield KeyServers(_layout(site, app, answers), fleet, app, has_candidates=has_candidates)
 
 
 async def _greet(remote: Remote) -> Hello:

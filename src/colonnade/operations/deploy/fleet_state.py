@@ -93,6 +93,8 @@ class ServerAppState:
     machine: str
     live: Settings | None = None
     applied: Settings | None = None
+    has_candidate: bool = False
+    """One of its generations has not been approved, and ends with its lease."""
 
     def settings_for(self, runtime: str | None, *, applied: bool = False) -> Settings | None:
         """Returns the live settings. Returns the applied settings if asked to, or if only they fit the runtime."""
@@ -162,6 +164,7 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer["machine"],
         answer.get("live"),
         answer.get("applied"),
+        answer.get("has_candidate", False),
     )
 
 

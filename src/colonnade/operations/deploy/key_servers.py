@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import cast
 
 from colonnade.apply.drain.plan import by_run_on
 from colonnade.components.local_proxy.api import drainable_servers
 from colonnade.errors import UserError
 from colonnade.model.deploy_key import drain_step
-from colonnade.model.drain import Drain
+from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Role, Server
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.remote.connection import KeyRemote, Remote, Result
@@ -24,6 +24,24 @@ async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: s
 
 @dataclass(frozen=True)
 class KeyServers(AppServers):
+    has_candidates: bool = True
+    """Servers that 0.4.0 has applied know no candidates. There only the way back ends a generation that has failed."""
+
+    async def renew(self, server: Server, command: str) -> None:
+        if self.has_candidates:
+            await super().renew(server, command)
+
+    async def withdraw(self, server: Server) -> None:
+        if self.has_candidates:
+            await super().withdraw(server)
+
+    async def hold_back(self, drains: Iterable[Drain]) -> None:
+        if not self.has_candidates:
+            await self.drain(drains, HOLD_SECONDS)
+            return
+        holds = (replace(drain, drain=drain.drain.replace("drain", "hold", 1)) for drain in drains)
+        await self._require(holds, "drain")
+
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns drains that have the names of granted scripts in place of their commands."""
         drain, undrain, drained = (drain_step(verb, server.name, slot) for verb in ("drain", "undrain", "drained"))

@@ -6,7 +6,7 @@ import getpass
 import socket
 import ssl
 import tempfile
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import AbstractContextManager, asynccontextmanager, contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -21,14 +21,16 @@ from colonnade.onhost.release import add_to_history, forget_all_migrations, set_
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection
-from colonnade.operations.deploy.fleet_state import AppState, Generation, Intent, ServerAppState, last_live
+from colonnade.operations.deploy.fleet_state import AppState, Intent, ServerAppState, last_live
 from colonnade.operations.deploy.gate_route import Balancers
 from colonnade.operations.deploy.health_gate import HealthGate
+from colonnade.operations.deploy.leases import Leases
 from colonnade.operations.deploy.migration import Migration, MigrationUnseen
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
+from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.deploy.send_release import Shipment
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import ServerUpdates, Turn
+from colonnade.operations.deploy.server_update import ServerUpdates
 from colonnade.remote.waiting import waiting_for
 
 
@@ -53,6 +55,8 @@ class Releases:
     async def settle_unfinished(self, *, will_migrate: bool = False) -> AppState:
         """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running."""
         state = await self.servers.survey()
+        if await self.servers.withdraw_leftovers(state.all):
+            state = await self.servers.survey()
         self.servers.require_applied(state.with_release(Role.APP))
         await self.servers.run_on(state.with_outdated_intent, write_intent, None)
         if state.intent:
@@ -110,11 +114,14 @@ class Releases:
         await self.servers.run_on(self.servers.all, write_intent, None)
         await self._prune(record["release"])
 
-    async def roll_out(self, app_state: AppState, intent: Intent, turn: Turn, *, applied: bool = False) -> None:
+    async def roll_out(
+        self, app_state: AppState, intent: Intent, checks: Checks, *, applied: bool = False, all_at_once: bool = False
+    ) -> None:
         """Makes the intent's release live. Web servers first serve the static files of both releases."""
         target = app_state.generations(intent.target, self.servers.app.runtime, applied=applied)
         states = app_state.with_release(Role.APP)
-        update = RollingUpdate(self.updates(states, target, app_state.generations(intent.base)), turn)
+        goal = Goal(target, app_state.generations(intent.base))
+        update = RollingUpdate(self.updates(states, goal), checks, all_at_once=all_at_once)
         await self.servers.run_on(self.servers.webs, set_links, {"next": intent.target, "last": intent.base})
         try:
             await update.run(states, lambda: self._point(intent.target))
@@ -124,14 +131,12 @@ class Releases:
                     await self._point(intent.base)
             raise
 
-    def updates(
-        self, states: Sequence[ServerAppState], target: Mapping[str, Generation], base: Mapping[str, Generation]
-    ) -> ServerUpdates:
+    def updates(self, states: Sequence[ServerAppState], goal: Goal) -> ServerUpdates:
         counts = (state.applied["workers"] for state in states if state.applied)
         servers = self.servers.with_workers(min(filter(None, counts), default=self.servers.app.workers))
         context = ssl.create_default_context(cadata=self.ca_cert)
         gate = HealthGate(servers.layout, servers.app, context, Balancers(servers.fleet, self.log))
-        return ServerUpdates(servers, gate, self.log, target, base)
+        return ServerUpdates(servers, gate, self.log, goal, Leases(servers))
 
     async def _point(self, release: str) -> None:
         """Makes the release current on servers that are only web servers. App servers did that in their turn."""

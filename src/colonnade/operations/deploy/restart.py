@@ -2,25 +2,22 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from contextlib import suppress
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.progress import server_lines
 from colonnade.model.site import Server, runs_on
-from colonnade.onhost.generations import finish_process, start_process
 from colonnade.onhost.in_use import prune_settings
+from colonnade.onhost.unfinished import mark_finished, mark_unfinished
 from colonnade.operations.deploy.connect import open_apps
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
-from colonnade.operations.deploy.process_gate import ProcessFailed, ProcessGate, ProcessWatch, require_running
+from colonnade.operations.deploy.process_gate import ProcessGate, ProcessWatch, require_running
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
-from colonnade.operations.deploy.server_update import Turn
+from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.session import Session
-from colonnade.remote.waiting import waiting_for
 from colonnade.spec.checks.problems import nearest
 
 
@@ -44,17 +41,19 @@ def _with_process(apps: Sequence[App], process: str) -> list[App]:
     raise UserError(process, "there is no such process", hint, exit_code=Exit.USAGE)
 
 
-async def restart_app(releases: Releases, servers: Iterable[Server]) -> None:
-    """Replaces the workers and processes on these servers, and changes nothing else."""
-    states = await _with_release(releases, servers)
-    releases.servers.require_applied(states)
+async def restart_app(releases: Releases, servers: Iterable[Server], process: str = "") -> list[ServerAppState]:
+    """Replaces the workers and processes on these servers, or one process. Returns the servers as they were."""
+    app, states = releases.servers.app, await _with_release(releases, servers)
+    if not process:
+        releases.servers.require_applied(states)
     same = {state.server.name: state.generation_of(state.current) for state in states}
-    updates = replace(releases.updates(states, same, same), again=True, patient=True)
-    update = RollingUpdate(updates, _turn(releases.servers.app, states), lambda generation: generation.release)
+    checks = Checks(app.start, judge_processes=True) if process else _checks(app, states)
+    update = RollingUpdate(releases.updates(states, Goal(same, same, again=True, process=process)), checks)
     try:
-        await update.run(states)
+        await _run_marked(update, states, f"restart-{process}" if process else "restart")
     except RollbackFailed as error:
         raise UserError(error.where, error.problem, "repair it, then restart again", detail=error.detail) from error
+    return states
 
 
 async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
@@ -66,9 +65,9 @@ async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
     def describe(generation: Generation) -> str:
         return f"{app.name} with the {'new' if generation in target.values() else 'old'} settings"
 
-    update = RollingUpdate(replace(releases.updates(states, target, base), patient=True), _turn(app, states), describe)
+    update = RollingUpdate(releases.updates(states, Goal(target, base)), _checks(app, states), describe)
     try:
-        await update.run(states)
+        await _run_marked(update, states, "apply")
     except UserError as error:
         hint = "correct the spec or the secret and apply again; settings that need new code: colonnade deploy --apply"
         is_back = not isinstance(error, RollbackFailed)
@@ -78,15 +77,31 @@ async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
     await releases.servers.run_on((state.server for state in states), prune_settings)
 
 
-def _turn(app: App, states: Sequence[ServerAppState]) -> Turn:
+async def _run_marked(update: RollingUpdate, states: Sequence[ServerAppState], change: str) -> None:
+    """Runs the update. Until all servers have it or are back, they name the change as unfinished."""
+    servers, marked = update.updates.servers, [state.server for state in states]
+    await servers.run_on(marked, mark_unfinished, change)
+    try:
+        await update.run(states)
+    except UserError as error:
+        if not isinstance(error, RollbackFailed):
+            with suppress(UserError):
+                await servers.run_on(marked, mark_finished, change)
+        raise
+    await servers.run_on(marked, mark_finished, change)
+
+
+def _checks(app: App, states: Sequence[ServerAppState]) -> Checks:
     """Returns a deploy's checks. Servers that are all new replace nothing, and have no pages to compare with."""
     replaces = all(any(slot.serves for slot in state.slots) for state in states)
-    return Turn(app.start, app.canary if states[0].live else 0, judge_pages=replaces, judge_processes=True)
+    return Checks(app.start, app.canary if states[0].live else 0, judge_pages=replaces, judge_processes=True)
 
 
 async def _with_release(releases: Releases, servers: Iterable[Server]) -> list[ServerAppState]:
-    app, states = releases.servers.app, [state for state in await releases.servers.survey_of(servers) if state.current]
-    if not states:
+    app, surveyed = releases.servers.app, await releases.servers.survey_of(servers)
+    if await releases.servers.withdraw_leftovers(surveyed):
+        surveyed = await releases.servers.survey_of(state.server for state in surveyed)
+    if not (states := [state for state in surveyed if state.current]):
         raise UserError(app.name, "has no release yet", "colonnade deploy")
     if any(state.lacks_disk(app, state.current) for state in states):
         releases.log(f"warning: {app.spec_name} does not write to its disk before its next deploy")
@@ -99,21 +114,7 @@ async def _restart_process(releases: Releases, process: str) -> None:
     chosen = next(own for own in app.processes if own.name == process)
     if not (reached := [server for server in servers.apps if runs_on(server, app, chosen)]):
         raise UserError(process, "none of its servers can be reached", "bring one back", exit_code=Exit.UNREACHABLE)
-    states = await _with_release(releases, reached)
-    for server in (state.server for state in states):
-        since = time.time()
-        gate = ProcessGate(servers, server, await servers.on(server, start_process, process), ProcessWatch(servers.app))
-        try:
-            with waiting_for(server_lines(releases.log), server.name, f"{process} to stay up"):
-                await gate.wait_until_settled()
-        except ProcessFailed as failed:
-            printed = await servers.last_lines(server, gate.slot, since)
-            await servers.on(server, finish_process, process, keep=False)
-            raise UserError(server.name, str(failed), failed.hint, detail=printed) from failed
-        await servers.on(server, finish_process, process, keep=True)
-        for line in gate.watch.unchecked():
-            releases.log(f"warning: on {server.name}, {line}")
-        releases.log(f"{server.name} has restarted {process}")
+    states = await restart_app(releases, reached, process)
     if chosen.once:
         # Until the old instance ended, the new one only stood by.
         gates = [ProcessGate(servers, state.server, state.serving, ProcessWatch(app)) for state in states]

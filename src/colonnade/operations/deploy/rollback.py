@@ -12,8 +12,9 @@ from colonnade.operations.deploy.connect import Deployer, open_apps
 from colonnade.operations.deploy.fleet_state import AppState, irreversible_since, last_live, previous
 from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
+from colonnade.operations.deploy.rollout import Checks
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import ProcessFailedOnServer, Turn
+from colonnade.operations.deploy.server_update import ProcessFailedOnServer
 from colonnade.operations.deploy.step_back import StepBack, announce, return_of_rolled_back
 from colonnade.operations.opening.run_record import recorded_run
 
@@ -69,7 +70,7 @@ async def return_to(
     record = {"release": chosen, "revision": state.kept[chosen].get("revision")}
     async with releases.intend(state, "rollback", record) as intent:
         try:
-            await releases.roll_out(state, intent, Turn(app.start, judge_processes=judge_processes))
+            await releases.roll_out(state, intent, Checks(app.start, judge_processes=judge_processes))
         except ProcessFailedOnServer as error:
             hint = "to roll back without that process working: colonnade rollback --ignore-processes"
             raise UserError(error.where, error.problem, hint, detail=error.detail) from error

@@ -8,7 +8,13 @@ from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Concatenate, ParamSpec, Self, TypeVar
 
-from colonnade.apply.drain.execute import drain_servers, undrain_servers, wait_until_idle, without_operator_drains
+from colonnade.apply.drain.execute import (
+    drain_servers,
+    hold_back_workers,
+    undrain_servers,
+    wait_until_idle,
+    without_operator_drains,
+)
 from colonnade.apply.new_servers.execute import copy_release
 from colonnade.components.app.api import end_command, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
@@ -22,15 +28,23 @@ from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server, runs_on
 from colonnade.onhost.app_survey import read_logs, read_states, survey
-from colonnade.onhost.generations import retire_workers, start_release, start_workers
+from colonnade.onhost.generations import (
+    renew_candidate,
+    retire_workers,
+    start_process,
+    start_release,
+    start_workers,
+    withdraw_candidate,
+)
+from colonnade.onhost.workers import LAST_REQUESTS
 from colonnade.operations.deploy.fleet_state import (
     AppState,
-    Generation,
     ServerAppState,
     Worker,
     as_workers,
     from_answer,
 )
+from colonnade.operations.deploy.rollout import Switch
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
@@ -155,17 +169,34 @@ class AppServers:
     ) -> R:
         return (await self.run_on((server,), step, *args, **kwargs))[server.name]
 
-    async def start(self, server: Server, slot: int, generation: Generation, *, fresh: bool) -> None:
-        """Starts a generation's workers and processes on a server."""
-        patient, (release, settings) = self.waiting(self.app.drain + AROUND_STOP), generation
-        await patient.on(server, start_release, release, self.slots[slot], self.processes, fresh, settings)
+    async def start(self, switch: Switch, command: str) -> None:
+        """Starts a generation's workers and processes on a server. With `command` it is that command's candidate."""
+        server, names, (release, settings) = switch.server, self.slots[switch.slot], switch.generation
+        if switch.process:
+            await self.on(server, start_process, switch.process, command)
+            return
+        patient = self.waiting(self.app.drain + AROUND_STOP)
+        await patient.on(server, start_release, release, names, self.processes, switch.fresh, settings, command)
 
-    async def start_workers(self, server: Server, slot: int, generation: Generation) -> None:
-        await self.on(server, start_workers, generation.release, self.slots[slot], generation.settings)
+    async def start_workers(self, switch: Switch, command: str) -> None:
+        release, settings = switch.generation
+        await self.on(switch.server, start_workers, release, self.slots[switch.slot], settings, command)
 
-    async def retire(self, server: Server, slot: int, *, kill: bool) -> None:
+    async def renew(self, server: Server, command: str) -> None:
+        await self.on(server, renew_candidate, command)
+
+    async def withdraw(self, server: Server) -> None:
+        await self.waiting(self.app.drain + AROUND_STOP + LAST_REQUESTS).on(server, withdraw_candidate)
+
+    async def withdraw_leftovers(self, states: Iterable[ServerAppState]) -> bool:
+        """Withdraws what interrupted commands have left within their leases, and returns whether there was any."""
+        servers = [state.server for state in states if state.has_candidate]
+        await wait_for_all(map(self.withdraw, servers))
+        return bool(servers)
+
+    async def retire(self, server: Server, slot: int, command: str) -> None:
         """Asks the slot's generation to end, and does not wait for that. The other slot takes over."""
-        await self.on(server, retire_workers, self.slots[slot], end_command(self.app), kill)
+        await self.on(server, retire_workers, self.slots[slot], end_command(self.app), False, command)
 
     async def states(self, server: Server, slot: int) -> dict[str, Worker]:
         """Reads the slot's workers and processes."""
@@ -185,6 +216,9 @@ class AppServers:
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
         await drain_servers(self.fleet, drains, lease)
+
+    async def hold_back(self, drains: Iterable[Drain]) -> None:
+        await hold_back_workers(self.fleet, drains)
 
     async def undrain(self, drains: Iterable[Drain]) -> None:
         await undrain_servers(self.fleet, drains)

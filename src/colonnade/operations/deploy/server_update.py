@@ -1,9 +1,9 @@
-"""Gives one app server a new generation: it starts beside the generation that serves, and takes over once healthy."""
+"""Takes one app server through the life of a generation: start, check, take over, retire. rollout.py decides."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
@@ -11,18 +11,17 @@ from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server, runs_on
+from colonnade.operations.deploy import rollout
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
-from colonnade.operations.deploy.health_gate import HealthGate, NeverHealthy, Unhealthy
+from colonnade.operations.deploy.health_gate import HealthGate, Unhealthy
+from colonnade.operations.deploy.leases import Leases
 from colonnade.operations.deploy.process_gate import RESTARTS, ProcessFailed, ProcessGate, ProcessWatch
+from colonnade.operations.deploy.rollout import Checks, Goal, Switch, Turn
 from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
 from colonnade.remote.waiting import Waiting, waiting_for
 
-# Workers that are held back get requests by themselves this long after the last moment at which their turn could end.
+# Seconds for which retired workers stay drained after the time that they have to end.
 GRACE = 60.0
-
-
-class NeverHealthyOnServer(UserError):
-    """A generation on a server has not passed any health check."""
 
 
 class ProcessFailedOnServer(UserError):
@@ -30,132 +29,140 @@ class ProcessFailedOnServer(UserError):
 
 
 @dataclass(frozen=True)
-class Turn:
-    """How one server comes to a generation."""
-
-    start: float
-    """Seconds until its workers must be healthy."""
-    hold: float = 0
-    """Seconds that they must go on doing so."""
-    is_first: bool = False
-    """No server before it has tried its processes, so they settle before it takes over. Others do in the end."""
-    next: Server | None = None
-    """Its workers start meanwhile."""
-    kill: bool = False
-    """The workers that it replaces do not finish their in-flight requests."""
-    judge_pages: bool = False
-    """Pages of `warm` that answer with an error fail the generation."""
-    judge_processes: bool = False
-    all_at_once: bool = False
-    """No server waits for another. For a site on which nothing serves yet."""
-
-
-@dataclass(frozen=True)
 class ServerUpdates:
     servers: AppServers
     gate: HealthGate
     log: Log
-    target: Mapping[str, Generation]
-    base: Mapping[str, Generation]
-    """What each server goes back to. The release is empty where none was live."""
-    again: bool = False
-    """New workers start also where the target runs already."""
-    patient: bool = False
-    """A slot is used again only after the in-flight requests of its retired workers have ended."""
-    placed: dict[Server, int] = field(default_factory=dict)
-    """The target's slot on each server on which it has started, the first server first."""
+    goal: Goal
+    leases: Leases
+    begun: dict[Server, Switch] = field(default_factory=dict)
+    """The switch to the target on each server on which it has begun, the first server first."""
     processes: dict[Server, ProcessGate] = field(default_factory=dict)
     began: float = field(default_factory=time.time)
 
-    async def forward(self, server: Server, turn: Turn) -> None:
+    async def forward(self, turn: Turn) -> None:
         """Brings a server to its target. Does not wait for the old generation to end."""
-        (state,) = await self.servers.survey_of((server,))
-        slot, fresh = self._place(state)
-        await self._switch(state, slot, self.target[server.name], fresh, turn)
+        switch = rollout.forward(await self._survey(turn.server), self.goal, self.begun.get(turn.server))
+        self.begun[turn.server] = switch
+        await self._switch(switch, turn)
 
-    async def back(self, server: Server, turn: Turn) -> None:
-        """Brings a server on which the target has started back to its base."""
-        (state,) = await self.servers.survey_of((server,))
-        base, slot = self.base[server.name], 1 - self.placed[server]
-        if state.slots[slot].serves and state.slots[slot].generation != base:
-            slot = 1 - slot
-        is_there = state.slots[slot].runs(base) or (state.slots[slot].serves and state.slots[slot].generation == base)
-        await self._switch(state, slot, base, not is_there, turn)
+    async def back(self, server: Server, checks: Checks) -> None:
+        """Brings a server on which the target has begun back to its base."""
+        await self.withdraw(server)
+        if not self.goal.process:
+            switch = rollout.back(await self._survey(server), self.goal, self.begun[server].slot)
+            await self._switch(switch, Turn(server, checks))
 
-    async def check(self, state: ServerAppState, turn: Turn) -> None:
+    async def withdraw(self, server: Server) -> None:
+        """Ends the server's candidate, if it has one, and gives the visitors back to the generation that serves."""
+        await self.leases.stop_renewing(server)
+        await self.servers.withdraw(server)
+        self.leases.held.pop(server, None)
+        state = await self._survey(server)
+        # A start that was under way may have come after the withdrawal.
+        if not state.has_candidate:
+            await self._undrain_serving(state)
+
+    async def confirm(self, state: ServerAppState, checks: Checks) -> None:
         """Raises UserError unless the target is healthy on a server that runs it already."""
-        self.processes[state.server] = self._process_gate(state.server, state.serving)
-        target = self.target[state.server.name]
-        async with self._explained(state.server, state.serving, target, self.began):
-            await self._wait_healthy(state, state.serving, target, turn, None)
+        server, target = state.server, self.goal.target[state.server.name]
+        self._watch_processes(server, state.serving)
+        async with self._explained(server, target, self.began):
+            await self._wait_healthy(Switch(state, state.serving, target, fresh=False, is_candidate=False), checks)
+        await self._undrain_serving(state)
 
     async def wait_until_settled(self, server: Server) -> None:
         gate = self.processes[server]
-        async with self._explained(server, gate.slot, self.target[server.name], self.began):
+        async with self._explained(server, self.goal.target[server.name], self.began):
             await gate.wait_until_settled()
         for line in gate.watch.unchecked():
             self.log(f"warning: on {server.name}, {line}")
 
-    def _place(self, state: ServerAppState) -> tuple[int, bool]:
-        """Returns the slot for a server's target, and whether its workers have to start anew."""
-        target, is_new = self.target[state.server.name], self.again and state.server not in self.placed
-        slot = 1 - state.serving if self.again else state.slot_for(target, self.base[state.server.name])
-        slot = self.placed.setdefault(state.server, slot)
-        return slot, is_new or not state.slots[slot].runs(target)
+    async def _switch(self, switch: Switch, turn: Turn) -> None:
+        what = f"{switch.process} to stay up" if switch.process else "the new workers to start"
+        with waiting_for(server_lines(self.log), switch.server.name, what) as waiting:
+            since = await self._start(switch, waiting)
+            async with self._explained(switch.server, switch.generation, since):
+                await self._check(switch, turn, waiting)
+            await self._take_over(switch, waiting)
+            await self._retire(switch)
 
-    async def _switch(self, state: ServerAppState, new: int, generation: Generation, fresh: bool, turn: Turn) -> None:
-        server, beside = state.server, state.slots[1 - new].generation.release
-        with waiting_for(server_lines(self.log), server.name, "the new workers to start") as waiting:
-            drains = await self._hold_back(state, new, fresh, turn, waiting)
-            since = time.time()
-            await self.servers.start(server, new, generation, fresh=fresh)
-            self.processes[server] = self._process_gate(server, new)
-            if generation.release:
-                live = self.gate.names(server, self.servers.slots[1 - new]) if beside else ()
-                async with self._explained(server, new, generation, since):
-                    waiting.what = f"the new workers to answer {self.servers.app.health}"
-                    names = await self._wait_healthy(state, new, generation, turn, live if turn.judge_pages else None)
-                    waiting.what = "the new workers to stay healthy"
-                    await self._stay_healthy(server, names, turn)
+    async def _start(self, switch: Switch, waiting: Waiting) -> float:
+        """Starts the generation without visitors, and returns when that was."""
+        await self._hold_back(switch, waiting)
+        since = time.time()
+        await self.servers.start(switch, self._command(switch))
+        if switch.is_candidate:
+            self.leases.note_started(switch.server)
+        self._watch_processes(switch.server, switch.slot)
+        return since
+
+    async def _check(self, switch: Switch, turn: Turn, waiting: Waiting) -> None:
+        """Raises Unhealthy unless the generation passes its checks. Meanwhile the next server's workers start."""
+        work = []
+        if switch.generation.release and not switch.process:
+            waiting.what = f"the new workers to answer {self.servers.app.health}"
+            names = await self._wait_healthy(switch, turn.checks)
+            waiting.what = "the new workers to stay healthy"
+            work.append(self.gate.stay_healthy(names, turn.checks.canary))
+        if turn.settles:
+            work.append(self.processes[switch.server].wait_until_settled())
+        if turn.next:
+            work.append(self._start_early(turn.next))
+        # All run to their end, so that a way back knows of both servers.
+        await wait_for_all(work)
+
+    async def _take_over(self, switch: Switch, waiting: Waiting) -> None:
+        """Moves the server's visitors to the generation that has passed its checks."""
+        server, old = switch.server, 1 - switch.slot
+        if not switch.process:
             waiting.what = "the new workers to take over"
-            await self.servers.undrain(drains)
-            if beside:
-                old = await self._in_rotation(server, 1 - new, 1 - new)
-                # The lease ends when no worker is left to get a request.
-                await self.servers.drain(old, self.servers.app.drain + GRACE)
-                await self.servers.retire(server, 1 - new, kill=turn.kill)
+        if switch.is_candidate:
+            await self.leases.let_in(server)
+        if switch.has_predecessor:
+            drains = await self._mirror_operator_drains(server, old, old)
+            await self.servers.drain(drains, self.servers.app.drain + GRACE)
 
-    async def _start_early(self, server: Server, turn: Turn) -> None:
+    async def _retire(self, switch: Switch) -> None:
+        """Sends the approval, with which the server ends the old generation."""
+        await self.leases.stop_renewing(switch.server)
+        if switch.is_candidate or switch.has_predecessor:
+            await self.servers.retire(switch.server, 1 - switch.slot, self._command(switch))
+        self.leases.held.pop(switch.server, None)
+
+    async def _start_early(self, server: Server) -> None:
         """Starts the next server's workers ahead of its turn. Its processes start in its turn."""
-        (state,) = await self.servers.survey_of((server,))
-        slot, fresh = self._place(state)
-        if fresh:
-            await self._hold_back(state, slot, fresh, turn, Waiting(""))
-            await self.servers.start_workers(server, slot, self.target[server.name])
+        switch = rollout.forward(await self._survey(server), self.goal)
+        if switch.fresh:
+            self.begun[server] = switch
+            await self._hold_back(switch, Waiting(""))
+            await self.servers.start_workers(switch, self.leases.command)
+            self.leases.note_started(server)
 
-    async def _hold_back(
-        self, state: ServerAppState, new: int, fresh: bool, turn: Turn, waiting: Waiting
-    ) -> tuple[Drain, ...]:
-        """Keeps requests from the new workers, and returns the drains that do so."""
-        slot, beside = state.slots[new], state.slots[1 - new].generation.release
-        drains = await self._in_rotation(state.server, new, 1 - new if beside else new)
-        # A generation that failed beside it has not kept the old one from serving.
-        if fresh or not slot.serves:
-            settle = max((process.settle for process in self.servers.app.processes), default=0)
-            await self.servers.drain(drains, turn.start + turn.hold + RESTARTS * settle + GRACE)
-        if fresh and self.patient and slot.generation.release:
+    async def _hold_back(self, switch: Switch, waiting: Waiting) -> None:
+        if not switch.is_candidate:
+            return
+        server, slot = switch.server, switch.slot
+        if slot != switch.state.serving and server not in self.leases.held:
+            # With all workers drained, HAProxy would send visitors to any of them.
+            await self._undrain_serving(switch.state)
+        present = 1 - slot if switch.has_predecessor else slot
+        drains = () if switch.process else await self._mirror_operator_drains(server, slot, present)
+        await self.leases.hold_back(server, drains)
+        if switch.waits_for_requests:
             before, waiting.what = waiting.what, "the last requests of the old workers"
-            await self.servers.wait_until_idle(state.server, new)
+            await self.servers.wait_until_idle(server, slot)
             waiting.what = before
-        return drains
 
-    async def _in_rotation(self, server: Server, slot: int, present: int) -> tuple[Drain, ...]:
-        """Returns the slot's drains at the web servers where no operator has drained the server.
+    async def _undrain_serving(self, state: ServerAppState) -> None:
+        """Undoes the drain that a command has made for a successor which never took over."""
+        if state.slots[state.serving].serves:
+            await self.servers.undrain(await self._mirror_operator_drains(state.server, state.serving, state.serving))
 
-        At the others it drains the slot for good. What an operator did shows in the slot that is present.
-        """
+    async def _mirror_operator_drains(self, server: Server, slot: int, present: int) -> tuple[Drain, ...]:
+        """Drains `slot` for good wherever an operator has drained the slot `present`. Returns its other drains."""
         # Where nothing serves yet, no other worker could take the requests.
-        if not self.base[server.name].release:
+        if not self.goal.base[server.name].release:
             return ()
         present_drains = await self.servers.without_operator_drains(self.servers.drains(server, present))
         places = {drain.run_on for drain in present_drains}
@@ -163,20 +170,15 @@ class ServerUpdates:
         await self.servers.drain([drain for drain in drains if drain.run_on not in places])
         return tuple(drain for drain in drains if drain.run_on in places)
 
-    def _process_gate(self, server: Server, slot: int) -> ProcessGate:
-        return ProcessGate(self.servers, server, slot, ProcessWatch(self.servers.app))
-
-    async def _wait_healthy(
-        self, state: ServerAppState, slot: int, generation: Generation, turn: Turn, live: tuple[str, ...] | None
-    ) -> tuple[str, ...]:
+    async def _wait_healthy(self, switch: Switch, checks: Checks) -> tuple[str, ...]:
         """Waits until the slot's workers answer, and returns their names."""
-        server, prefix = state.server, f"colonnade-{self.servers.app.name}@"
-        if not (runs_on(server, self.servers.app) and state.has_workers(generation)):
+        server, slot, prefix = switch.server, switch.slot, f"colonnade-{self.servers.app.name}@"
+        if not (runs_on(server, self.servers.app) and switch.state.has_workers(switch.generation)):
             return ()
 
         async def look() -> dict[str, int]:
             gate = self.processes[server]
-            states = await (gate.look() if turn.judge_processes else self.servers.states(server, slot))
+            states = await (gate.look() if checks.judge_processes else self.servers.states(server, slot))
             return {unit: own.restarts for unit, own in states.items() if unit.startswith(prefix)}
 
         async def broken() -> str:
@@ -184,32 +186,29 @@ class ServerUpdates:
 
         # After an apply that has failed, the web servers know more or fewer workers than the generation has.
         names = self.gate.names(server, self.servers.slots[slot][: len(await look()) or None])
-        await self.gate.wait_healthy(names, turn.start, broken, live)
+        live = self.gate.names(server, self.servers.slots[1 - slot]) if switch.has_predecessor else ()
+        await self.gate.wait_healthy(names, checks.start, broken, live if checks.judge_pages else None)
         return names
 
-    async def _stay_healthy(self, server: Server, names: tuple[str, ...], turn: Turn) -> None:
-        """Watches the generation while the next server's workers start.
+    async def _survey(self, server: Server) -> ServerAppState:
+        return (await self.servers.survey_of((server,)))[0]
 
-        All run to their end, so that a way back knows of both servers.
-        """
-        work = [self.gate.stay_healthy(names, turn.hold)]
-        if turn.is_first and turn.judge_processes:
-            work.append(self.processes[server].wait_until_settled())
-        if turn.next:
-            work.append(self._start_early(turn.next, turn))
-        await wait_for_all(work)
+    def _command(self, switch: Switch) -> str:
+        return self.leases.command if switch.is_candidate else ""
+
+    def _watch_processes(self, server: Server, slot: int) -> None:
+        self.processes[server] = ProcessGate(self.servers, server, slot, ProcessWatch(self.servers.app))
 
     @asynccontextmanager
-    async def _explained(self, server: Server, slot: int, generation: Generation, since: float) -> AsyncIterator[None]:
+    async def _explained(self, server: Server, generation: Generation, since: float) -> AsyncIterator[None]:
         """Turns a failed check into a UserError with the app's last lines."""
         try:
             yield
         except Unhealthy as unhealthy:
-            kinds = {NeverHealthy: NeverHealthyOnServer, ProcessFailed: ProcessFailedOnServer}
-            problem, detail = (
-                f"release {generation.release}: {unhealthy}",
-                await self.servers.last_lines(server, slot, since),
-            )
-            raise kinds.get(type(unhealthy), UserError)(
-                server.name, problem, unhealthy.hint, detail=detail
-            ) from unhealthy
+            # A candidate that was withdrawn fails its checks through no fault of its own.
+            if failure := self.leases.failure:
+                raise failure from unhealthy
+            kind = ProcessFailedOnServer if isinstance(unhealthy, ProcessFailed) else UserError
+            detail = await self.servers.last_lines(server, self.processes[server].slot, since)
+            problem = f"release {generation.release}: {unhealthy}"
+            raise kind(server.name, problem, unhealthy.hint, detail=detail) from unhealthy

@@ -5,11 +5,14 @@ An unfinished removal of a server has none: it is a part of every plan until it 
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import dataclass
 
-from colonnade.components.app.api import RELEASES
+from colonnade.model.drain import LEASES
 from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
+from colonnade.observe.unfinished_changes import read_unfinished_changes
+from colonnade.onhost.candidates import LEASE_PREFIX
 from colonnade.onhost.standby_paths import UNFINISHED_TAKEOVER
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
@@ -25,8 +28,15 @@ READ = shell_script(
     RECOVERY=UNFINISHED_RECOVERY,
     TAKEOVER=UNFINISHED_TAKEOVER,
     PATCH=BEGUN,
-    APPS=RELEASES,
+    LEASES=f"{LEASES}/{LEASE_PREFIX}",
 )
+# By the verb of an app's unfinished change: the commands that deal with it themselves.
+FINISHED_BY = {
+    "deploy": ("deploy", "rollback"),
+    "rollback": ("deploy", "rollback"),
+    "restart": ("restart", "patch"),
+    "apply": ("apply", "secrets rotate"),
+}
 
 
 @dataclass(frozen=True)
@@ -39,10 +49,15 @@ class Unfinished:
 
 
 async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
-    """Return the unfinished operations that the answering servers and the secrets file show."""
-    results, _ = await fleet.run_on(lambda remote: remote.run(READ))
+    """Return the unfinished operations that the answering servers and the secrets file show. Needs the site's lock.
+
+    Also withdraws the candidates of earlier commands: the caller may undrain a server before their leases end.
+    """
+    (results, _), changes = await asyncio.gather(
+        fleet.run_on(lambda remote: remote.run(READ)), read_unfinished_changes(session.site, fleet)
+    )
     marks = ((server, line) for server, result in results.items() for line in result.text.splitlines())
-    apps, unfinished = {app.name for app in session.site.apps}, list[Unfinished]()
+    unfinished = list[Unfinished]()
     for server, line in marks:
         kind, _, rest = line.partition(" ")
         if kind == "restore" and rest:
@@ -54,10 +69,7 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
             unfinished.append(Unfinished("a takeover", command, ("take-over", "stand-by")))
         elif kind == "patch":
             unfinished.append(Unfinished(f"the patch of {server}", "colonnade patch", ("patch",)))
-        elif kind == "deploy" and rest in apps:
-            unfinished.append(
-                Unfinished(f"a deploy of {rest}", f"colonnade deploy --app {rest}", ("deploy", "rollback"))
-            )
+    unfinished += (Unfinished(change.title, change.command, FINISHED_BY[change.verb]) for change in changes)
     if session.loaded.secrets_path.exists() and (rotation := open_contents(session.loaded).rotation):
         title = f"the rotation of {rotation_texts.name(rotation)}"
         unfinished.append(Unfinished(title, rotation_texts.command(rotation), ("secrets rotate",)))

@@ -16,8 +16,8 @@ from colonnade.operations.deploy.kept_release import ReleaseStore
 from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollingUpdate
+from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import Turn
 from colonnade.operations.standby.site_servers import SiteServers
 
 JOB_STAMPS = "/var/lib/systemd/timers/stamp-colonnade-{app}-{job}.timer"
@@ -84,15 +84,15 @@ async def start(shipped: Shipped, *, migrate: bool) -> None:
             generations = state.generations(intent.target, app.runtime, applied=True)
             migration = Migration(releases.servers, releases.log, generations[releases.servers.apps[0].name].settings)
             shipped.record["irreversible"] = await migration.run(state, intent)
-        await releases.roll_out(state, intent, Turn(app.start, all_at_once=True), applied=True)
+        await releases.roll_out(state, intent, Checks(app.start), applied=True, all_at_once=True)
 
 
 async def require_processes(shipped: Shipped) -> None:
     """Raises UserError unless the app's workers answer, and its processes stay up."""
     state = await shipped.releases.servers.survey()
     live, states = state.generations(state.live), state.with_release(Role.APP)
-    turn = Turn(shipped.app.start, judge_processes=True)
-    await RollingUpdate(shipped.releases.updates(states, live, live), turn).run(states)
+    checks = Checks(shipped.app.start, judge_processes=True)
+    await RollingUpdate(shipped.releases.updates(states, Goal(live, live)), checks).run(states)
 
 
 async def save(servers: SiteServers, shipped: Shipped, scratch: Path) -> None:

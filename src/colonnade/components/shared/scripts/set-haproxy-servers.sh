@@ -16,7 +16,7 @@ fi
     # The first line of the file is the version of its format.
     grep -vE "$PATTERN" "$FILE" 2>/dev/null || echo 1
     [ -z "$STATES" ] || echo "$STATES"
-} >"$FILE.new" && mv "$FILE.new" "$FILE" || exit
+} >"$FILE.new" && sync "$FILE.new" && mv "$FILE.new" "$FILE" && sync "$FOLDER" || exit
 
 answer=$(echo "$COMMANDS" | timeout 2 socat stdio "$SOCKET" 2>/dev/null)
 # socat's status is 1 where no HAProxy runs; timeout's 124 means one that hangs.

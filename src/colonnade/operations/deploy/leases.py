@@ -1,0 +1,91 @@
+"""Renews the leases of a command's candidates, for as long as the command lives. docs/design/releases.md"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+
+from colonnade.errors import UserError
+from colonnade.model.drain import Drain
+from colonnade.model.site import Server
+from colonnade.onhost.candidates import LEASE_SECONDS
+from colonnade.operations.deploy.server_steps import AppServers
+
+RENEW_EVERY = LEASE_SECONDS / 4
+
+
+@dataclass
+class Lease:
+    """What keeps one server's candidate alive, and away from visitors."""
+
+    drains: tuple[Drain, ...]
+    is_running: bool = False
+    """The candidate has started, and its approval has not been sent."""
+    failure: UserError | None = None
+    """Why it is not renewed any more."""
+    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    """A renewal that is under way would drain workers again that have been let in."""
+
+
+@dataclass(frozen=True)
+class Leases:
+    servers: AppServers
+    command: str = field(default_factory=lambda: secrets.token_hex(8))
+    """The name by which servers know this command's candidates."""
+    held: dict[Server, Lease] = field(default_factory=dict)
+    """Of each server that may have a candidate."""
+
+    async def hold_back(self, server: Server, drains: tuple[Drain, ...]) -> None:
+        """Keeps visitors from a candidate that is about to start."""
+        await self.stop_renewing(server)
+        self.held[server] = Lease(drains)
+        await self.servers.hold_back(drains)
+
+    def note_started(self, server: Server) -> None:
+        self.held[server].is_running = True
+
+    async def let_in(self, server: Server) -> None:
+        """Gives visitors to a candidate that has passed its checks."""
+        lease = self.held[server]
+        async with lease.lock:
+            drains, lease.drains = lease.drains, ()
+        if lease.failure:
+            raise lease.failure
+        await self.servers.undrain(drains)
+
+    async def stop_renewing(self, server: Server) -> None:
+        if lease := self.held.get(server):
+            async with lease.lock:
+                lease.drains, lease.is_running = (), False
+
+    @property
+    def failure(self) -> UserError | None:
+        return next((lease.failure for lease in self.held.values() if lease.failure), None)
+
+    @asynccontextmanager
+    async def renewing(self) -> AsyncIterator[None]:
+        async def renew_forever() -> None:
+            while True:
+                await asyncio.sleep(RENEW_EVERY)
+                await asyncio.gather(*(self._renew(server, lease) for server, lease in self.held.items()))
+
+        renewal = asyncio.create_task(renew_forever())
+        try:
+            yield
+        finally:
+            renewal.cancel()
+
+    async def _renew(self, server: Server, lease: Lease) -> None:
+        async with lease.lock:
+            if lease.failure:
+                return
+            try:
+                # In this order a candidate never outlives its drains.
+                await self.servers.hold_back(lease.drains)
+                if lease.is_running:
+                    await self.servers.renew(server, self.command)
+            except UserError as error:
+                lease.failure = error
