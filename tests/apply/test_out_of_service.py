@@ -182,3 +182,12 @@ def test_a_server_that_does_not_answer_has_not_closed_its_connections(monkeypatc
 
     monkeypatch.setattr(Remote, "run", run)
     assert not asyncio.run(out_of_service.wait_until_closed(fleet_of(DESIGN), SITE.by_name["app1"], 0))
+
+
+def test_a_server_that_does_not_answer_is_not_idle(monkeypatch):
+    async def run(*_):
+        raise ConnectionResetError
+
+    monkeypatch.setattr(Remote, "run", run)
+    drains = drains_of(DESIGN.layout, SITE.by_name["app1"])
+    assert not asyncio.run(out_of_service.wait_until_idle(fleet_of(DESIGN), drains, 0))

@@ -74,12 +74,12 @@ async def _run_on_all(fleet: Fleet, drains: Iterable[Drain], script: Callable[[D
 
 
 async def _all_succeed(fleet: Fleet, drains: tuple[Drain, ...], script: Callable[[Drain], str]) -> bool:
-    """The script succeeds wherever it can be asked."""
+    """Returns whether the script succeeds on each connected server. No answer is no success."""
     drains_on = by_run_on(drains)
 
     async def scripts_succeed(remote: Remote) -> bool:
         words = " && ".join(f"{{ {script(drain)}\n}}" for drain in drains_on[remote.server.name])
         return (await remote.run(words)).status == 0
 
-    answers, _ = await fleet.run_on(scripts_succeed, [name for name in drains_on if name in fleet.remotes])
-    return all(answers.values())
+    answers, failures = await fleet.run_on(scripts_succeed, [name for name in drains_on if name in fleet.remotes])
+    return all(answers.values()) and not failures
