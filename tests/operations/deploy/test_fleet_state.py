@@ -161,5 +161,8 @@ def test_the_history_has_the_changes_that_the_server_with_most_lines_has_missed(
     old, a, b, c, d = change("old", 8), change("a", 9, 1), change("b", 14, 2), change("c", 11, 3), change("d", 10, 4)
     state = AppState((standing("app1", "c", "c", history=(old, a, c)), standing("app2", "d", "d", history=(b, d))))
     assert state.history == (old, a, b, c, d)
+    by_older = change("e", 7)
+    missed = standing("app1", "e", "e", history=(old, a, by_older))
+    assert AppState((missed, standing("app2", "e", "e", history=(b, by_older)))).history == (old, a, b, by_older)
     without_numbers = standing("app1", "a", "a", history=(old, change("a", 9)))
     assert AppState((without_numbers, standing("app2", "a", "a", history=(a,)))).history == without_numbers.history

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime
 from functools import partial
@@ -268,11 +268,19 @@ class AppState:
         """The longest history of a server, with the numbered lines that this server has missed while it was away."""
         longest = max((state.history for state in self.all), key=len, default=())
         lines = list(longest)
-        for line in (line for state in self.all for line in state.history if _number(line)):
-            if not _has(lines, line):
-                later = (place for place, known in enumerate(lines) if _number(known) > _number(line))
-                lines.insert(next(later, len(lines)), line)
+        for state in self.all:
+            for count, line in enumerate(state.history, 1):
+                if _number(line) and not _has(lines, line):
+                    lines.insert(_place_for(line, state.history[count:], lines), line)
         return tuple(lines)
+
+
+def _place_for(
+    line: Mapping[str, Any], following: Sequence[Mapping[str, Any]], lines: Sequence[Mapping[str, Any]]
+) -> int:
+    """Returns the place of the first line with a higher number, or that follows this line on its own server."""
+    later = (place for place, known in enumerate(lines) if _number(known) > _number(line) or known in following)
+    return next(later, len(lines))
 
 
 def _number(line: Mapping[str, Any]) -> int:
