@@ -138,8 +138,7 @@ class Resolver:
         lines = (line for line in self.requirements.lines if (match := PIN.match(line)) and _same_pin(match, pin))
         hashes = " ".join(word for line in lines for word in line.split() if word.startswith("--hash="))
         file, name = self._ask(f"{pin} {hashes}"), normalised(pin)
-        words = ("--no-deps", "--no-binary", name, "--target", str(folder), "-r", str(file))
-        uv.run(self.requirements.folder, "pip", "install", *words)
+        self._pip("install", "--no-deps", "--no-binary", name, "--target", str(folder), "-r", str(file))
 
     def _take(self, choice: Choice, name: str) -> Choice:
         """Decides what happens with a package that has no wheel."""
@@ -158,10 +157,13 @@ class Resolver:
         return {normalised(match[1]): match[2] for match in map(PIN.match, printed.splitlines()) if match}
 
     def _run(self, verb: str, *words: str) -> str:
+        """Runs `uv pip` for the servers' Python and processor."""
+        return self._pip(verb, *self.target.options, *self.options, *words)
+
+    def _pip(self, verb: str, *words: str) -> str:
         origin = self.requirements.origin if self.requirements.file else ""
         # uv would take the first index that has a package at all. A lock has the hash of what is meant.
         strategy = {"UV_INDEX_STRATEGY": "unsafe-best-match"} if origin in RENEWED_BY else {}
-        words = (*self.target.options, *self.options, *words)
         return uv.run(self.requirements.folder, "pip", verb, *words, origin=origin, **strategy)
 
     def _files(self, choice: Choice) -> list[Path]:
