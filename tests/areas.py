@@ -161,8 +161,9 @@ AREAS = {
         "operations/deploy/send_release",
     ),
     "builds": Area(
-        _in("lab", "foreign_images container_engines"),
-        "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore",
+        _in("lab", "foreign_images written_image container_engines"),
+        "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore "
+        "init/python_image init/written_image",
     ),
     "interruptions": Area(
         _in("lab/generations", "interruptions"),

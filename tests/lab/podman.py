@@ -22,10 +22,10 @@ Those of its users may have tokens, and are not for programs from elsewhere.
 DEBIAN = "docker.io/library/debian:trixie-slim"
 INSTALL = "apt-get update && apt-get install -y --no-install-recommends"
 PYTHON = (
-    f"{INSTALL} python3 python3-pip && ln -s /usr/bin/python3 /usr/local/bin/python"
+    f"{INSTALL} python3 python3-dev python3-pip && ln -s /usr/bin/python3 /usr/local/bin/python"
     " && rm /usr/lib/python3*/EXTERNALLY-MANAGED"
 )
-"""Its pip installs beside Debian's packages, as that of the real image does."""
+"""As in the real image, Python has its headers, and pip installs beside Debian's packages."""
 LIMITS = {"nofile": (resource.RLIMIT_NOFILE, 1 << 20), "nproc": (resource.RLIMIT_NPROC, 1 << 15)}
 """podman's own, which are more than some containers may have."""
 
