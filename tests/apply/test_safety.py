@@ -176,6 +176,9 @@ def test_worse_is_what_was_well_before_and_is_not_now() -> None:
     assert newly_unhealthy([bad], [ok], ["nginx"]) == []
     assert newly_unhealthy([ok], [bad], ["haproxy"]) == []
     assert newly_unhealthy([ok], [Reading("nginx", "nginx.service", DEGRADED)], ["nginx"]) == []
+    late = Reading("nginx", "nginx.service", UNKNOWN, is_late=True)
+    assert newly_unhealthy([late], [bad], ["nginx"]) == [bad]
+    assert newly_unhealthy([late], [late], ["nginx"]) == []
 
 
 def asked(site: Site, readings: Readings, server: str, component: str) -> Objection | None:

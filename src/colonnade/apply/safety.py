@@ -42,11 +42,14 @@ def _last_of_its_tier(site: Site, readings: Readings, server: Server, name: str)
 
 
 def newly_unhealthy(before: Iterable[Reading], after: Iterable[Reading], components: Iterable[str]) -> list[Reading]:
-    """Readings of these components that are down or unknown now and were not before."""
-    names = set(components)
-    bad = {(r.component, r.name) for r in before if r.status in ("down", "unknown")}
-    return [
-        r
-        for r in after
-        if r.component in names and r.status in ("down", "unknown") and (r.component, r.name) not in bad
-    ]
+    """Returns the readings of these components that are down or unknown now, and were not before."""
+    names, earlier = set(components), {(r.component, r.name): r for r in before}
+    return [r for r in after if r.component in names and _is_worse(r, earlier.get((r.component, r.name)))]
+
+
+def _is_worse(now: Reading, before: Reading | None) -> bool:
+    bad = (Status.DOWN, Status.UNKNOWN)
+    if now.status not in bad:
+        return False
+    # A probe that came too late has not shown that the daemon was down before the change.
+    return before is None or before.status not in bad or (before.is_late and not now.is_late)
