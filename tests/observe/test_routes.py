@@ -54,7 +54,7 @@ def test_an_address_without_a_route_is_no_outage(monkeypatch: pytest.MonkeyPatch
     async def answer(address: str, *_: object) -> Reading:
         return Reading("outside", address, Status.OK, "200 in 9 ms")
 
-    monkeypatch.setattr(external_check, "_check_address", answer)
+    monkeypatch.setattr(external_check, "check_address", answer)
     site = dual_stack()
     outside = asyncio.run(check_from_outside(site, VAULT.ca_cert))
     assert {reading.name: reading.text for reading in outside if reading.status is Status.UNKNOWN} == {
