@@ -5,11 +5,13 @@ from __future__ import annotations
 import os
 import re
 import subprocess
+from hashlib import sha256
 from pathlib import Path
 
 import pytest
 
 from colonnade.components.haproxy import CONFIG, maintenance
+from colonnade.components.local_proxy.api import gate_password
 from colonnade.components.shared.haproxy_admin import FOLDER
 from colonnade.model.resources import File
 from colonnade.model.site import Role
@@ -36,7 +38,9 @@ def test_each_app_has_its_rule_and_its_page_on_every_balancer(name: str) -> None
             (rule,) = re.findall(rf" return status 503 .*{maintenance.page_path(app)} .*", files[CONFIG])
             assert f"if maintenance {{ var(txn.app) -m str {app.name} }}" in rule
             assert (f"!{{ path {app.health} }}" in rule) is (app.health != "/")
-            assert "Retry-After" in rule
+            assert "Retry-After" in rule and " !health_gate" in rule
+        digest = sha256(gate_password(design.layout).encode()).hexdigest().upper()
+        assert re.search(rf"acl health_gate .* {digest}\b", files[CONFIG])
 
 
 def test_a_page_fits_into_haproxys_buffer_and_asks_nobody_for_anything() -> None:

@@ -85,6 +85,8 @@ def test_it_deploys_and_rolls_back_without_a_failed_request(job: Job) -> None:
         assert health(job) == "ok\n"
     assert visitors.seen.failures == []
     assert not [*job.clone.glob("*.age")]
+    # What the lease of its candidates would run.
+    on(job.site, "a", "python3 -I -S /srv/colonnade/web/withdraw.pyz")
     assert 'app="web"} 1' in on(job.site, "a", "cat /var/lib/colonnade-metrics/deploy-web.prom")
     assert 'text="rollback web: release ' in on(job.site, "a", "cat /var/lib/colonnade-metrics/key-events-web.prom")
     assert "nothing to do" in job.site.run("plan", "-e", "lab", "--exit-code").stdout

@@ -17,9 +17,11 @@ from colonnade.components.haproxy.host_conditions import acl, is_host, known_hos
 from colonnade.components.haproxy.logins import login_files
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.haproxy.own_requests import gate_digests
 from colonnade.components.haproxy.probes import probes
 from colonnade.components.haproxy.proxy_headers import LOOKALIKES
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
+from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.components.nginx.api import NginxOptions
 from colonnade.components.public_certificates.api import FOLDER as CERTIFICATES
 from colonnade.components.public_certificates.api import (
@@ -142,6 +144,8 @@ def config(layout: Layout) -> str:
         checks_socket=f"{SOCKETS}/checks.sock",
         drained=DRAINED,
         maintenance=FILE,
+        gate_header=GATE_HEADER,
+        gate_digests=gate_digests(layout.vault),
         health=balancer_health if balancer_health.has_health_path(site) else None,
         retry_after=RETRY_AFTER,
         page_path=page_path,

@@ -29,6 +29,11 @@ def accepted_digests(vault: Vault) -> list[str]:
     return [_digest(password) for password in vault.passwords(PURPOSE)]
 
 
+def gate_digests(vault: Vault) -> list[str]:
+    """Returns the digests of the passwords with which the health gate chooses a worker."""
+    return [_digest(password) for password in vault.passwords("gate")]
+
+
 def deploy_passes(vault: Vault, app: App) -> list[str]:
     """For deploy keys: they open only the pages of the app's health gate. The one in use comes first."""
     return [hmac.new(password.encode(), app.name.encode(), sha256).hexdigest() for password in vault.passwords(PURPOSE)]
