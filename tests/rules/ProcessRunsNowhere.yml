@@ -8,6 +8,8 @@ tests:
   input_series:
   - series: 'node_systemd_unit_state{server="b",name="colonnade-web-bot@1.service",state="active"}'
     values: '1x70'
+  - series: 'node_systemd_unit_state{server="b",name="colonnade-web-bot@1c.service",state="active"}'
+    values: '_x55 1x15'
   - series: 'node_systemd_unit_state{server="a",name="colonnade-web-bot@1-run.service",state="active"}'
     values: '1x5 stale'
   - series: 'node_systemd_unit_state{server="b",name="colonnade-web-bot@1-run.service",state="active"}'
@@ -21,12 +23,12 @@ tests:
   - expr: 'count by (alertname) (ALERTS{alertname=~"ProcessRunsNowhere|UnitDown",alertstate="firing"})'
     eval_time: 310s
     exp_samples: []
-  - expr: 'count by (alertname, name) (ALERTS{alertname="ProcessRunsNowhere",alertstate="firing"})'
+  - expr: 'count by (alertname, app, process) (ALERTS{alertname="ProcessRunsNowhere",alertstate="firing"})'
     eval_time: 470s
     exp_samples:
-    - labels: '{alertname="ProcessRunsNowhere", name="colonnade-web-bot"}'
+    - labels: '{alertname="ProcessRunsNowhere", app="web", process="bot"}'
       value: 1
-  - expr: 'count by (alertname, name) (ALERTS{alertname="ProcessRunsNowhere",alertstate="firing"})'
+  - expr: 'count by (alertname, app, process) (ALERTS{alertname="ProcessRunsNowhere",alertstate="firing"})'
     eval_time: 600s
     exp_samples: []
 - name: all its servers are lost

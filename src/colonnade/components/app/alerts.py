@@ -43,8 +43,9 @@ def _runs_nowhere(processes: Sequence[tuple[App, Process]]) -> AlertRule:
         return f'node_systemd_unit_state{{name=~"({"|".join(sorted(patterns))})[.]service",state=~"{states}"}}'
 
     def by_process(states: str) -> str:
-        named = f'label_replace({states}, "name", "$1", "name", "(.+)@.+")'
-        return f'max by (app, name) (label_replace({named}, "app", "$1", "name", "colonnade-([^-]+)-.+")) == 1'
+        for group, label in enumerate(("app", "process"), 1):
+            states = f'label_replace({states}, "{label}", "${group}", "name", "colonnade-([^-]+)-(.+)@.+")'
+        return f"max by (app, process) ({states}) == 1"
 
     # Before the first deploy there is no supervisor. The range also has the supervisors of servers that are lost.
     expected = by_process(f"max_over_time({units(starmap(supervisor_pattern, processes), 'active')}[1d])")
@@ -54,7 +55,7 @@ def _runs_nowhere(processes: Sequence[tuple[App, Process]]) -> AlertRule:
         f"{expected} unless {running} unless on (app) colonnade_app_paused == 1",
         Severity.WARNING,
         "app",
-        "the process {{ $labels.name }} runs on no server",
+        "the process {{ $labels.process }} of {{ $labels.app }} runs on no server",
         "It has `once`, and no server has run it for two minutes.",
         # Another server takes a lease after 40 s, and a failover of the database may come first.
         for_="2m",
