@@ -113,7 +113,7 @@ async def apply_under_lock(session: Session) -> None:
             return
         if keys := _edited_keys(session, state):
             session.log(f"applying the pending edits of the spec to {session.site.name}: {', '.join(keys)}")
-        if keys or checked.plan.data_notes:
+        if checked.plan.data_notes:
             session.operator.show_summary(checked.plan)
         await execute(session, state, checked.plan)
         await _try_bucket(session, checked.try_bucket_from)

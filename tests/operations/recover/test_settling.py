@@ -41,7 +41,7 @@ class Scene:
 
     def settle(self, last: Step | None = None) -> Step | None:
         recovery = recover.Recovery(designed("guestbook").layout, Fleet({}), frozenset(), self.lines.append, print)
-        return asyncio.run(recovery._settled_step(last, self.waiting))
+        return asyncio.run(recovery._settled_step(last, self.waiting))[0]
 
 
 @pytest.fixture

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +14,7 @@ from colonnade.cli.main import build
 from colonnade.errors import UserError
 from colonnade.model.vault import Vault
 from colonnade.operations.rotate import rotate as rotation
+from colonnade.remote.waiting import Waiting
 from colonnade.spec import load
 from colonnade.spec.secrets.store import open_contents
 from tests.spec.conftest import ALL, APP, HEAD
@@ -27,6 +28,7 @@ class Servers:
     def __init__(self) -> None:
         self.applied: list[Vault] = []
         self.fail_at = -1
+        self.waiting = Waiting("")
         self.jobs: list[dict[str, list[str]]] = []
 
     async def apply_under_lock(self, session: Any) -> None:
@@ -57,6 +59,7 @@ def servers(monkeypatch: pytest.MonkeyPatch) -> Servers:
     monkeypatch.setattr(rotation, "preview_apply", no_changes)
     monkeypatch.setattr(rotation, "apply_under_lock", fake.apply_under_lock)
     monkeypatch.setattr(rotation, "units_with_passwords", fake.holders)
+    monkeypatch.setattr(rotation, "waiting_for", lambda *_: nullcontext(fake.waiting))
     monkeypatch.setattr(rotation, "POLL_SECONDS", 0.0)
     return fake
 
@@ -73,9 +76,7 @@ def rotate(spec: Path, *words: str) -> None:
     build({"secrets": VERBS["secrets"]})(["secrets", "rotate", *words, "-f", str(spec), "--yes"], standalone_mode=False)
 
 
-def test_three_applies_and_each_password_is_valid_before_it_is_used(
-    servers: Servers, spec: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_three_applies_and_each_password_is_valid_before_it_is_used(servers: Servers, spec: Path) -> None:
     servers.jobs = [{"a": ["colonnade-web-report.service"]}]
     rotate(spec, "database")
     accept, use, revoke = servers.applied
@@ -83,7 +84,7 @@ def test_three_applies_and_each_password_is_valid_before_it_is_used(
     assert [vault.passwords(PURPOSE) for vault in servers.applied] == [(old, new), (new, old), (new,)]
     assert use.login("web", PURPOSE).user == "web-2"
     assert open_contents(load(spec)).rotation is None
-    assert "waiting for colonnade-web-report.service on a" in capsys.readouterr().err
+    assert servers.waiting.what.endswith(": colonnade-web-report.service on a")
 
 
 @pytest.mark.parametrize("step", [0, 1, 2])

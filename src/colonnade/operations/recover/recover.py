@@ -77,20 +77,16 @@ class Recovery:
             done: list[Step] = []
             while True:
                 with self._waiting("the state of the servers") as waiting:
-                    step = await self._settled_step(done[-1] if done else None, waiting)
+                    step, state = await self._settled_step(done[-1] if done else None, waiting)
                 if step is None:
                     break
-                await (self._promote(step) if step.survivors else self._take(step))
+                await (self._promote(step, state) if step.survivors else self._take(step, state))
                 done.append(step)
             with self._waiting("a write to succeed"):
                 return await self._committing_primary(), len(done)
 
     def _waiting(self, what: str) -> AbstractContextManager[Waiting]:
         return waiting_for(server_lines(self.log), self.layout.site.name, what)
-
-    async def _state(self) -> State:
-        with self._waiting("the state of the servers"):
-            return await read_state(self.layout, self.fleet, self.lost)
 
     def _servers_left(self) -> Site:
         """Return the site with only the servers that answer: the majority for the usual lock may be lost."""
@@ -101,14 +97,14 @@ class Recovery:
             raise UserError(site.name, "no server of the database or of etcd answers", hint, exit_code=Exit.UNREACHABLE)
         return left
 
-    async def _settled_step(self, last: Step | None, waiting: Waiting) -> Step | None:
-        """Return the step that is still needed after the site has had time to heal, and the last step to act."""
+    async def _settled_step(self, last: Step | None, waiting: Waiting) -> tuple[Step | None, State]:
+        """Give the site time to heal, and the last step time to act. Returns the step still needed, and the state."""
         seen: tuple[object, ...] = ()
         wait = Wait(0, POLL_SECONDS)
         while True:
             state = await read_state(self.layout, self.fleet, self.lost)
             if (step := next_step(state, self.lost)) is None:
-                return None
+                return None, state
             is_repeated = last is not None and (step.action, step.servers) == (last.action, last.servers)
             patience = EFFECT_SECONDS if is_repeated else step.after
             # Writes need not wait for the copy of a replica.
@@ -124,24 +120,23 @@ class Recovery:
                 if is_repeated or step.action is Action.FAIL:
                     hint = "colonnade logs -u patroni -u etcd" if is_repeated else step.plan
                     raise UserError(self.layout.site.name, step.finding, hint)
-                return step
+                return step, state
 
-    async def _take(self, step: Step) -> None:
+    async def _take(self, step: Step, state: State) -> None:
         if _essence(step) in self._agreed:
             self.log(f"Now: {step.plan}.")
         else:
             self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
             if step.risk:
                 await self._require_lost()
-            await self._confirmed_state(step, await self._state())
+            await self._confirmed_state(step, state)
         with self._waiting("the servers to take this step"):
             await Repair(self.layout, self.fleet, self.lost).carry_out(step)
 
-    async def _promote(self, step: Step) -> None:
+    async def _promote(self, step: Step, state: State) -> None:
         """Says what a promotion loses, and asks. Until then it only reads."""
         self.log(f"Found: {step.finding}.")
         await self._require_lost()
-        state = await self._state()
         places = [] if step.has_all_commits else self._archive_places(state)
         survey = Survey(self.layout.postgres, self.fleet, step.survivors, places)
         with self._waiting("the search for the last commit"):
@@ -186,7 +181,8 @@ class Recovery:
         await self.confirm()
         self._agreed.update(map(_essence, foreseen))
         # The operator may have read for minutes.
-        state = await self._state()
+        with self._waiting("the state of the servers"):
+            state = await read_state(self.layout, self.fleet, self.lost)
         now = next_step(state, self.lost)
         if now is None or _essence(now) != _essence(step):
             raise UserError(self.layout.site.name, "the site has changed meanwhile", "run the command again")

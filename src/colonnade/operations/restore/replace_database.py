@@ -124,10 +124,12 @@ class DatabaseReplacement:
 
     async def start_anew(self, reset: str = RESET) -> None:
         """Start the cluster on the replaced data, after a command that makes Patroni forget the former data."""
-        await self._run(reset, (self.primary,))
-        await self.start((self.primary,))
+        with waiting_for(server_lines(self.log), self.primary, "the database to start"):
+            await self._run(reset, (self.primary,))
+            await self.start((self.primary,))
         self.log(f"{self.primary} is the primary")
-        await self._follow()
+        with waiting_for(server_lines(self.log), self.primary, "the replicas to follow" if self.replicas else ""):
+            await self._follow()
         # Apps that came later have no database in the earlier state.
         await self._run(APPLY_ROLES, (self.primary,))
         for app in apps_with_uploads(self.layout.site):

@@ -153,13 +153,11 @@ async def _require_nothing_pending(session: Session) -> None:
 async def _wait_until_unused(session: Session, contents: Contents, fleet: Fleet) -> None:
     """Wait, without a time limit, for jobs and commands that still have the old passwords."""
     passwords = _old_passwords(session, contents)
-    last_text, wait = "", Wait(math.inf, POLL_SECONDS)
-    with waiting_for(server_lines(session.log), session.site.name, "the programs with an old password to end"):
+    wait = Wait(math.inf, POLL_SECONDS)
+    with waiting_for(server_lines(session.log), session.site.name, "") as waiting:
         while units_on := await units_with_passwords(fleet, session.site, passwords):
-            text = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
-            if text != last_text:
-                session.log(f"waiting for {text}, which has an old password (--now does not wait)")
-                last_text = text
+            names = ", ".join(f"{unit} on {server}" for server, units in units_on.items() for unit in units)
+            waiting.what = f"programs with an old password to end (--now does not wait): {names}"
             await wait.pause()
 
 
