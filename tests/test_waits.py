@@ -22,11 +22,13 @@ IN_UNIT = "run_in_unit stops it after SILENCE"
 WITHOUT_DEADLINE = {
     "app/end_workers.py:close_one_by_one": "closes at least one connection in each round",
     "app/guard_migration.py:watch": "ends with the migration's unit",
+    "app/run_job.py:run": "ends with the job, whose unit has TimeoutStartSec",
     "app/run_job.py:send_heartbeats": "ends with the job",
     "app/run_with_lease.py:acquire": "stands by for as long as another server holds the lease",
     "app/run_with_lease.py:keep": "the kernel ends the program when renewals fail",
     "app/run_with_lease.py:run": "ends with the process, whose unit has TimeoutStopSec",
     "app/run_uvicorn.py:close_websockets": "closes at least one connection in each round",
+    "app/stopping.py:stop_unit": ("each unit has TimeoutStopSec", "a job's unit has TimeoutStartSec too"),
     "base/unreachable-mirrors.sh": "each download has a timeout",
     "custom_domains/serve_domains.py:main": DAEMON,
     "etcd/hashes.sh": "each request has a timeout",

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import shlex
 import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -167,42 +166,6 @@ def test_no_other_timer_fires_then(times: str) -> None:
 
 def test_a_point_that_never_was() -> None:
     assert run_job.latest_time("whatever", 1000.0, lambda at, base: [5000]) is None
-
-
-@pytest.fixture
-def table(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[Any]]:
-    """What the statements are given, and the row that the database would answer with."""
-    answer: list[Any] = [None]
-
-    def retry_transaction(timeout: float, *statements: str, **values: Any) -> Any:
-        return None if answer[0] is None else [tuple(values["token"] if each == "mine" else each for each in answer[0])]
-
-    monkeypatch.setattr(run_job, "retry_transaction", retry_transaction)
-    yield answer
-
-
-def test_a_server_whose_row_it_is_runs_the_job(table: list[Any]) -> None:
-    table[0] = ("mine", "a", True, "2026-01-15 03:00:00")
-    assert run_job.claim_run("nightly", 1.0, "t1")
-
-
-def test_the_others_say_who_does(table: list[Any], capsys: pytest.CaptureFixture[str]) -> None:
-    table[0] = ("another", "b", True, "2026-01-15 03:00:00")
-    assert not run_job.claim_run("nightly", 1.0, "t1")
-    assert capsys.readouterr().out == "nightly: b runs it, for 2026-01-15 03:00:00 UTC\n"
-
-
-def test_without_a_database_nobody_runs_it(table: list[Any]) -> None:
-    with pytest.raises(SystemExit, match="no database for 900 s"):
-        run_job.claim_run("nightly", 1.0, "t1")
-
-
-def test_the_commands_status_is_the_jobs(monkeypatch: pytest.MonkeyPatch) -> None:
-    lines: list[dict[str, Any]] = []
-    monkeypatch.setattr(run_job, "retry_transaction", lambda timeout, *statements, **values: lines.append(values))
-    assert run_job.run("t1", ("/bin/sh", "-c", "exit 3")) == 3
-    assert lines == [{"token": "t1", "status": 3}]
-    assert run_job.run("t1", ("/bin/sh", "-c", "kill -9 $$")) == 137
 
 
 def test_an_app_that_spools_to_the_disk_keeps_its_folder_there() -> None:

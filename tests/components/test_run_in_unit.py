@@ -21,7 +21,9 @@ def handles_sigterm(pid: int) -> bool:
 
 def test_a_stop_reaches_the_unit(tmp_path: Path) -> None:
     systemctl = tmp_path / "systemctl"
-    systemctl.write_text(f'#!/bin/sh\necho "$@" >{tmp_path}/calls\nkill $(cat {tmp_path}/pid)\n')
+    systemctl.write_text(
+        f'#!/bin/sh\necho "$@" >>{tmp_path}/calls\n[ $2 != --no-block ] || kill $(cat {tmp_path}/pid)\n'
+    )
     systemctl.chmod(0o755)
     program = f"echo $$ >{tmp_path}/new; mv {tmp_path}/new {tmp_path}/pid; exec sleep 30"
     environment = {**os.environ, "PATH": f"{tmp_path}:/usr/bin:/bin"}
@@ -31,8 +33,11 @@ def test_a_stop_reaches_the_unit(tmp_path: Path) -> None:
         until(lambda: handles_sigterm(process.pid), "it has no handler for SIGTERM")
         process.send_signal(signal.SIGTERM)
         assert process.wait(10) == 128 + signal.SIGTERM
-    assert (tmp_path / "calls").read_text() == "stop --no-block shop-run.service\n"
+    assert (tmp_path / "calls").read_text() == "stop --no-block shop-run.service\nstop shop-run.service\n"
 
 
-def test_the_status_is_the_programs() -> None:
-    assert run_in_unit.main("shop-run.service", "/bin/sh", "-c", "exit 3") == 3
+def test_the_status_is_the_programs_and_its_unit_has_ended_by_then(tmp_path: Path) -> None:
+    (tmp_path / "systemctl").symlink_to("/bin/echo")
+    command = [sys.executable, PROGRAM, "shop-run.service", "/bin/sh", "-c", "exit 3"]
+    done = subprocess.run(command, env={"PATH": str(tmp_path)}, stdout=subprocess.PIPE, text=True)
+    assert (done.returncode, done.stdout) == (3, "stop shop-run.service\n")

@@ -33,4 +33,4 @@ def job_command(app: App, name: str) -> Invocation:
     if job is None:
         hint = nearest(name, [job.name for job in app.jobs]) or f"add it under [apps.{app.spec_name}.jobs]"
         raise UserError(name, f"{app.name} has no such job", hint, exit_code=Exit.USAGE)
-    return Invocation(run_now(app, job), claim_properties(app), job)
+    return Invocation(run_now(app, job), claim_properties(app, job), job)

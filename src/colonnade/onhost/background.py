@@ -124,4 +124,5 @@ def write_jobs(app: str, generation: Generation) -> None:
         write_unit(app, generation, unit)
     if jobs or removed:
         app_units.reload_systemd()
-    app_units.start(timers)
+    # Even the start of a timer that runs would wait for its job, if that is stopping.
+    app_units.start(sorted(set(timers) - set(app_units.at_work(timers))))

@@ -12,7 +12,7 @@ from colonnade.components.app.ending import PROGRAM
 from colonnade.components.app.probes import probes
 from colonnade.components.app.sandbox import APPLIED, RELEASES, WORKERS, account, restrict_code, root
 from colonnade.components.app.settings import settings_files
-from colonnade.components.app.unit_file import SERVICES, TRANSLATE_PORT, templates_of
+from colonnade.components.app.unit_file import SERVICES, STOP_PROGRAM, TRANSLATE_PORT, templates_of
 from colonnade.components.app.workers import instances, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -71,6 +71,7 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield Directory(RELEASES)
     yield File(SERVICES, render("app", SERVICES))
     yield File(PROGRAM, program("app", "end_workers.py"), mode=0o755)
+    yield File(STOP_PROGRAM, program("app", "stop_program.py"), mode=0o755)
     yield File(RUN_UVICORN, program("app", "run_uvicorn.py"), mode=0o755)
     yield File(RUN_GUNICORN, program("app", "run_gunicorn.py"), mode=0o755)
     yield File(RUN_GRANIAN, program("app", "run_granian.py"), mode=0o755)

@@ -35,13 +35,13 @@ COMMENT = re.compile(r"(?:^|\s)#.*")
 
 
 def is_list(command: str | None) -> bool:
-    """Several programs. The shell stays, and passes no signal on."""
+    """Returns whether the command needs its shell to stay: for several programs, or for a variable."""
     bare = COMMENT.sub("", LITERAL.sub("x", command or ""))
     return bool(SHELL_WORDS.fullmatch(bare.strip().partition(" ")[0]) or re.search(r"[();|&]", bare))
 
 
 def executed(command: str) -> str:
-    """So that signals reach the program. Of a list, the shell would run nothing but its first one."""
+    """Returns the command with `exec` where that changes nothing else, so that the program is the main process."""
     return command if is_list(command) or command.startswith("exec ") else f"exec {command}"
 
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from colonnade.components.app.app_servers import is_list, start_command
-from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_scheduled
+from colonnade.components.app.app_servers import start_command
+from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_job_stop, run_scheduled
 from colonnade.components.app.once import RUN_WITH_LEASE, supervisor_unit
 from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
@@ -22,6 +22,7 @@ from colonnade.model.app import App, Job, Process
 from colonnade.model.fault import Fault
 from colonnade.model.resources import File, Package, Resource
 from colonnade.model.site import Server
+from colonnade.onhost.schedules import schedule_path
 
 JOB_IN_IMAGE = "/etc/systemd/system/colonnade-app-image-job.service"
 TIMER = "/etc/systemd/system/colonnade-app-job.timer"
@@ -72,16 +73,28 @@ def _process(app: App, process: Process, server: Server) -> str:
         return supervisor_unit(app, process, server)
     variables = f"COLONNADE_PROCESS={process.name} COLONNADE_WORKER=%i COLONNADE_SERVER={server.name}"
     description, start = f"{app.name}, {process.name} %i", start_command(app, process.command)
-    return unit_file(app, Program(description, start, variables, is_list=is_list(process.command), drain=process.drain))
+    return unit_file(app, Program(description, start, variables, drain=process.drain))
 
 
 def _job_service(app: App, job: Job, server: Server) -> str:
     start, variables = run_scheduled(app, job), f"COLONNADE_JOB={job.name} COLONNADE_SERVER={server.name}"
+    schedule = schedule_path(app.name, job.name)
     if app.image:
-        context = {"journal": journal_of(app), "shared": environment_path(app), "uploads_unit": uploads_unit(app)}
-        return render("app", JOB_IN_IMAGE, app=app, job=job, start=start, variables=variables, **context)
+        return render(
+            "app",
+            JOB_IN_IMAGE,
+            app=app,
+            job=job,
+            start=start,
+            stop=run_job_stop(app, job),
+            variables=variables,
+            schedule=schedule,
+            journal=journal_of(app),
+            shared=environment_path(app),
+            uploads_unit=uploads_unit(app),
+        )
     description = f"{app.name}, job {job.name}"
-    return unit_file(app, Program(description, start, variables, is_list=is_list(job.command), limit=job.limit))
+    return unit_file(app, Program(description, start, variables, schedule=schedule, limit=job.limit))
 
 
 def faults(app: App, server: Server) -> Iterable[Fault]:

@@ -6,6 +6,7 @@ import re
 
 from colonnade.components.app.app_servers import ESCAPED, executed, in_shell, release_command
 from colonnade.components.app.sandbox import environment_path, unit_properties
+from colonnade.components.app.unit_file import stop_properties
 from colonnade.model.app import App, Job
 
 PLAIN = re.compile(r"[A-Za-z0-9_./=@:-]+")
@@ -29,15 +30,33 @@ def run_scheduled(app: App, job: Job) -> str:
     return f"/usr/bin/python3 -I {RUN_JOB} {job.name} '{job.at}' {program}"
 
 
-def claim_properties(app: App) -> tuple[str, ...]:
+def claim_properties(app: App, job: Job) -> tuple[str, ...]:
     """For a run by hand. Only root can start the unit of a program in an image."""
-    return (f"EnvironmentFile={environment_path(app)}",) if app.image else unit_properties(app, "current")
+    own = (f"EnvironmentFile={environment_path(app)}",) if app.image else unit_properties(app, "current")
+    return (*own, *run_job_stop(app, job))
+
+
+def run_job_stop(app: App, job: Job) -> tuple[str, ...]:
+    """Returns how the unit of run-job stops: run-job alone gets SIGTERM, and the program never outlives it."""
+    if not app.image:
+        return ("KillMode=mixed",)
+    # Only after SIGKILL. A run-job that ends by itself may have found another run, which has that unit.
+    kill = f'[ "$EXIT_STATUS" != KILL ] || systemctl kill --signal=SIGKILL {_program_unit(app, job)}.service'
+    return ("KillMode=mixed", f"TimeoutStopSec={app.drain + 10}", f"ExecStopPost=-/bin/sh -c '{kill}'")
+
+
+def _program_unit(app: App, job: Job) -> str:
+    return f"{job_unit(app, job)}-run"
 
 
 def in_image(app: App, job: Job) -> tuple[str, ...]:
     """Starts the program in a unit of its own, with this one's output."""
-    unit = f"{job_unit(app, job)}-run"
-    properties = (*unit_properties(app, "current"), f"Environment=COLONNADE_JOB={job.name}")
+    unit = _program_unit(app, job)
+    properties = (
+        *unit_properties(app, "current"),
+        *stop_properties(app.drain),
+        f"Environment=COLONNADE_JOB={job.name}",
+    )
     return (
         *("/usr/bin/python3", "-I", RUN_IN_UNIT, f"{unit}.service"),
         *("/usr/bin/systemd-run", "--quiet", "--wait", "--collect", "--pipe", f"--unit={unit}"),

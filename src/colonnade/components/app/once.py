@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.app.app_servers import executed, is_list, release_command
+from colonnade.components.app.app_servers import executed, release_command
 from colonnade.components.app.environment import FILE, runs_variable
 from colonnade.components.app.jobs import quoted
 from colonnade.components.app.sandbox import APPLIED, environment_path, unit_properties
-from colonnade.components.app.unit_file import services_of
+from colonnade.components.app.unit_file import services_of, stop_properties
 from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.postgres.clients import LEASES_POOL
 from colonnade.components.shared.rendering import render
@@ -48,8 +48,7 @@ def supervisor_unit(app: App, process: Process, server: Server) -> str:
         f"Environment=COLONNADE_PROCESS={process.name} COLONNADE_WORKER=1 COLONNADE_SERVER={server.name}",
         f"EnvironmentFile={environment_path(app)}",
         *unit_properties(app, "current", secrets=False),
-        f"KillMode={'control-group' if is_list(process.command) else 'mixed'}",
-        f"TimeoutStopSec={drain}",
+        *stop_properties(drain),
         "LimitNOFILE=20000",
     )
     words = (*(f"--property={value}" for value in properties), "--", *release_command(app, executed(process.command)))

@@ -8,7 +8,7 @@ from hashlib import sha256
 from typing import TYPE_CHECKING
 
 from colonnade.components.app import background, once
-from colonnade.components.app.app_servers import command_line, is_list
+from colonnade.components.app.app_servers import command_line
 from colonnade.components.app.environment import FILE, environment, overrides
 from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
@@ -41,7 +41,7 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     here = part_on(server, app)
     certificate = layout.certificate(f"app-{app.name}", server)
     start = command_line(app, server, certificate)
-    worker = Program(f"{app.name}, worker %i", start, numbered=True, is_list=is_list(app.command))
+    worker = Program(f"{app.name}, worker %i", start, numbered=True)
     files = [
         *(file for file in _variables(layout, app) if isinstance(file, File)),
         *_variables_of_workers(app, server),

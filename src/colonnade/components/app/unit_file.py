@@ -15,6 +15,7 @@ from colonnade.model.app_disks import disk_unit, lock_unit
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"
 SERVICES = "/etc/systemd/system/colonnade-services-of-app@.target"
+STOP_PROGRAM = f"{APPLIED}/stop-program"
 TEMPLATE = "/etc/systemd/system/colonnade-app@.service"
 
 
@@ -29,8 +30,8 @@ class Program:
     """Variables of its own, none of them secret."""
     numbered: bool = False
     """Its instance has an environment file."""
-    is_list: bool = False
-    """Its main process is a shell, which passes no signal on."""
+    schedule: str = ""
+    """Of a job: the file that says since when its schedule is live."""
     limit: int | None = None
     """Seconds for a program that ends by itself; None for one that does not."""
     drain: int | None = None
@@ -43,6 +44,11 @@ def templates_of(app: App) -> str:
 
 def services_of(app: App) -> str:
     return SERVICES.removeprefix("/etc/systemd/system/").replace("@", f"@{app.name}")
+
+
+def stop_properties(drain: int) -> tuple[str, ...]:
+    """Returns the settings that give a unit's program `drain` seconds to finish, and kill what is left then."""
+    return (f"ExecStop=-{STOP_PROGRAM}", "KillMode=mixed", f"TimeoutStopSec={drain}", "TimeoutStopFailureMode=kill")
 
 
 def unit_file(app: App, program: Program) -> str:
@@ -60,5 +66,6 @@ def unit_file(app: App, program: Program) -> str:
         translate_port=TRANSLATE_PORT,
         apart=apart(app, release, is_worker=program.numbered),
         services=services_of(app),
+        stop=stop_properties(program.drain or app.drain),
         disk=lock_unit(app, "%i") if program.numbered else disk_unit(app.name),
     )

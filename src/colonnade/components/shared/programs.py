@@ -13,9 +13,10 @@ from typing import Any
 from colonnade.components.shared.managed import MANAGED
 from colonnade.model.resources import File
 
+SOURCE = Path(__file__).parent.parent.parent
 READS_SQL = re.compile(r'Path\(__file__\)\.with_name\("([\w-]+\.sql)"\)\.read_text\(\)')
 IMPORTS_MODULE = re.compile(
-    r"^from colonnade\.components\.(\w+)\.programs\.(\w+) import (?:\([^)]*\)|.*)\n", re.MULTILINE
+    r"^from colonnade\.(components\.\w+\.programs\.\w+|onhost\.\w+) import (?:\([^)]*\)|.*)\n", re.MULTILINE
 )
 FUTURE = "from __future__ import annotations\n"
 
@@ -26,19 +27,18 @@ def program(component: str, name: str) -> str:
 
     A server gets one file, so a program that starts during an apply never has a part of another version.
     """
-    return _with_modules(component, name, set())
+    return _with_modules(SOURCE / "components" / component / "programs" / name, set())
 
 
-def _with_modules(component: str, name: str, included: set[str]) -> str:
+def _with_modules(path: Path, included: set[str]) -> str:
     """Returns the text with each module in the place of its first import. `included` gets their names."""
 
     def module(found: re.Match[str]) -> str:
-        if (key := f"{found[1]}/{found[2]}") in included:
+        if found[1] in included:
             return ""
-        included.add(key)
-        return _with_modules(found[1], f"{found[2]}.py", included).partition(FUTURE)[2] + "\n"
+        included.add(found[1])
+        return _with_modules(SOURCE / f"{found[1].replace('.', '/')}.py", included).partition(FUTURE)[2] + "\n"
 
-    path = Path(__file__).parent.parent / component / "programs" / name
     text = READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
     return IMPORTS_MODULE.sub(module, text)
 

@@ -43,6 +43,8 @@ class ProcessWatch:
     def see(self, units: Mapping[str, Worker], now: float) -> None:
         """Takes the units' states. Raises ProcessFailed for a process that has stopped, or keeps exiting."""
         for unit, state in units.items():
+            if not state.state:
+                raise ProcessFailed(f"systemd does not say whether {unit} runs")
             if not (process := self._process(unit)) or not process.settle:
                 continue
             if self.last.get(unit) != state or state.state in ("activating", "deactivating"):

@@ -11,9 +11,11 @@ import signal
 import subprocess
 import sys
 
+from colonnade.onhost.transient import with_sizes_in_bytes
+
 
 def main(unit: str, *command: str) -> int:
-    process = subprocess.Popen(command)
+    process = subprocess.Popen(with_sizes_in_bytes(command))
 
     def stop(number: int, frame: object) -> None:
         # Before this program ends: then systemd kills what is left of this unit.
@@ -21,7 +23,9 @@ def main(unit: str, *command: str) -> int:
 
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, stop)
-    status = process.wait()
+    if status := process.wait():
+        # systemd-run can also end before its unit, which must not go on beside the job's next run.
+        subprocess.run(["systemctl", "stop", unit], stderr=subprocess.DEVNULL, check=False)
     return status if status >= 0 else 128 - status
 
 

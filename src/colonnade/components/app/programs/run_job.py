@@ -4,7 +4,8 @@
 
 The timers of all app servers start this program at the same time. The first that inserts a row for this time into the
 app's database runs the job. No row is inserted if a later one exists or if an earlier run is still alive. So a job runs
-at most once for each scheduled time, and never twice at once. `now` instead of a calendar expression starts it by hand.
+at most once for each scheduled time. A run that cannot renew its row is killed before the others count it as lost, so
+a job never runs twice at once. `now` instead of a calendar expression starts it by hand.
 """
 
 from __future__ import annotations
@@ -22,10 +23,14 @@ from pathlib import Path
 from zoneinfo import ZoneInfo
 
 from colonnade.components.app.programs.job_runs import IS_OFF, SILENCE, next_times, run_transaction
+from colonnade.components.app.programs.kill_timer import KillTimer, now
+from colonnade.components.app.programs.stopping import LOOK_EVERY, Members, own_unit, stop_unit
 
 # Seconds. Without a primary no server can claim the run. A failover takes at most half a minute, so this is an outage.
 DATABASE_TIMEOUT = 900
 HEARTBEAT = 10
+# A run is killed so long after the beginning of its last heartbeat that the database has confirmed.
+TERM = SILENCE - HEARTBEAT
 # How far back to look for the latest scheduled time. Frequent jobs need only the first.
 SPANS = (90, 3600, 86400, 32 * 86400, 367 * 86400, 5 * 366 * 86400)
 DAY = 86400
@@ -38,23 +43,33 @@ LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
 CLAIM = Path(__file__).with_name("claim-run.sql").read_text()
 LATEST = Path(__file__).with_name("latest-run.sql").read_text()
 DELETE_OLD = Path(__file__).with_name("delete-old-runs.sql").read_text()
-ALIVE = "UPDATE colonnade.runs SET alive = now() WHERE token = %(token)s"
+ALIVE = Path(__file__).with_name("renew-run.sql").read_text()
 ENDED = "UPDATE colonnade.runs SET alive = now(), ended = now(), status = %(status)s WHERE token = %(token)s"
 
 
 def main(job: str, schedule: str, *command: str) -> None:
-    by_hand = schedule == "now"
-    now = time.time()
-    scheduled = now if by_hand else due_time(schedule, now)
+    by_hand, members, timer = schedule == "now", own_unit(), KillTimer()
+    scheduled = time.time() if by_hand else due_time(schedule, time.time())
     if scheduled is None:
         sys.exit(f"{job}: {schedule} has not been reached in five years")
+    # See onhost/schedules.py.
+    if scheduled < float(os.environ.pop("COLONNADE_SCHEDULED_SINCE", "0")):
+        print(f"{job}: not run, because its latest time was before it got this schedule")
+        return
     if not by_hand and is_off(job):
         print(f"{job}: not run, because the database is a copy: colonnade db start-jobs")
         return
     token = os.urandom(16).hex()
-    if claim_run(job, scheduled, token):
-        sys.exit(run(token, command))
-    sys.exit(ALREADY_RUNS if by_hand else 0)
+    if (began := claim_run(job, scheduled, token)) is None:
+        sys.exit(ALREADY_RUNS if by_hand else 0)
+    timer.set(began + TERM)
+    ended = threading.Event()
+    threading.Thread(target=send_heartbeats, args=(job, token, timer, ended), daemon=True).start()
+    status = run(command, members)
+    ended.set()
+    timer.set(0)
+    retry_transaction(DATABASE_TIMEOUT, ENDED, token=token, status=status)
+    sys.exit(status if status >= 0 else 128 - status)
 
 
 def latest_time(schedule: str, now: float, next_times: Callable[[str, float], list[int]] = next_times) -> int | None:
@@ -100,35 +115,49 @@ def require_rows(job: str, /, *statements: str, **values: object) -> list[tuple]
     return rows
 
 
-def claim_run(job: str, scheduled: float, token: str) -> bool:
-    """Whether this server runs the job. If not, prints which one does.
+def claim_run(job: str, scheduled: float, token: str) -> float | None:
+    """Returns the moment from which the run's term counts. If another server has the run, prints that and returns None.
 
     The token finds the row again if the connection was lost before the answer to the commit.
     """
     server = os.environ.get("COLONNADE_SERVER") or socket.gethostname()
     values = {"job": job, "point": scheduled, "server": server, "token": token, "silence": SILENCE}
-    owner, runner, is_active, when = require_rows(job, LOCK, SCHEMA, CLAIM, DELETE_OLD, LATEST, **values)[0]
-    if owner != token:
-        print(f"{job}: {runner} {'runs' if is_active else 'ran'} it, for {when} UTC")
-    return bool(owner == token)
+    while True:
+        began, rows = now(), require_rows(job, LOCK, SCHEMA, CLAIM, ALIVE, DELETE_OLD, LATEST, **values)
+        owner, runner, is_active, when = rows[0]
+        if owner != token:
+            print(f"{job}: {runner} {'runs' if is_active else 'ran'} it, for {when} UTC")
+            return None
+        # After a long wait for the database, too little of the term would be left.
+        if now() - began < TERM / 2:
+            return began
 
 
-def run(token: str, command: tuple[str, ...]) -> int:
-    """Runs the command, sends heartbeats meanwhile, and records and returns its exit status."""
+def run(command: tuple[str, ...], members: Members) -> int:
+    """Runs the command until all its processes have ended, and returns its exit status. SIGTERM asks it to stop."""
+    signals: list[int] = []
+    signal.signal(signal.SIGTERM, lambda number, frame: signals.append(number))
     process = subprocess.Popen(command)
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda number, frame: process.send_signal(number))
-    ended = threading.Event()
-    threading.Thread(target=send_heartbeats, args=(token, ended), daemon=True).start()
-    status = process.wait()
-    ended.set()
-    retry_transaction(DATABASE_TIMEOUT, ENDED, token=token, status=status)
-    return status if status >= 0 else 128 - status
+    signal.signal(signal.SIGINT, lambda number, frame: process.send_signal(number))
+    while process.poll() is None and not signals:
+        time.sleep(LOOK_EVERY)
+    stop_unit(process.pid, members)
+    return process.wait()
 
 
-def send_heartbeats(token: str, ended: threading.Event) -> None:
+def send_heartbeats(job: str, token: str, timer: KillTimer, ended: threading.Event) -> None:
+    """Renews the run's row, and its term with each answer. Without its row, nothing keeps another run from starting."""
     while not ended.wait(HEARTBEAT):
-        retry_transaction(0, ALIVE, token=token)
+        began, rows = now(), retry_transaction(0, ALIVE, token=token)
+        if ended.is_set():
+            return
+        if rows is None:
+            print(f"{job}: a run without its database for {TERM} s is killed, so that no two overlap", flush=True)
+        elif rows:
+            timer.set(began + TERM)
+        else:
+            print(f"{job}: killed, because the database no longer has this run as the latest", flush=True)
+            timer.set(began)
 
 
 def retry_transaction(timeout: float, *statements: str, **values: object) -> list[tuple] | None:

@@ -22,6 +22,7 @@ from typing import NamedTuple
 
 from colonnade.components.app.programs.job_runs import run_transaction
 from colonnade.components.app.programs.kill_timer import KillTimer, now
+from colonnade.onhost.transient import with_sizes_in_bytes
 
 # Seconds. TERM outlasts a failover of the database, which takes 26 s at most.
 INTERVAL, TERM, EXPIRY = 2, 30, 40
@@ -135,7 +136,9 @@ def run(unit: str, arguments: tuple[str, ...]) -> int:
     signal.signal(signal.SIGTERM, lambda number, frame: signals.append(number))
     # If this program is killed while its request is on the way, the unit must not start after its ExecStopPost.
     options = (f"--unit={unit}", f"--property=ConditionPathExists=/proc/{os.getpid()}", "--expand-environment=no")
-    program = subprocess.Popen(["systemd-run", "--quiet", "--wait", "--collect", *options, *arguments])
+    program = subprocess.Popen(
+        ["systemd-run", "--quiet", "--wait", "--collect", *options, *with_sizes_in_bytes(arguments)]
+    )
     while program.poll() is None:
         if signals:
             stop(unit)

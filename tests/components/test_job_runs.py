@@ -1,0 +1,203 @@
+"""Which times of a job run, and that no two runs overlap. The decisions in SQL meet a real PostgreSQL."""
+
+import json
+import os
+import shlex
+import signal
+import subprocess
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from colonnade.components.app.programs import job_runs, run_job
+from colonnade.components.app.programs.job_runs import SILENCE
+from colonnade.components.app.programs.run_job import HEARTBEAT, TERM, claim_run, send_heartbeats
+from colonnade.components.shared.programs import program
+from tests.components.test_lease import CLIENT, DatabaseError
+from tests.components.test_stopping import FINISHED
+from tests.components.test_stopping import running as running_unit
+from tests.operations.dumps.conftest import databases as databases
+from tests.operations.dumps.conftest import root as root
+from tests.operations.dumps.conftest import running as running
+from tests.operations.dumps.postgres_on_loopback import APP, wait_until
+
+# As 0.4.0 makes it.
+TABLE = """
+CREATE SCHEMA colonnade;
+CREATE TABLE colonnade.runs (
+    job text NOT NULL, point timestamptz NOT NULL, server text NOT NULL, token text NOT NULL,
+    began timestamptz NOT NULL DEFAULT now(), alive timestamptz NOT NULL DEFAULT now(), ended timestamptz,
+    status integer, PRIMARY KEY (job, point)
+)
+"""
+# The installed program, in a session in place of a unit. Its database grants the claim, and notes how the run ends.
+IN_SESSION = """
+def own_unit():
+    def is_member(pid):
+        with suppress(OSError):
+            return pid != os.getpid() and os.getsid(pid) == os.getpid() and read_process(pid).state != "Z"
+    return lambda: set(filter(is_member, map(int, filter(str.isdigit, os.listdir("/proc")))))
+
+def retry_transaction(timeout, *statements, **values):
+    if ENDED in statements:
+        print("recorded", values["status"], flush=True)
+    if CLAIM in statements:
+        return [(values["token"], "a", True, "")]
+    return [(False,)] if IS_OFF in statements else None
+
+def due_time(schedule, second):
+    return 1000
+"""
+
+
+def run_job_words(schedule, command, more=""):
+    text = program("app", "run_job.py").replace("\nif __name__", f"{IN_SESSION}{more}\nif __name__")
+    return [sys.executable, "-Ic", text, "mail", schedule, "/bin/sh", "-c", command]
+
+
+def finished(schedule, command, more="", **variables):
+    words, environment = run_job_words(schedule, command, more), {**os.environ, **variables}
+    return subprocess.run(words, env=environment, stdout=subprocess.PIPE, text=True, start_new_session=True, timeout=60)
+
+
+@pytest.mark.parametrize(
+    ("variables", "printed"),
+    [
+        ({"COLONNADE_SCHEDULED_SINCE": "1000.5"}, "mail: not run, because its latest time was before it got this"),
+        ({"COLONNADE_SCHEDULED_SINCE": "999.5"}, "sent\nrecorded 0"),
+        ({}, "sent\nrecorded 0"),
+    ],
+)
+def test_a_missed_time_runs_only_if_the_schedule_was_live_then(variables, printed):
+    done = finished("daily", "echo sent$COLONNADE_SCHEDULED_SINCE", **variables)
+    assert done.returncode == 0 and done.stdout.startswith(printed)
+
+
+@pytest.mark.parametrize(("command", "recorded", "status"), [("exit 3", 3, 3), ("kill -9 $$", -9, 137)])
+def test_the_commands_status_is_the_jobs(command, recorded, status):
+    done = finished("now", command)
+    assert (done.returncode, done.stdout) == (status, f"recorded {recorded}\n")
+
+
+def test_a_job_that_is_stopped_finishes_behind_its_script_before_its_end_is_recorded(tmp_path):
+    with running_unit(tmp_path, *run_job_words("now", "cd . && ./start.sh")) as unit:
+        unit.main.terminate()
+        wait_until(lambda: "SIGTERM" in unit.lines())
+        (tmp_path / "go").touch()
+        assert unit.main.wait(30) == 128 + signal.SIGTERM
+        assert unit.lines() == ["ready", "SIGTERM", *FINISHED, "recorded -15"]
+
+
+def test_the_kernel_kills_a_run_whose_heartbeats_fail(tmp_path):
+    with running_unit(tmp_path, *run_job_words("now", "./pool", "TERM, HEARTBEAT = 3, 0.5")) as unit:
+        assert unit.main.wait(30) == -signal.SIGKILL
+        assert "mail: a run without its database for 3 s is killed, so that no two overlap" in unit.lines()
+
+
+def test_a_run_that_has_ended_may_wait_for_the_database_beyond_its_term():
+    slow = "TERM, record = 2, retry_transaction\n"
+    slow += "retry_transaction = lambda *s, **v: time.sleep(2.5 if ENDED in s else 0) or record(*s, **v)"
+    assert finished("now", "true", slow).stdout == "recorded 0\n"
+
+
+def test_a_run_is_killed_before_it_counts_as_lost():
+    assert TERM < SILENCE
+
+
+def test_without_a_database_nobody_runs_it(monkeypatch):
+    monkeypatch.setattr(run_job, "retry_transaction", lambda *statements, **values: None)
+    with pytest.raises(SystemExit, match="no database for 900 s"):
+        claim_run("mail", 1.0, "a")
+
+
+class Runs:
+    """The table of runs in a real PostgreSQL. Only the clocks are imitations."""
+
+    def __init__(self, postgres, client):
+        self.postgres, self.client, self.second = postgres, client, 0
+        self.after_commit = lambda: None
+
+    def run_transaction(self, *statements, **values):
+        print(json.dumps([statements, values]), file=self.client.stdin, flush=True)
+        if isinstance(rows := json.loads(self.client.stdout.readline()), str):
+            raise DatabaseError(rows)
+        after, self.after_commit = self.after_commit, lambda: None
+        after()
+        return rows
+
+    def wait(self, seconds):
+        self.second += seconds
+        self.postgres.sql(f"UPDATE colonnade.runs SET alive = alive - interval '{seconds} s'")  # noqa: S608
+
+    def heartbeat(self, token):
+        """Sends one heartbeat, and returns in how many seconds the kill timer fires, or None if it stays as it was."""
+        moments, waits = [], iter([False, True])
+        ended = SimpleNamespace(wait=lambda seconds: next(waits), is_set=lambda: False)
+        send_heartbeats("mail", token, SimpleNamespace(set=moments.append), ended)
+        return moments[0] - self.second if moments else None
+
+
+@pytest.fixture(params=["new", "of 0.4.0"])
+def runs(request, databases, monkeypatch):
+    postgres, pipe = databases.primary, subprocess.PIPE
+    code = shlex.quote(Path(job_runs.__file__).read_text() + CLIENT)
+    words = postgres.words(f"COLONNADE_RUNS_URL='user={APP.name} dbname={APP.name}' python3 -c {code}")
+    with subprocess.Popen(words, stdin=pipe, stdout=pipe, text=True) as client:
+        table = Runs(postgres, client)
+        if request.param != "new":
+            table.run_transaction(TABLE)
+        monkeypatch.setenv("COLONNADE_SERVER", "a")
+        monkeypatch.setitem(sys.modules, "psycopg2", SimpleNamespace(Error=DatabaseError))
+        monkeypatch.setattr(run_job, "run_transaction", table.run_transaction)
+        monkeypatch.setattr(run_job, "now", lambda: table.second)
+        monkeypatch.setattr(run_job, "DATABASE_TIMEOUT", 0)
+        yield table
+
+
+@pytest.mark.lab
+def test_each_time_runs_once_and_no_earlier_time_after_it(runs, capsys):
+    assert claim_run("mail", 60, "first") == 0
+    assert claim_run("mail", 60, "second") is None
+    assert capsys.readouterr().out == "mail: a runs it, for 1970-01-01 00:01:00 UTC\n"
+    runs.run_transaction(run_job.ENDED, token="first", status=0)
+    assert [claim_run("mail", second, str(second)) for second in (0, 60, 120)] == [None, None, 0]
+
+
+@pytest.mark.lab
+def test_the_next_run_starts_only_after_the_term_of_the_run_before(runs):
+    claim_run("mail", 60, "first")
+    runs.wait(HEARTBEAT)
+    assert runs.heartbeat("first") == TERM
+    runs.wait(TERM - HEARTBEAT)
+    assert claim_run("mail", 120, "second") is None
+    assert claim_run("news", 120, "other") is not None
+    assert runs.heartbeat("first") == TERM
+    runs.wait(SILENCE)
+    assert claim_run("mail", 180, "third") is not None
+    assert (runs.heartbeat("first"), runs.heartbeat("third")) == (0, TERM)
+
+
+@pytest.mark.lab
+def test_a_claim_whose_answer_was_late_is_renewed_before_the_run_begins(runs):
+    runs.after_commit = lambda: runs.wait(SILENCE)
+    assert claim_run("mail", 60, "first") == SILENCE
+    assert claim_run("mail", 120, "second") is None
+
+
+@pytest.mark.lab
+def test_a_claim_whose_answer_came_after_the_next_run_is_dropped(runs):
+    runs.after_commit = lambda: runs.wait(SILENCE) or claim_run("mail", 120, "second")
+    assert claim_run("mail", 60, "first") is None
+
+
+@pytest.mark.lab
+def test_a_failed_heartbeat_extends_nothing_and_a_run_without_its_row_ends(runs):
+    claim_run("mail", 60, "first")
+    connections = f"ALTER DATABASE {APP.name} ALLOW_CONNECTIONS"
+    runs.postgres.sql(f"{connections} false", "postgres")
+    assert runs.heartbeat("first") is None
+    runs.postgres.sql(f"{connections} true", "postgres")
+    runs.postgres.sql("DELETE FROM colonnade.runs")
+    assert runs.heartbeat("first") == 0
