@@ -142,6 +142,12 @@ AREAS = {
         "components/patroni components/valkey apply/execute apply/steps operations/apply apply/safety "
         "apply/unit_changes apply/first_start components/alertmanager",
     ),
+    "finishing": Area(
+        _in("lab/finishing", "finishing") + _in("components", "job_runs"),
+        "components/app/programs/stop components/app/programs/run_job components/app/programs/kill_timer "
+        "components/app/programs/*-run components/app/*old?copies */old_copies operations/deploy/old_copies "
+        "operations/deploy/kill_old onhost/schedules",
+    ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/dumps/copy_data"),
     "generations": Area(
@@ -149,7 +155,7 @@ AREAS = {
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
         "operations/deploy/process_gate onhost/app_ onhost/background onhost/generations onhost/in_use onhost/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
-        "components/app/settings onhost/schedules components/app/programs/kill_timer",
+        "components/app/settings",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),

@@ -9,12 +9,16 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
-from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import lower_priority, open_session
 from colonnade.operations.deploy import restart as operation
+from colonnade.operations.deploy.kill_old import kill_old
 
 ProcessArgument = Annotated[
     str | None, typer.Argument(help="A name in [apps.NAME.processes]; default: all workers and processes.")
+]
+KillOldOption = Annotated[
+    bool, typer.Option("--kill-old", help="restart nothing, and kill the old copies that still finish their work")
 ]
 
 
@@ -22,12 +26,19 @@ def restart(
     process: ProcessArgument = None,
     app: AppsOption = None,
     reachable: Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")] = False,
+    kill_old_copies: KillOldOption = False,
+    yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
     """Restart the app without downtime. Builds nothing, runs no migration and changes no setting."""
     session, started = open_session(file, environment, needs_code=False), perf_counter()
     lower_priority(session)
-    apps = asyncio.run(operation.restart(session, selected_apps(session.site, app), process, reachable=reachable))
+    chosen = selected_apps(session.site, app)
+    if kill_old_copies:
+        count = asyncio.run(kill_old(session, chosen, process, reachable=reachable, yes=yes))
+        print(f"killed {count} old {'copy' if count == 1 else 'copies'}" if count else "there is no old copy")
+        return
+    apps = asyncio.run(operation.restart(session, chosen, process, reachable=reachable))
     names = ", ".join(restarted.spec_name for restarted in apps)
     print(f"{names}: restarted{f' {process}' if process else ''}, {perf_counter() - started:.1f} s")

@@ -62,6 +62,8 @@ class ProbeFacts:
     """Percent used."""
     out_of_memory_at: int | None = None
     """Unix time."""
+    old_copies: Mapping[str, int] | None = None
+    """Of each replaced unit that still finishes its work: the Unix time at which it was replaced."""
     at_limit: str | None = None
     """A sentence about an app that has reached a limit, and works all the same."""
     uploads_of: str | None = None

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import fields
+from datetime import UTC, datetime
 from typing import Any
 
 from colonnade.components import discover
 from colonnade.model.probe import ProbeFacts, Reading
 from colonnade.model.site import Site, host_port
+from colonnade.observe.old_copies import old_copies
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import (
     SiteStatus,
@@ -51,6 +53,10 @@ def as_document(site: Site, status: SiteStatus, ca_path: str) -> dict[str, Any]:
         },
         "lag_bytes": replication_lag(status.servers),
         "releases": {release: list(names) for release, names in releases_by_app(status.servers).items()},
+        "old_copies": [
+            {"server": server, "unit": unit, "since": datetime.fromtimestamp(since, UTC).isoformat()}
+            for server, unit, since in old_copies(status.servers)
+        ],
         "certificate_days": certificate_days(status.servers),
         "backups": _backups(status),
         "uploads": uploaded_files(status.servers),

@@ -183,6 +183,8 @@ class FakeRemote:
         return done.returncode, done.stdout, done.stderr
 
     async def require(self, words: str, problem: str, stdin: bytes, hint: str) -> bytes:
+        if "old copies" in problem:
+            return b"now 0\n"
         assert words == server_steps.RECONNECT
         self.world.step(f"{self.server.name}: reconnect")
         return b""

@@ -6,11 +6,13 @@ from collections.abc import Iterable
 from datetime import UTC, datetime
 
 from colonnade.components import discover
+from colonnade.components.app.api import describe_old_copy
 from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.model.placement import disk_warnings
 from colonnade.model.probe import Status
 from colonnade.model.site import Site
 from colonnade.observe.late_probes import may_have_primary
+from colonnade.observe.old_copies import old_copies
 from colonnade.observe.placement import lease_holders
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import (
@@ -77,6 +79,9 @@ def _footer(status: SiteStatus) -> Iterable[str]:
     for process, holders in lease_holders(status.servers).items():
         yield from (f"  {process} runs on {server}" for server in holders)
     yield from _memory_kills(status)
+    if copies := old_copies(status.servers):
+        yield "  old copies (to end them: colonnade restart --kill-old):"
+        yield from (f"    {describe_old_copy(*copy)}" for copy in copies)
     for server, readings in status.servers.items():
         yield from (f"  disk of {r.facts.disk_of} on {server}: {r.text}" for r in readings if r.facts.disk_of)
         yield from (f"  on {server}, {reading.facts.at_limit}" for reading in readings if reading.facts.at_limit)

@@ -6,6 +6,7 @@ from colonnade.components.app.ending import ENDING_UNITS, close_connections, end
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
+from colonnade.components.app.old_copies import OldCopy, describe_old_copy, old_copies_script, parse_old_copies
 from colonnade.components.app.probes import release_probe_name, worker_probes
 from colonnade.components.app.programs.run_with_lease import EXPIRY as LEASE_EXPIRY
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
@@ -27,12 +28,14 @@ __all__ = [
     "RUN_JOB",
     "SET",
     "TRANSLATE_PORT",
+    "OldCopy",
     "account",
     "adopt_image",
     "claim_properties",
     "close_connections",
     "collect_unit",
     "command_line",
+    "describe_old_copy",
     "differences",
     "end_command",
     "executed",
@@ -40,7 +43,9 @@ __all__ = [
     "index_path",
     "instances",
     "migrate_unit",
+    "old_copies_script",
     "pack_collected",
+    "parse_old_copies",
     "placeholders",
     "port",
     "position_of",

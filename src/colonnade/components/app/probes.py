@@ -11,6 +11,7 @@ from functools import partial
 from colonnade.components.app.background import process_unit, running_instance
 from colonnade.components.app.bounds import bounds_probe
 from colonnade.components.app.jobs import job_unit
+from colonnade.components.app.old_copies import old_copies_probe
 from colonnade.components.app.sandbox import RELEASES, WORKERS, root
 from colonnade.components.app.workers import environment_of, serves, unit
 from colonnade.components.shared.generations import SUFFIXES
@@ -115,6 +116,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
             yield from worker_probes(layout, server, app)
         yield from _background_probes(app)
         yield bounds_probe(layout, app)
+        yield old_copies_probe(app)
 
 
 def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:

@@ -10,6 +10,7 @@ from colonnade.components.app.api import (
     collect_unit,
     end_command,
     migrate_unit,
+    old_copies_script,
     pack_collected,
     process_units,
     unit,
@@ -63,6 +64,7 @@ def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
         "pages": _pages(layout, app) if server.has(Role.LB) else None,
         "step": {
             **({"reconnect": (RECONNECT, ""), "collected": (pack_collected(app), "")} if runs else {}),
+            **({"old copies": (old_copies_script(app), "")} if runs else {}),
             **(_drains(layout, server, app) if server.has(Role.WEB) else {}),
             **(_database(layout, app) if server.has(Role.DB) else {}),
             **(_metrics(app) if server.has(Role.MONITOR) else {}),

@@ -15,6 +15,7 @@ from colonnade.operations.database_servers import find_replica
 from colonnade.operations.deploy.build.bundle import Bundle, build
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.deploy_key import DeployKey, build_secret
+from colonnade.operations.deploy.old_copies import naming_old_copies
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
@@ -45,7 +46,7 @@ async def open_apps(
 ) -> AsyncIterator[list[Releases]]:
     """Connects, locks the site, and gives the releases of each app. Without `reachable`, all servers must answer."""
     opened = deployer.open_apps(verb, apps) if isinstance(deployer, DeployKey) else _as_operator(deployer, verb, apps)
-    async with opened as all_servers:
+    async with opened as all_servers, naming_old_copies(all_servers):
         for servers in all_servers:
             servers.require(reachable)
         log = deployer.operator.log

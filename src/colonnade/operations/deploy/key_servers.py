@@ -69,6 +69,9 @@ class KeyServers(AppServers):
     async def reconnect_pools(self) -> None:
         await require_step(self.fleet, self.fleet.reached(self.apps), "reconnect", "PgBouncer could not reconnect")
 
+    async def list_old_copies(self) -> dict[str, bytes]:
+        return await require_step(self.fleet, self.fleet.reached(self.apps), "old copies", "they cannot be listed")
+
     async def read_collected(self, server: Server) -> Result:
         return await cast(KeyRemote, self.fleet.remotes[server.name]).run_step("collected")
 

@@ -12,6 +12,7 @@ from colonnade.onhost.in_use import prune_settings
 from colonnade.onhost.unfinished import mark_finished, mark_unfinished
 from colonnade.operations.deploy.connect import open_apps
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
+from colonnade.operations.deploy.old_copies import naming_old_copies
 from colonnade.operations.deploy.process_gate import ProcessGate, ProcessWatch, require_running
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
@@ -67,7 +68,8 @@ async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
 
     update = RollingUpdate(releases.updates(states, Goal(target, base)), _checks(app, states), describe)
     try:
-        await _run_marked(update, states, "apply")
+        async with naming_old_copies([releases.servers]):
+            await _run_marked(update, states, "apply")
     except UserError as error:
         hint = "correct the spec or the secret and apply again; settings that need new code: colonnade deploy --apply"
         is_back = not isinstance(error, RollbackFailed)

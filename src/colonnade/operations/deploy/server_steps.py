@@ -16,7 +16,7 @@ from colonnade.apply.drain.execute import (
     without_operator_drains,
 )
 from colonnade.apply.new_servers.execute import copy_release
-from colonnade.components.app.api import end_command, pack_collected, process_units, unit
+from colonnade.components.app.api import end_command, old_copies_script, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.shared.generations import instance
@@ -228,6 +228,11 @@ class AppServers:
 
     async def reconnect_pools(self) -> None:
         await self.fleet.require(RECONNECT, "PgBouncer could not reconnect", [server.name for server in self.apps])
+
+    async def list_old_copies(self) -> dict[str, bytes]:
+        """Returns what each app server prints for `parse_old_copies`."""
+        names = [server.name for server in self.apps]
+        return await self.fleet.require(old_copies_script(self.app), "old copies cannot be listed", names)
 
     async def read_collected(self, server: Server) -> Result:
         """Fetches an archive of what `collect` made."""

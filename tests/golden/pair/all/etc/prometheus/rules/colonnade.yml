@@ -667,10 +667,14 @@ groups:
 
         - `colonnade check` prints the limit.
 
+        - `colonnade status` lists old copies of workers and processes, which keep their connections.
+
         - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
         2, 3;`
 
         Do:
+
+        - If old copies need not finish their work: `colonnade restart --kill-old`
 
         - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
 
@@ -1246,9 +1250,10 @@ groups:
         nothing is.'
       runbook_url: docs/runbooks/MemoryShort.md
       steps: "Look at:\n- Which processes are large? `ps aux --sort=-rss | head`\n- Are an app's temporary files large? They
-        are in memory too. `colonnade restart` deletes them.\n- Has a worker run out of memory in the last day? `colonnade
-        status`\n- Has the kernel killed a process? `journalctl -k | grep -i oom`\nDo:\n- If the app uses the memory, set
-        fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that size.\n-
+        are in memory too. `colonnade restart` deletes them.\n- Has a worker run out of memory in the last day, or are old
+        copies still finishing their work? `colonnade status`\n- Has the kernel killed a process? `journalctl -k | grep -i
+        oom`\nDo:\n- If old copies need not finish their work: `colonnade restart --kill-old`\n- If the app uses the memory,
+        set fewer `workers` or fix its memory leak. With `memory = \"\u2026\"` for the app, a worker restarts at that size.\n-
         If other programs use the server, limit this site's share with `memory = \"\u2026\"` for the server in the spec.\n-
         Otherwise use a larger server."
   - alert: ProcessorBusy

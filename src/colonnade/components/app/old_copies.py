@@ -1,0 +1,54 @@
+"""Finds an app's old copies: workers and processes that have been replaced, and still finish their work."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime
+from typing import NamedTuple
+
+from colonnade.components.app.sandbox import root
+from colonnade.model.app import App
+from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
+from colonnade.model.scripts import shell_script
+
+
+class OldCopy(NamedTuple):
+    unit: str
+    since: int
+    """Unix time at which it was replaced."""
+    age: int
+    """Seconds since then, by its server's clock."""
+
+
+def old_copies_script(app: App) -> str:
+    return shell_script("components/app", "old-copies", APP=app.name, ROOT=root(app))
+
+
+def parse_old_copies(text: str) -> list[OldCopy]:
+    """Reads the output of scripts/old-copies.sh, and returns the oldest copy first."""
+    times = {name: int(seconds) for name, seconds in re.findall(r"(?m)^(\S+) (\d+)$", text)}
+    copies = []
+    for block in text.split("\n\n"):
+        shown = dict(re.findall(r"(?m)^(\w+)=@?(.*)$", block))
+        if shown.get("ActiveState") in ("active", "deactivating"):
+            since = times.get(shown["Id"]) or int(shown["StateChangeTimestamp"])
+            copies.append(OldCopy(shown["Id"], since, times["now"] - since))
+    return sorted(copies, key=lambda copy: copy.since)
+
+
+def describe_old_copy(server: str, unit: str, since: int) -> str:
+    at = datetime.fromtimestamp(since, UTC).astimezone()
+    return f"{unit} on {server} has been finishing its work since {at:%Y-%m-%d %H:%M}"
+
+
+def old_copies_probe(app: App) -> Probe:
+    return Probe("app", f"old copies of {app.spec_name}", old_copies_script(app), read_old_copies)
+
+
+def read_old_copies(output: Output) -> Result:
+    """Old copies are a part of every deploy, so they leave the app healthy."""
+    if output.code or not output.text.startswith("now "):
+        return Status.UNKNOWN, "they cannot be listed", NO_FACTS
+    if not (copies := {copy.unit: copy.since for copy in parse_old_copies(output.text)}):
+        return Status.OK, "none", NO_FACTS
+    return Status.OK, f"{len(copies)} still finishing", ProbeFacts(old_copies=copies)

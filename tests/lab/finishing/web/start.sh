@@ -1,0 +1,3 @@
+#!/bin/sh
+# Starts its program without exec.
+"$@"
