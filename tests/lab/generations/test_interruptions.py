@@ -13,7 +13,7 @@ import pytest
 from colonnade.onhost.candidates import LEASE_SECONDS
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 ROOT = "/srv/colonnade/shop"
 
 
@@ -24,15 +24,21 @@ def programs(shop):
     return sorted(shop.on_server(f"for unit in {units}; do {names}; done").splitlines())
 
 
+def one_generation(shop):
+    """Waits until the workers that an earlier command has retired have ended, and returns what runs then."""
+    until(lambda: not shop.units("colonnade-end-*") and len(set(programs(shop))) == 1, "two generations run", 60)
+    return programs(shop)
+
+
 @contextmanager
 def watched_for_ever(shop, *words):
     """Begins a command whose canary does not end, and gives it once the new workers and processes run."""
-    before, spec = programs(shop), shop.site.spec.read_text()
+    before, spec = one_generation(shop), shop.site.spec.read_text()
     shop.edit("canary = 0", "canary = 600")
     with shop.begin(*words) as command:
         try:
             # The process without overlap takes its predecessor's place.
-            until(lambda: len(programs(shop)) == 2 * len(before) - 1, "no second generation runs", 180)
+            until(lambda: len(programs(shop)) == 2 * len(before) - 1, f"nothing new beside {before}", 60)
             yield command
         finally:
             command.kill()
@@ -70,11 +76,11 @@ def require_named(shop, title, command):
 
 def require_finished(shop):
     assert "unfinished" not in shop.run("status", check=False).stdout and not shop.is_planned()
-    until(lambda: len(set(programs(shop))) == 1, "two generations run", 60)
+    one_generation(shop)
 
 
 def test_a_check_outlasts_the_lease_and_ctrl_c_withdraws_at_once(shop):
-    before, release = programs(shop), shop.page()["COLONNADE_RELEASE"]
+    before, release = one_generation(shop), shop.page()["COLONNADE_RELEASE"]
     shop.write("shop/version", "interrupted")
     with same_answers(shop), watched_for_ever(shop, "deploy", "--app", "shop") as deploy:
         both = programs(shop)
@@ -92,7 +98,7 @@ def test_a_check_outlasts_the_lease_and_ctrl_c_withdraws_at_once(shop):
 
 
 def test_the_lease_withdraws_the_settings_of_an_apply_that_was_killed(shop):
-    before = programs(shop)
+    before = one_generation(shop)
     shop.edit(f'COLOR = "{shop.page()["COLOR"]}"', 'COLOR = "killed"')
     with same_answers(shop):
         with watched_for_ever(shop, "apply", "--yes") as apply:
@@ -105,7 +111,7 @@ def test_the_lease_withdraws_the_settings_of_an_apply_that_was_killed(shop):
 
 
 def test_after_a_power_cut_only_the_approved_generation_starts(shop):
-    before, page = programs(shop), shop.page()
+    before, page = one_generation(shop), shop.page()
     shop.write("shop/version", "power cut")
     with watched_for_ever(shop, "deploy", "--app", "shop"):
         workers = shop.units("colonnade-shop@*")
@@ -117,7 +123,7 @@ def test_after_a_power_cut_only_the_approved_generation_starts(shop):
     until(lambda: not shop.on_server(f"ls {ROOT} | grep candidate; true"), "the candidate was not withdrawn", 60)
     # Another server's candidate would still run, so the drain of its workers outlasts the boot.
     assert shop.units("colonnade-back-*.timer")
-    until(lambda: "primary" in shop.run("status", check=False).stdout, "the database has not started", 120)
+    shop.site.await_verdict("degraded")
     require_named(shop, "a deploy of shop", "colonnade deploy")
     assert shop.page() == page
     shop.run("rollback", "--app", "shop")
