@@ -12,6 +12,7 @@ from colonnade.onhost.shared import Failed
 REQUEST = "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: colonnade\r\nConnection: close\r\n{extra}\r\n"
 OWN_BALANCER = ("127.0.0.1", 443)
 PIECE = 1 << 16
+RETRY_AFTER = "retry-after"
 
 Head = tuple[int, dict[str, str]]
 """The status of an answer, and its headers with their names in lower case."""
@@ -20,8 +21,8 @@ Head = tuple[int, dict[str, str]]
 def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], seconds: float) -> list[Head | None]:
     """Sends each path with its headers to this server's load balancer, all at once, and reads the whole answers.
 
-    Returns for each request its head, or None if the answer has not ended in time. A head has only the headers that
-    the request had too. Raises Failed for a failed connection, which says nothing about the app.
+    Returns for each request its head, or None if the answer has not ended in time. A head has only Retry-After and
+    the headers that the request had too. Raises Failed for a failed connection, which says nothing about the app.
     """
     # The request does not leave this server, and an expired certificate is no fault of a release.
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -34,7 +35,7 @@ def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], 
             return None
         except OSError as error:
             raise Failed(f"a request to its load balancer has failed: {error}") from error
-        return status, {name: received[name] for name in map(str.lower, headers) if name in received}
+        return status, {name: received[name] for name in (*map(str.lower, headers), RETRY_AFTER) if name in received}
 
     async def request_all() -> list[Head | None]:
         return await asyncio.gather(*(request(path, headers) for path, headers in requests))

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.errors import UserError
 from colonnade.observe.https import Answer
 from colonnade.onhost import https
@@ -22,6 +23,13 @@ from tests.sites import designed
 
 SITE = designed("guestbook").layout.site
 HEAD = b"HTTP/1.1 200 OK\r\nX-Worker: a-1\r\nSet-Cookie: a=b\r\n\r\n"
+ASKED = {"X-Worker": "secret:a-1", GATE_HEADER: "secret:a-1"}
+LATER = b"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 60\r\n"
+PAGES = {
+    **dict.fromkeys((b"/large", b"/unfinished"), HEAD + b"x" * 300_000),
+    b"/maintenance": LATER + b"\r\n",
+    b"/busy": LATER + f"{GATE_HEADER}: a-1\r\n\r\n".encode(),
+}
 FROM_HERE = Answer(200, {"from": "here"})
 
 
@@ -49,7 +57,7 @@ def world(monkeypatch):
 def send(world, tmp_path, monkeypatch, *paths, within=60, rounds=1):
     async def serve(reader, writer):
         path = (await reader.readuntil(b"\r\n\r\n")).split()[1]
-        writer.write({b"/large": HEAD + b"x" * 300_000, b"/unfinished": HEAD + b"x" * 300_000}.get(path, b""))
+        writer.write(PAGES.get(path, b""))
         if path in (b"/unfinished", b"/hangs"):
             await asyncio.gather(reader.read(), return_exceptions=True)
         writer.close()
@@ -58,7 +66,7 @@ def send(world, tmp_path, monkeypatch, *paths, within=60, rounds=1):
         async with await asyncio.start_server(serve, "127.0.0.1", 0, ssl=server_context(tmp_path)) as server:
             monkeypatch.setattr(https, "OWN_BALANCER", server.sockets[0].getsockname())
             for _ in range(rounds):
-                outcomes = await world.route.send([(path, {"X-Worker": "secret:a-1"}) for path in paths], within)
+                outcomes = await world.route.send([(path, ASKED) for path in paths], within)
                 world.route.change_balancer()
             return outcomes
 
@@ -88,6 +96,12 @@ def test_this_computer_asks_where_older_servers_refuse_a_deploy_key(world, tmp_p
     assert world.asked == ["lb1", "lb2"]
     reason = "because lb2 cannot do that: an older colonnade has applied it"
     assert world.said == [f"the workers are checked from this computer, {reason}"]
+
+
+def test_this_computer_asks_where_older_balancers_answer_with_the_maintenance_page(world, tmp_path, monkeypatch):
+    assert [answer.status for answer in send(world, tmp_path, monkeypatch, "/busy")] == [503]
+    assert send(world, tmp_path, monkeypatch, "/maintenance") == [FROM_HERE]
+    assert world.said[0].endswith("cannot do that: it answers with the maintenance page")
 
 
 def test_a_balancer_that_does_not_listen_says_nothing_about_a_worker(monkeypatch):

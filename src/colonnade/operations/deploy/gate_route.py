@@ -7,13 +7,15 @@ import ssl
 from collections import deque
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from http import HTTPStatus
 
+from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, silent
 from colonnade.model.site import Role, Site
 from colonnade.observe.https import Answer, get
 from colonnade.observe.routes import alternate_balancers, unrouted_addresses
-from colonnade.onhost.https import Head, request_pages
+from colonnade.onhost.https import RETRY_AFTER, Head, request_pages
 from colonnade.operations.deploy.server_steps import in_time
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -40,8 +42,8 @@ class Balancers:
 class Route:
     """Sends requests from one load balancer.
 
-    This computer sends them to an address of the site only if no load balancer can. That is so for a deploy key on
-    servers that 0.4.0 or older has applied.
+    This computer sends them to an address of the site only if no load balancer can. That is so on servers that
+    0.4.0 or older has applied: for a deploy key, and during maintenance.
     """
 
     def __init__(self, site: Site, host: str, context: ssl.SSLContext, balancers: Balancers) -> None:
@@ -73,6 +75,8 @@ class Route:
             return await in_time(remote.server, "its answer", limit, heads)
 
         heads = (await self._balancers.fleet.run_or_raise(request, [name]))[name]
+        if any(_is_maintenance_page(*head) for head in heads if head):
+            raise UserError(name, "it answers with the maintenance page")
         return [Answer(*head) if head else TimeoutError() for head in heads]
 
     async def _send_from_here(self, request: Request, within: float) -> Outcome:
@@ -93,6 +97,10 @@ class Route:
             log(f"the workers are checked from this computer, because {name} cannot do that: {_reason(error)}")
             for address in unrouted_addresses(self._site):
                 log(f"{address} is not checked: this computer has no route to it")
+
+
+def _is_maintenance_page(status: int, headers: Mapping[str, str]) -> bool:
+    return status == HTTPStatus.SERVICE_UNAVAILABLE and RETRY_AFTER in headers and GATE_HEADER.lower() not in headers
 
 
 def _reason(error: UserError) -> str:
