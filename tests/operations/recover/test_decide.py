@@ -138,3 +138,8 @@ def test_the_first_question_covers_exactly_the_steps_that_a_last_server_must_tak
     assert foreseen_steps(first, alone, lost) == later
     two_left = replace(alone, members=(replica("b"), replica("c")), outvoted=())
     assert foreseen_steps(first, two_left, frozenset("a")) == []
+
+
+def test_the_only_server_of_a_site_has_lost_no_others():
+    site = example("trio")
+    assert outvoted(replace(site, servers=site.servers[:1]), ["a"]) == []

@@ -68,7 +68,7 @@ def outvoted(site: Site, serving: Collection[str]) -> list[str]:
     caches = [server.name for server in site.with_role(Role.CACHE)]
     left = [name for name in caches if name in serving]
     names = left if 2 * len(left) <= len(caches) else []
-    if len(serving) == 1:
+    if len(serving) == 1 < len(site.servers):
         names += [server.name for server in site.with_role(Role.LB) if server.name in serving]
     return sorted(set(names))
 
