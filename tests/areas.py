@@ -281,8 +281,10 @@ AREAS = {
         "onhost/standby_ components/shared/standby_",
     ),
     "standby-roles": Area(
-        _in("lab/standby", "separate_roles"), "components/standby/programs/role operations/standby/take_over"
+        _in("operations/standby", "every_fault") + _in("lab/standby", "separate_roles three_members"),
+        "components/standby/programs/role operations/standby/take_over operations/standby/decide onhost/server_role",
     ),
+    "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/bucket"),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
         "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "

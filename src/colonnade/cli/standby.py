@@ -17,10 +17,18 @@ from colonnade.operations.serving_site import require_partner
 from colonnade.operations.standby import rehearsal, texts
 from colonnade.operations.standby import stand_by as standing_by
 from colonnade.operations.standby import take_over as taking_over
-from colonnade.operations.visit import connect_and_visit
+from colonnade.operations.standby.decide import Request
+from colonnade.operations.visit import Visit
 
 LostOption = Annotated[
     bool, typer.Option("--lost", help="without the other site; loses its last writes and its Valkey")
+]
+WithoutBucketOption = Annotated[
+    bool,
+    typer.Option("--without-bucket", help="go on if the bucket fails; loses the writes and releases that only it has"),
+]
+IgnoreChecksOption = Annotated[
+    bool, typer.Option("--ignore-checks", help="only warn of what doctor would find, as --lost does")
 ]
 RehearseOption = Annotated[
     bool, typer.Option("--rehearse", help="only start the apps on a throwaway copy, and say how long a takeover takes")
@@ -41,6 +49,8 @@ def follow(session: Session, *, yes: bool) -> None:
 def take_over(
     lost: LostOption = False,
     rehearse: RehearseOption = False,
+    without_bucket: WithoutBucketOption = False,
+    ignore_checks: IgnoreChecksOption = False,
     yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
@@ -51,20 +61,21 @@ def take_over(
     session, started = open_session(file, environment), perf_counter()
     name, partner = session.site.name, require_partner(session)
     if rehearse:
-        print("\n".join(texts.after_rehearsal(name, asyncio.run(rehearsal.rehearse_takeover(session)))))
+        times = asyncio.run(rehearsal.rehearse_takeover(session, ignore_checks=ignore_checks))
+        print("\n".join(texts.after_rehearsal(name, times)))
         return
 
-    def on_serving() -> None:
-        print(
-            f"visitors are let in, after {perf_counter() - started:.0f} s",
-            *texts.dns_steps(session.site),
-            sep="\n",
-            flush=True,
-        )
+    def on_switched() -> None:
+        print(*texts.dns_steps(session.site), sep="\n", flush=True)
 
-    has_taken_over = asyncio.run(taking_over.take_over(session, lost=lost, yes=yes, on_serving=on_serving))
-    print(with_given_options(str(asyncio.run(connect_and_visit(session)))))
-    if has_taken_over:
+    def on_serving(visit: Visit) -> None:
+        if visit.answered:
+            print(f"visitors get {' and '.join(visit.answered)}, after {perf_counter() - started:.0f} s", flush=True)
+
+    request = Request(lost=lost, without_bucket=without_bucket, ignore_checks=ignore_checks, yes=yes)
+    outcome = asyncio.run(taking_over.take_over(session, request, on_switched, on_serving))
+    print(with_given_options(str(outcome.visit)))
+    if outcome.has_taken_over:
         print(f"{name} has taken over. Commands reach it {session.loaded.option}.")
         log(f"To make {partner.name} its standby, run stand-by {partner.option}.")
     else:

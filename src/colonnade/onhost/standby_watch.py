@@ -17,6 +17,7 @@ from typing import TypedDict
 from colonnade.onhost import takeover_record
 from colonnade.onhost.follower import HEARTBEAT, psql, read_follower
 from colonnade.onhost.release_state import text
+from colonnade.onhost.server_role import may_take_writes
 from colonnade.onhost.shared import Failed, run, write_atomically
 from colonnade.onhost.standby_paths import FOLLOWER, FOLLOWS, FROZEN, STANDS_BY, STATE
 from colonnade.onhost.takeover_record import Place, Takeover
@@ -75,7 +76,7 @@ def obey_bucket(settings: Settings) -> bool:
         theirs, own = takeover_record.fetch(settings["place"], PATIENCE), takeover_record.read_local()
         obey(settings, newest := takeover_record.newest(theirs, own))
         if newest and newest != own:
-            takeover_record.write_local(newest)
+            takeover_record.keep_newest(newest)
         # The bucket is a new one, or was down during the takeover.
         if newest and newest != theirs:
             takeover_record.publish(settings["place"], newest, PATIENCE)
@@ -89,11 +90,6 @@ def obey(settings: Settings, takeover: Takeover | None) -> None:
     if takeover and takeover["serving"] != settings["site"] and may_take_writes():
         print(f"<2>{takeover['serving']} has taken over: the database and the apps stop", flush=True)
         print(run([settings["role"], "fence"]).stdout, end="", flush=True)
-
-
-def may_take_writes() -> bool:
-    """The mark only keeps the database from starting. An interrupted handover has set it, and stopped nothing yet."""
-    return not os.path.exists(STANDS_BY) or run(["systemctl", "--quiet", "is-active", "patroni"]).returncode == 0
 
 
 def commit_heartbeat(settings: Settings) -> dict[str, float]:

@@ -40,6 +40,15 @@ def write_local(takeover: Takeover) -> None:
     write_atomically(TAKEOVER, json.dumps(takeover).encode(), 0o644)
 
 
+def keep_newest(takeover: Takeover) -> Takeover:
+    """Writes the record on this server, unless the server has a newer record. Returns the record that it has then."""
+    own = read_local()
+    if own and newest(own, takeover) == own:
+        return own
+    write_local(takeover)
+    return takeover
+
+
 def fetch(place: Place, patience: float = PATIENCE) -> Takeover | None:
     """Returns the bucket's record, or None before the first takeover. Raises Failed if the bucket does not say."""
     status, body = _request(place, "GET", b"", patience)

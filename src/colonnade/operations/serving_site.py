@@ -31,21 +31,16 @@ def partner_session(session: Session) -> Session:
     return load_session(session.loaded.path, environment, session.operator, needs_code=False)
 
 
-async def read_takeover(session: Session, fleet: Fleet, *others: Fleet) -> tuple[Takeover | None, UserError | None]:
-    """Returns the last takeover that the bucket or any server knows, and the error if the bucket does not say."""
+async def fetch_takeover(session: Session, fleet: Fleet) -> tuple[Takeover | None, UserError | None]:
+    """Returns the bucket's record, and the error if the bucket does not say."""
     place = record_place(session.site, session.vault)
     # Every server asks, because only some have a way out before the first apply. The others must not hold this up.
     fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place, 0))
     if not fetched:
         fetched, errors = await fleet.run_on(lambda remote: ask(remote, takeover_record.fetch, place))
-    local = [await own.run_or_raise(lambda remote: ask(remote, takeover_record.read_local)) for own in (fleet, *others)]
     error = None if fetched else next(iter(errors.values()), None)
-    newest = takeover_record.newest(*fetched.values(), *(record for answers in local for record in answers.values()))
-    return newest, error and UserError("backups.bucket", error.problem, "check [backups], and the bucket's provider")
-
-
-def serving_name(session: Session, takeover: Takeover | None) -> str:
-    return takeover["serving"] if takeover else first_site(session.site)
+    hint = "check [backups], and the bucket's provider"
+    return takeover_record.newest(*fetched.values()), error and UserError("backups.bucket", error.problem, hint)
 
 
 async def stands_by(session: Session, fleet: Fleet, actual: Mapping[str, Actual]) -> bool:
@@ -58,7 +53,9 @@ async def stands_by(session: Session, fleet: Fleet, actual: Mapping[str, Actual]
             problem = f"has a database of its own, and cannot become the standby of {site.partner.name}"
             raise UserError(site.name, f"{problem}; nothing was changed", "give a standby blank servers")
         return False
-    takeover, error = await read_takeover(session, fleet)
+    in_bucket, error = await fetch_takeover(session, fleet)
     if error:
         raise error
-    return serving_name(session, takeover) != site.name
+    local = await fleet.run_or_raise(lambda remote: ask(remote, takeover_record.read_local))
+    takeover = takeover_record.newest(in_bucket, *local.values())
+    return (takeover["serving"] if takeover else first_site(site)) != site.name

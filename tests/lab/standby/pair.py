@@ -121,6 +121,12 @@ def with_bucket(folder):
         yield Pair(lab, bucket)
 
 
+def with_one_server(spec):
+    """Leaves production one server, and the app no process and no job."""
+    text = re.sub(r"(?m)^(vip = |processes\.|jobs\.).*\n", "", spec.read_text())
+    spec.write_text(re.sub(r"(?m)^all = .*", 'all = { a = "203.0.113.11" }', text))
+
+
 def add_standby(pair):
     """Writes the overlay of the manual, and creates the standby's machine."""
     overlay = pair.lab.spec.with_name("colonnade.standby.toml")

@@ -78,8 +78,8 @@ def test_a_standby_takes_over_while_the_bucket_is_down(pair):
     for server in "abc":
         pair.lab.lab("stop", server)
     with pair.bucket.silent():
-        said = pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
-        assert "cannot learn of this takeover" in said and "serves without backups" in said
+        said = pair.run(STANDBY, "take-over", "--lost", "--without-bucket", "--yes", check=False)
+        assert "cannot learn of this takeover" in said and "has no backups" in said and "colonnade deploy" in said
     assert "has taken over" in pair.run(STANDBY, "take-over", "--yes")
     assert pair.visitor(STANDBY).get("/contents")["rows"] == []
 

@@ -19,12 +19,18 @@ API = """[apps.api]
 path = "api"
 wsgi = "api:app"
 private = true
+python = "3.12"
+packages = ["libmagic1"]
 workers = 1
 start = 20
 
 """
-CODE = """import os
+CODE = """import ctypes
+import os
+import sys
 
+ctypes.CDLL("libmagic.so.1")
+assert sys.version_info[:2] == (3, 12)
 assert "BROKEN" not in os.environ
 
 

@@ -48,3 +48,13 @@ def test_layers_come_back_for_the_servers_that_they_were_built_for(tmp_path: Pat
     assert loaded
     assert [(layer.kind, layer.python, layer.machine) for layer in loaded.layers] == parts
     assert [layer.members[0].read() for layer in loaded.layers] == [b"", b"3.13", b"3.14"]
+
+
+def test_a_second_deploy_of_a_release_keeps_the_file_whose_time_a_takeover_reads(tmp_path: Path) -> None:
+    bucket, bundle = Bucket(), Bundle("r1", (layer("app", [Member("name", b"")], "", ""),), None, ())
+    store = ReleaseStore(cast(Remote, bucket), tmp_path)
+    asyncio.run(store.save("web", bundle))
+    (own,) = [name for name in bucket.files if name.startswith("web-r1.")]
+    bucket.files[own] = b"as first written"
+    asyncio.run(store.save("web", bundle))
+    assert bucket.files[own] == b"as first written"

@@ -7,6 +7,9 @@ from colonnade.spec import load
 from tests.sites import ROOT, VAULT, design_of
 
 OVERLAY = 'name = "shop-b"\npartner = "production"\n[servers]\ninherit = false\nall = { s1 = "198.51.100.7" }\n'
+THREE_SERVERS = OVERLAY.replace("[servers]", 'vip = "198.51.100.20"\n[servers]').replace(
+    " }", ', s2 = "198.51.100.8", s3 = "198.51.100.9" }'
+)
 SECRETS = replace(VAULT, values=(("S3_ID", "id"), ("S3_KEY", "key"), ("BACKUP_PASSPHRASE", "phrase")))
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from colonnade.onhost import standby_watch, takeover_record
+from colonnade.onhost import server_role, standby_watch, takeover_record
 from colonnade.onhost.shared import Failed
 
 PLACE = {"bucket": {"folder": "shop"}, "key": "secret"}
@@ -38,7 +38,7 @@ def look(tmp_path, monkeypatch, bucket):
     systemctl.write_text(f"#!/bin/sh\n[ -e {tmp_path}/database-runs ]\n")
     systemctl.chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
-    monkeypatch.setattr(standby_watch, "STANDS_BY", str(mark))
+    monkeypatch.setattr(server_role, "STANDS_BY", str(mark))
     monkeypatch.setattr(takeover_record, "TAKEOVER", str(tmp_path / "takeover.json"))
 
     def look():

@@ -1,106 +1,184 @@
-"""The steps of a takeover that meet a second operator, a second app or a failure, without servers."""
+"""Takeovers in a world without machines: with faults, a second operator, and a second site that still runs."""
 
-import asyncio
-from types import SimpleNamespace
-from unittest.mock import AsyncMock, Mock
+import re
+from contextlib import nullcontext
+from unittest.mock import AsyncMock
 
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.standby import take_over
-from colonnade.operations.standby.choices import lacks_segment, most_advanced, still_replays
-from colonnade.operations.standby.following import require_same_database
+from colonnade.model.finding import Finding
+from colonnade.onhost import standby_paths as paths
+from colonnade.operations.standby import decide, promotion, take_over
+from tests.operations.standby.faults import (
+    KINDS,
+    assert_ends_well,
+    begun_handover,
+    bucket_goes,
+    moments,
+    nothing,
+    old_site_is_cut_off,
+    old_site_loses_ssh,
+    run_with,
+)
+from tests.operations.standby.world import START, Killed
 
-STEPS = ("ask", "make_backups", "mark_stage", "apply_under_lock", "require_answers", "promotion", "apps")
-PLANNED = {"number": 1, "serving": "shop", "at": 10, "lost": False}
-LOST = {"number": 2, "serving": "shop-b", "at": 20, "lost": True}
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_takeover_ends_with_one_site_that_serves(new_world, kind):
+    world = run_with(new_world, kind, nothing, 0)
+    assert getattr(world, KINDS[kind][1]).serves and not world.both_wrote
 
 
-@pytest.fixture
-def run(monkeypatch):
-    for name in STEPS:
-        monkeypatch.setattr(take_over, name, AsyncMock())
-    monkeypatch.setattr(take_over, "record_place", Mock())
-    new = AsyncMock(session=Mock(), site=SimpleNamespace(name="shop"))
-    return take_over._Run(new, AsyncMock(), Mock(), None, yes=True, no_bucket=None)
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["killed", bucket_goes, old_site_loses_ssh])
+@pytest.mark.parametrize("kind", ["planned", "lost, but it runs"])
+def test_so_it_does_after_a_fault_at_any_request(new_world, kind, fault):
+    """test_every_fault.py has all kinds and faults."""
+    for moment in moments(new_world, kind):
+        run_with(new_world, kind, fault, moment)
 
 
-@pytest.mark.parametrize("last", [None, PLANNED])
-def test_a_record_that_another_operator_has_written_meanwhile_is_not_overwritten(run, monkeypatch, last):
-    monkeypatch.setattr(take_over, "read_takeover", AsyncMock(return_value=(LOST, None)))
+def test_these_tests_notice_that_the_member_furthest_behind_is_promoted(new_world, monkeypatch):
+    monkeypatch.setattr(promotion, "most_advanced", lambda all: min(all, key=lambda name: all[name]["position"]))
+    with pytest.raises(AssertionError, match="another member has replayed more"):
+        run_with(new_world, "lost without the bucket, but it runs", nothing, 0)
+
+
+def test_these_tests_notice_that_the_old_site_gets_no_time_to_stop(new_world, monkeypatch):
+    monkeypatch.setitem(take_over.ACTIONS, decide.Step.AWAIT_FENCE, take_over.ACTIONS[decide.Step.RAISE_FAILURES])
+    with pytest.raises(AssertionError, match="both sites have taken writes"):
+        run_with(new_world, "lost, but it runs out of reach", nothing, 0)
+
+
+def after_record(world, change):
+    world.on_call = lambda _: change() if world.calls[-1][1] == "publish" else None
+
+
+@pytest.mark.parametrize(("stuck", "primary"), [(("s1", "s2", "s3"), "s1"), (("s1", "s2"), "s3")])
+def test_wal_beyond_a_gap_is_a_bonus_after_the_record(new_world, stuck, primary):
+    world = new_world()
+    old_site_loses_ssh(world)
+    after_record(world, lambda: [setattr(world.new.servers[name], "is_stuck", True) for name in stuck])
+    world.take_over(world.new, lost=True)
+    assert world.new.serves and world.new.primary.name == primary
+    assert any("the end of the archive is out of reach" in line for line in world.log)
+    assert any(line.startswith("the last commit of shop that this site has") for line in world.log)
+
+
+def test_a_follower_that_diverges_after_the_record_is_promoted(new_world):
+    world = new_world()
+    after_record(world, lambda: setattr(world.new.servers["s1"], "has_diverged", True))
+    world.take_over(world.new, lost=True)
+    assert world.new.serves
+
+
+@pytest.mark.parametrize("options", [{}, {"lost": True}])
+def test_stand_by_restores_a_chosen_site_whose_followers_are_broken(new_world, options):
+    world = new_world()
+    members = world.new.servers.values()
+    world.on_call = lambda _: [server.files.pop(paths.FOLLOWS, None) for server in members if server.takeover] and None
+    with pytest.raises(UserError, match="colonnade stand-by"):
+        world.take_over(world.new, **options)
+    world.on_call = lambda _: None
+    for server in members:
+        server.files[paths.FOLLOWS] = ""
+    with pytest.raises(UserError, match="run take-over with -e standby"):
+        world.take_over(world.old)
+    world.stand_by(world.new)
+    world.take_over(world.new, **options)
+    assert_ends_well(world, world.new)
+    with pytest.raises(UserError, match="is the site that serves"):
+        world.stand_by(world.new)
+
+
+def test_a_silent_bucket_chooses_nothing(new_world):
+    world = new_world()
+    bucket_goes(world)
+    with pytest.raises(UserError, match="take-over --lost --without-bucket"):
+        world.take_over(world.new, lost=True)
+    assert world.old.serves and not any(paths.FROZEN in server.files for server in world.new.servers.values())
+
+
+@pytest.mark.parametrize(("command", "aim"), [("take_over", "new"), ("take_over", "old"), ("stand_by", "old")])
+def test_an_operator_who_reaches_both_sites_stops_the_old_one_without_the_bucket(new_world, command, aim):
+    world = new_world()
+    old_site_is_cut_off(world)
+    world.take_over(world.new, lost=True)
+    world.old.has_ssh, world.bucket_is_up = True, False
+    assert world.old.serves
+    with nullcontext() if aim == "new" else pytest.raises(UserError):
+        getattr(world, command)(getattr(world, aim))
+    assert world.new.serves and not world.old.primary
+    world.old.boot()
+    assert not world.old.primary
+
+
+def test_a_record_that_another_operator_has_written_meanwhile_is_not_overwritten(new_world):
+    world = new_world()
+    theirs = {"number": 1, "serving": "shop-b", "at": START, "lost": True}
+    begun_handover(world)
+    world.on_call = lambda _: (
+        "echo hands-over" in world.calls[-1][1] and setattr(world.new.servers["s2"], "takeover", theirs)
+    )
     with pytest.raises(UserError, match="another take-over has chosen shop-b meanwhile"):
-        asyncio.run(run.decide(last, lost=False))
-    take_over.ask.assert_not_called()
-    assert asyncio.run(run.decide(LOST, lost=False))["number"] == 3
+        world.take_over(world.old)
+    assert not world.old.primary
 
 
-def test_an_app_that_does_not_start_keeps_back_neither_the_next_app_nor_the_first_backup(run):
-    shipped, error = [Mock(), Mock()], UserError("s1", "is not healthy")
-    take_over.apps.start.side_effect = [error, None]
-    failures = asyncio.run(run.start_apps(LOST, shipped))
-    assert [call.args[0] for call in take_over.apps.start.call_args_list] == shipped
-    run.new.route.assert_called_once_with("serve")
-    with pytest.raises(UserError, match="is not healthy"):
-        asyncio.run(run.finish(shipped, failures))
-    take_over.make_backups.assert_called_once()
-    take_over.mark_stage.assert_not_called()
+def test_a_call_off_beats_a_record_that_only_the_silent_bucket_has_whatever_the_clocks_say(new_world, monkeypatch):
+    world = new_world()
+    world.on_call = lambda _: "killed" if world.calls[-1][1] == "keep_newest" else None
+    with pytest.raises(Killed):
+        world.take_over(world.new)
+    assert world.objects
+    world.on_call, world.bucket_is_up = lambda _: None, False
+    monkeypatch.setattr(take_over, "time", lambda: 0)
+    world.take_over(world.old)
+    assert_ends_well(world, world.old)
 
 
 @pytest.mark.parametrize(
-    ("takeover", "chosen", "steps"),
-    [
-        (LOST, None, ["thaw", "replay_archive", "choose_primary"]),
-        (PLANNED, None, ["choose_primary"]),
-        (LOST, "s2", []),
-    ],
+    ("saved_at", "lost", "migrated"), [(START - 60, True, []), (START + 60, True, ["web"]), (START + 60, False, [])]
 )
-def test_a_primary_is_chosen_once_and_after_all_that_a_lost_site_has_archived(
-    run, monkeypatch, takeover, chosen, steps
+def test_only_a_database_that_is_older_than_the_release_is_migrated(new_world, saved_at, lost, migrated):
+    """The first case is also that of a rollback, a failed deploy, and a deploy that has migrated and not ended."""
+    world = new_world()
+    world.release_saved_at, world.old.is_on = saved_at, not lost
+    world.on_call = lambda _: "killed" if world.calls[-1][1] == "start" else None
+    with pytest.raises(Killed):
+        world.take_over(world.new, lost=lost)
+    world.on_call = lambda _: None
+    world.advance(600)
+    world.take_over(world.new)
+    assert world.new.migrated == migrated
+
+
+def test_an_app_that_fails_keeps_back_neither_visitors_nor_the_first_backup(new_world):
+    world = new_world()
+    world.on_call = lambda _: "refused" if world.calls[-1][1] == "start" else None
+    with pytest.raises(UserError, match="the connection was lost"):
+        world.take_over(world.new)
+    assert (world.new.route, world.new.backups) == ("serve", 1)
+
+
+def test_a_process_that_crashes_leaves_the_takeover_unfinished(new_world):
+    world = new_world()
+    world.on_call = lambda _: "refused" if world.calls[-1][1] == "require_processes" else None
+    with pytest.raises(UserError):
+        world.take_over(world.new)
+    world.on_call = lambda _: None
+    assert world.take_over(world.new).has_taken_over and not world.take_over(world.new).has_taken_over
+
+
+@pytest.mark.parametrize("options", [{}, {"ignore_checks": True}, {"lost": True}])
+def test_a_failed_check_stops_a_planned_takeover_and_stands_above_the_question_after_a_loss(
+    new_world, monkeypatch, options
 ):
-    monkeypatch.setattr(take_over, "empty_caches", AsyncMock())
-    take_over.promotion.chosen_primary.return_value = chosen
-    asyncio.run(run.start_database(takeover))
-    assert [call[0] for call in take_over.promotion.mock_calls] == ["chosen_primary", *steps, "start_database"]
-
-
-@pytest.mark.parametrize(("now", "seconds"), [(25, take_over.FENCE_SECONDS - 5), (-100, take_over.FENCE_SECONDS)])
-def test_a_lost_site_gets_its_time_to_stop_from_the_moment_of_the_record(run, monkeypatch, now, seconds):
-    """The second case is an operator whose clock is behind the clock that wrote the record."""
-    wait = Mock(pause=AsyncMock(side_effect=[True, True, False]))
-    monkeypatch.setattr(take_over, "time", lambda: now)
-    monkeypatch.setattr(take_over, "Wait", Mock(return_value=wait))
-    take_over.promotion.replay_archive.side_effect = lambda *_: wait.replayed(wait.pause.await_count)
-    asyncio.run(run._await_fence(LOST))
-    assert take_over.Wait.call_args.args[0] == seconds
-    wait.replayed.assert_called_once_with(3)
-
-
-def follower(timeline, position):
-    return {"timeline": timeline, "position": position}
-
-
-def test_the_follower_with_most_commits_becomes_the_primary():
-    assert most_advanced({"s1": follower(2, 50), "s2": follower(2, 60), "s3": follower(1, 99)}) == "s2"
-    assert still_replays({"is_idle": False}) and not still_replays({"is_idle": True})
-
-
-@pytest.mark.parametrize(
-    ("timeline", "position", "lacks"), [(10, 0x1A_2B00_0000, True), (10, 0x1A_2B00_0001, False), (9, 1 << 40, True)]
-)
-def test_a_follower_must_have_begun_the_last_segment_of_the_archive(timeline, position, lacks):
-    assert bool(lacks_segment("0000000A0000001A0000002B", follower(timeline, position))) == lacks
-
-
-def test_a_process_that_crashes_leaves_the_takeover_unfinished(run):
-    take_over.apps.require_processes.side_effect = UserError("s1", "bot does not stay up")
-    with pytest.raises(UserError, match="does not stay up"):
-        asyncio.run(run.finish([Mock()], []))
-    take_over.mark_stage.assert_not_called()
-
-
-@pytest.mark.parametrize("systems", [["8", "8"], ["7", "8"]])
-def test_a_follower_of_a_database_that_a_restore_has_replaced_does_not_take_over(systems):
-    followers = {"s1": {"system": "7"}}
-    require_same_database("shop", followers, ["7", "7"])
-    with pytest.raises(UserError, match="that a restore of shop has replaced"):
-        require_same_database("shop", followers, systems)
+    world = new_world()
+    finding = Finding("error", "s1", "lacks the extension vector", "colonnade apply")
+    monkeypatch.setattr(take_over, "read_obstacles", AsyncMock(return_value=[finding]))
+    with nullcontext() if options else pytest.raises(UserError, match=r"(?s)--ignore-checks.*lacks the extension"):
+        world.take_over(world.new, **options)
+    assert world.new.serves == bool(options) != world.old.serves
+    assert not options or re.search(r"(?s)warning: s1: lacks the extension.*shop-b takes over", "\n".join(world.log))

@@ -28,9 +28,13 @@ def read_gauges(partner: str, output: Output) -> Result:
     """From the server's time and the gauges. A site that serves prints nothing."""
     if not output.text:
         return Status.OK, "", NO_FACTS
-    now, *lines = output.text.splitlines()
-    gauges = {name.removeprefix(PREFIX): float(value) for name, value in map(str.split, lines)}
-    return describe_follower(partner, gauges, float(now))
+    return describe_follower(partner, *parse_gauges(output.text))
+
+
+def parse_gauges(text: str) -> tuple[dict[str, float], float]:
+    """Returns the gauges without their prefix, and the server's time."""
+    now, *lines = text.splitlines()
+    return {name.removeprefix(PREFIX): float(value) for name, value in map(str.split, lines)}, float(now)
 
 
 def role_probe(partner: str) -> Probe:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from colonnade.components.pgbackrest.api import KEEP
+from colonnade.components.pgbackrest.api import KEEP, PARTNER_CONFIG
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.partner import Partner
@@ -18,9 +21,19 @@ from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollingUpdate
 from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.standby.choices import first_saved
 from colonnade.operations.standby.site_servers import SiteServers
 
 JOB_STAMPS = "/var/lib/systemd/timers/stamp-colonnade-{app}-{job}.timer"
+
+
+@dataclass(frozen=True)
+class Saved:
+    """An app's release in the partner's folder of the bucket."""
+
+    bundle: Bundle
+    at: float
+    """Unix time."""
 
 
 @dataclass(frozen=True)
@@ -30,37 +43,44 @@ class Shipped:
     releases: Releases
     bundle: Bundle
     record: dict[str, Any]
+    saved_at: float
 
     @property
     def app(self) -> App:
         return self.releases.servers.app
 
 
-async def load_releases(servers: SiteServers, scratch: Path) -> dict[App, Bundle | None]:
-    """Fetches each app's saved release to this computer. None stands for an app without a saved release."""
-    store = ReleaseStore(servers.first_database, scratch, f"{KEEP} partner")
-    return {app: await store.load(app.name) for app in servers.site.apps}
+async def load_release(servers: SiteServers, app: App, scratch: Path) -> Saved | None:
+    """Fetches the app's saved release to this computer. Returns None if the bucket has none."""
+    remote = servers.first_database
+    if not (bundle := await ReleaseStore(remote, scratch, f"{KEEP} partner").load(app.name)):
+        return None
+    listing = f"{AS_POSTGRES} pgbackrest --config={PARTNER_CONFIG} repo-ls --output=json releases"
+    files = json.loads(await remote.require(listing, "the saved releases cannot be listed"))
+    times = {name: file["time"] for name, file in files.items() if "time" in file}
+    return Saved(bundle, first_saved(app.name, bundle.release, times))
 
 
-async def require_live(old: SiteServers, partner: Partner, saved: dict[App, Bundle | None]) -> None:
+async def require_live(old: SiteServers, partner: Partner, saved: Mapping[App, Saved | None]) -> None:
     """Raises UserError unless the saved releases are those that the old site runs."""
-    for app, bundle in saved.items():
+    for app, own in saved.items():
         state = await AppServers(old.layout, old.fleet, app).survey()
-        if state.intent or state.live != (bundle.release if bundle else ""):
+        if state.intent or state.live != (own.bundle.release if own else ""):
             problem = f"the bucket does not have the release of {app.spec_name} that is live; nothing was changed"
             raise UserError(old.site.name, problem, f"run deploy {partner.option}")
 
 
-async def ship(servers: SiteServers, saved: dict[App, Bundle | None]) -> list[Shipped]:
+async def ship(servers: SiteServers, saved: Mapping[App, Saved | None]) -> list[Shipped]:
     """Sends the releases to the servers, and starts nothing."""
     session, shipped = servers.session, []
-    for app, bundle in saved.items():
-        if bundle is None:
-            session.log(f"warning: no release of {app.spec_name} can be fetched, so it needs a deploy after a takeover")
+    for app, own in saved.items():
+        if own is None:
+            session.log(f"warning: the bucket has no release of {app.spec_name}, so it needs a deploy after a takeover")
             continue
+        bundle = own.bundle
         releases = Releases(AppServers(servers.layout, servers.fleet, app), session.visitor_cas, session.log)
         record = await releases.ship(bundle, await releases.servers.survey(), session.operator.transfer_progress())
-        shipped.append(Shipped(releases, bundle, record))
+        shipped.append(Shipped(releases, bundle, record, own.at))
     return shipped
 
 
@@ -71,20 +91,25 @@ async def skip_missed_jobs(servers: SiteServers) -> None:
 
 
 async def start(shipped: Shipped, *, migrate: bool) -> None:
-    """Starts the release on all app servers at once, unless an earlier run or a deploy has made a release live.
-
-    After a loss the release may be newer than the database, and needs its migration.
-    """
+    """Starts the release on all app servers at once, unless an earlier run or a deploy has made a release live."""
     releases, app = shipped.releases, shipped.app
     state = await releases.settle_unfinished(will_migrate=migrate)
     if state.live:
         return
     async with releases.intend(state, "deploy", shipped.record) as intent:
-        if migrate:
+        if migrate and app.migrate:
+            releases.log(f"the database is older than release {intent.target} of {app.spec_name}, so migrate runs")
             generations = state.generations(intent.target, app.runtime, applied=True)
             migration = Migration(releases.servers, releases.log, generations[releases.servers.apps[0].name].settings)
             shipped.record["irreversible"] = await migration.run(state, intent)
         await releases.roll_out(state, intent, Checks(app.start), applied=True, all_at_once=True)
+
+
+async def require_deployed(servers: SiteServers, app: App) -> None:
+    """Raises UserError unless a release of the app is live."""
+    if not (await AppServers(servers.layout, servers.fleet, app).survey()).live:
+        hint = f"from your checkout: colonnade deploy --app {app.spec_name}; then run take-over again"
+        raise UserError(app.spec_name, "its release cannot be fetched from the bucket", hint)
 
 
 async def require_processes(shipped: Shipped) -> None:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass
 from time import time
 
 from colonnade.components.shared.standby_readings import BEHIND
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
-from colonnade.model.progress import server_lines
 from colonnade.onhost.follower import Follower
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.waiting import Wait
@@ -16,9 +16,21 @@ from colonnade.remote.waiting import Wait
 # Seconds without any replayed WAL. An idle partner archives once a minute.
 PATIENCE = 150.0
 LOGS = "colonnade logs -u colonnade-follower"
+DIVERGED = "has commits that a restore or a failover of {partner} has undone"
 
 Lacks = Callable[[Follower], str]
 """Says what a follower has yet to do, or nothing."""
+
+
+@dataclass(frozen=True)
+class Pace:
+    what: str = ""
+    """What the wait's line says. Empty where the caller shows a line."""
+    patience: float = PATIENCE
+    every: float = 0.3
+
+
+QUIET = Pace()
 
 
 def lacks_recent_commit(partner: str, follower: Follower) -> str:
@@ -55,22 +67,55 @@ def require_same_database(partner: str, followers: Mapping[str, Follower], syste
 
 def _require_same_history(partner: str, name: str, follower: Follower) -> None:
     if follower["has_diverged"]:
-        raise UserError(name, f"has commits that a restore or a failover of {partner} has undone", "colonnade stand-by")
+        raise UserError(name, DIVERGED.format(partner=partner), "colonnade stand-by")
 
 
 async def await_followers(
-    servers: SiteServers, partner: str, lacks: Lacks, hint: str = LOGS, every: float = 0.3
+    servers: SiteServers, partner: str, lacks: Lacks, hint: str = LOGS, pace: Pace = QUIET
 ) -> dict[str, Follower]:
-    """Returns the followers once none lacks anything. The wait goes on for as long as they replay WAL."""
-    wait = Wait(PATIENCE, every, server_lines(servers.session.log))
-    while True:
-        answers = await servers.followers(wake=True)
-        followers = {name: follower for name, follower in answers.items() if follower}
-        for name, follower in followers.items():
-            _require_same_history(partner, name, follower)
-        problems = {name: lacks(own) if own else "its follower does not answer" for name, own in answers.items()}
-        if not (behind := [name for name, problem in problems.items() if problem]):
-            return followers
-        # In steps of 64 MB, which an idle partner does not reach within the time limit.
-        progress = {name: f"replays WAL, at {own['position'] >> 26 << 6} MB" for name, own in followers.items()}
-        await wait.pause_or_raise(UserError(behind[0], problems[behind[0]], hint), progress)
+    """Returns the followers once none lacks anything. Raises UserError if one has diverged, or does not get there."""
+
+    def lacks_or_has_diverged(name: str, follower: Follower) -> str:
+        _require_same_history(partner, name, follower)
+        return lacks(follower)
+
+    followers, problems = await watch_followers(servers, lacks_or_has_diverged, pace)
+    for name, problem in problems.items():
+        raise UserError(name, problem, hint)
+    return followers
+
+
+async def await_any_follower(servers: SiteServers, partner: str) -> dict[str, Follower]:
+    """Returns the followers that answer in time, and warns of their faults. Raises UserError if none answers."""
+    followers, problems = await watch_followers(servers, lambda name, follower: "", QUIET)
+    for name, problem in problems.items():
+        if not followers:
+            raise UserError(name, problem, LOGS)
+        servers.session.log(f"warning: {name}: {problem}")
+    for name in (name for name, follower in followers.items() if follower["has_diverged"]):
+        servers.session.log(f"warning: {name} {DIVERGED.format(partner=partner)}")
+    return followers
+
+
+async def watch_followers(
+    servers: SiteServers, lacks: Callable[[str, Follower], str], pace: Pace
+) -> tuple[dict[str, Follower], dict[str, str]]:
+    """Waits until no follower lacks anything, for as long as they replay WAL.
+
+    Returns the followers that answer, and what each database server still lacks.
+    """
+    wait = Wait(pace.patience, pace.every)
+    with servers.waiting(pace.what) as waiting:
+        while True:
+            answers = await servers.followers(wake=True)
+            followers = {name: follower for name, follower in answers.items() if follower}
+            lacking = {
+                name: lacks(name, own) if own else "its follower does not answer" for name, own in answers.items()
+            }
+            problems = {name: problem for name, problem in lacking.items() if problem}
+            # In steps of 64 MB, which an idle partner does not reach within the time limit.
+            megabytes = {name: own["position"] >> 26 << 6 for name, own in followers.items()}
+            if pace.what and megabytes:
+                waiting.what = f"{pace.what} (at {min(megabytes.values())} MB of WAL)"
+            if not problems or not await wait.pause({name: str(size) for name, size in megabytes.items()}):
+                return followers, problems

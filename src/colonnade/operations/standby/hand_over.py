@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from functools import partial
 
 from colonnade.apply.drain.status import read_planned_outage
@@ -13,6 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, apps_with_uploads
 from colonnade.onhost.follower import position_of
+from colonnade.onhost.standby_paths import DISPENSABLE
 from colonnade.operations.database_servers import find_primary, primary_by_files
 from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.detached import require_no_detached
@@ -20,9 +22,10 @@ from colonnade.operations.maintenance import pause_apps, paused_apps, resume
 from colonnade.operations.restore.replace_database import STOP
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.standby.caches import cache_primaries, copy_caches
-from colonnade.operations.standby.following import await_followers, lacks_wal
+from colonnade.operations.standby.following import Pace, await_followers, lacks_wal
 from colonnade.operations.standby.site_servers import SiteServers
-from colonnade.operations.standby.stages import Stage, mark_stage
+from colonnade.operations.standby.situation import Stage
+from colonnade.operations.standby.stages import mark_stage
 
 # Seconds for the requests in flight. Visitors wait meanwhile, so streams and WebSockets do not get the app's `drain`.
 IN_FLIGHT = 3
@@ -58,12 +61,14 @@ async def wind_down(old: SiteServers, new: SiteServers) -> None:
 
 async def catch_up(old: SiteServers, new: SiteServers) -> None:
     """Brings a checkpoint to the followers, so that neither the last shutdown nor the promotion has much to write."""
-    primary = await find_primary(old.session, old.fleet)
-    await primary.require(psql("postgres"), "cannot write a checkpoint", b"CHECKPOINT")
-    archived = await primary.require(f"{ROOT}/archive", "the last commits cannot be archived", hint="colonnade status")
-    timeline, position = archived.decode().split()
-    await await_followers(new, old.site.name, partial(lacks_wal, int(timeline, 16), position_of(position)))
-    await new.databases.require(f"{FOLLOW} checkpoint", "cannot write a restart point")
+    with old.waiting("its last commits to reach the bucket"):
+        primary, problem = await find_primary(old.session, old.fleet), "the last commits cannot be archived"
+        await primary.require(psql("postgres"), "cannot write a checkpoint", b"CHECKPOINT")
+        timeline, position = (await primary.require(f"{ROOT}/archive", problem, hint="colonnade status")).split()
+    lacks = partial(lacks_wal, int(timeline, 16), position_of(position.decode()))
+    await await_followers(new, old.site.name, lacks, pace=Pace(f"the database to catch up with {old.site.name}"))
+    with new.waiting("the database to write to its disk"):
+        await new.databases.require(f"{FOLLOW} checkpoint", "cannot write a restart point")
 
 
 async def stop_serving(old: SiteServers, new: SiteServers) -> None:
@@ -98,12 +103,22 @@ async def _move_database(old: SiteServers, new: SiteServers) -> None:
     new.session.log(f"{new.site.name} has every commit of {old.site.name}")
 
 
+async def release(old: SiteServers) -> None:
+    """Notes on the old site that the new site has all its commits, so that `stand-by` exports nothing."""
+    old.require_all()
+    await old.switch("stop")
+    await old.databases.require(f"touch {DISPENSABLE}", "cannot note that it has handed all commits over")
+    await mark_stage(old.fleet, None)
+
+
 async def call_off(old: SiteServers, new: SiteServers) -> None:
     """Lets the site that has begun to hand over serve again. Servers of the other site may be missing."""
-    await old.switch("unmark", "start")
-    await find_primary(old.session, old.fleet)
-    await old.route("serve")
-    await new.route("pass")
+    with old.waiting("the database to start again"):
+        await old.switch("unmark", "start")
+        await find_primary(old.session, old.fleet)
+        await old.route("serve")
+        with suppress(UserError):
+            await new.route("pass")
+            await mark_stage(new.fleet, None)
     await resume(old.app_servers, old.session.log)
-    await mark_stage(new.fleet, None)
     await mark_stage(old.fleet, None)

@@ -2,31 +2,52 @@
 
 from __future__ import annotations
 
+import asyncio
 from functools import partial
 
 from colonnade.components.patroni.api import RESET
 from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.errors import UserError
-from colonnade.onhost.standby_paths import FOLLOWER, FROZEN, STANDS_BY, STATE
+from colonnade.model.progress import WaitLine
+from colonnade.onhost.follower import Follower
+from colonnade.onhost.standby_paths import CHOSEN, FOLLOWER, FROZEN, STANDS_BY, STATE
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
-from colonnade.operations.standby.choices import lacks_segment, most_advanced, still_replays
-from colonnade.operations.standby.following import await_followers
+from colonnade.operations.standby.choices import lacks_segment, most_advanced
+from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_followers, watch_followers
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.uploads.mounts import unmounted_uploads
 
-CHOSEN = f"{STATE}/chosen"
-"""On the server that becomes the primary: its timeline. A second run must not choose another server."""
 AGAIN = "run the same command again"
+RESTORE = "to restore the newest backup: colonnade stand-by"
+# Seconds without progress after which a takeover does without more WAL, and seconds for the list of the archive.
+BONUS_PATIENCE, BONUS_LISTING = 30.0, 60.0
 
 
-async def replay_archive(servers: SiteServers, partner: str) -> None:
+async def replay_archive(
+    servers: SiteServers, partner: str, patience: float = PATIENCE, listing: float | None = None
+) -> None:
     """Returns once the followers have begun the last segment in the partner's archive. Freezing lets them finish it."""
-    target = await find_target(servers.first_database, None, PARTNER_CONFIG)
+    with servers.waiting(f"the list of what {partner} has archived"):
+        await thaw(servers)
+        try:
+            target = await asyncio.wait_for(find_target(servers.first_database, None, PARTNER_CONFIG), listing)
+        except TimeoutError:
+            raise UserError("backups.bucket", "the bucket does not list the archive") from None
     for warning in target.warnings:
         servers.session.log(warning)
-    hint = "to restore the newest backup: colonnade stand-by"
-    await await_followers(servers, partner, partial(lacks_segment, target.last_segment), hint)
+    pace = Pace(f"the database to get the last commits of {partner}", patience)
+    await await_followers(servers, partner, partial(lacks_segment, target.last_segment), RESTORE, pace)
+
+
+async def try_replay(servers: SiteServers, partner: str) -> None:
+    """Replays as much of the archive as the followers can get: it may have a gap or a damaged segment, or be silent."""
+    try:
+        await replay_archive(servers, partner, BONUS_PATIENCE, BONUS_LISTING)
+    except UserError as error:
+        servers.session.log(f"warning: the end of the archive is out of reach: {error.where}: {error.problem}")
+        with servers.waiting("the database to stop following"):
+            await freeze(servers, restart=True)
 
 
 async def freeze(servers: SiteServers, *, restart: bool = False) -> None:
@@ -39,18 +60,39 @@ async def thaw(servers: SiteServers) -> None:
     await servers.databases.require(f"rm -f {FROZEN}", "cannot follow again")
 
 
-async def choose_primary(servers: SiteServers, partner: str) -> None:
-    """Chooses the server that has replayed most, once none replays any more."""
+async def choose_primary(servers: SiteServers) -> float:
+    """Chooses the server that has replayed most, once none replays any more. Returns the time of its last commit."""
     await freeze(servers)
-    followers = await await_followers(servers, partner, still_replays)
+    followers, problems = await watch_followers(servers, _still_replays, Pace(patience=BONUS_PATIENCE))
+    if problems:
+        # A follower may hang in its last request to the bucket, or have paused for a higher limit.
+        await freeze(servers, restart=True)
+        followers, problems = await watch_followers(servers, _still_replays, Pace())
+    for name, problem in problems.items():
+        if not followers.keys() - problems.keys():
+            raise UserError(name, problem, f"{LOGS}; {RESTORE}")
+        servers.session.log(f"warning: {name}: {problem}")
     name = most_advanced(followers)
-    note = f"echo {followers[name]['timeline']} >{CHOSEN}.new && sync {CHOSEN}.new && mv {CHOSEN}.new {CHOSEN}"
+    words = f"{followers[name]['timeline']} {followers[name]['replayed']}"
+    note = f"echo {words} >{CHOSEN}.new && sync {CHOSEN}.new && mv {CHOSEN}.new {CHOSEN}"
     await servers.databases.require(f"{note} && sync {STATE}", "cannot be chosen as the primary", [name])
+    return followers[name]["replayed"]
 
 
-async def chosen_primary(servers: SiteServers) -> str | None:
+def _still_replays(name: str, follower: Follower) -> str:
+    return "" if follower["is_idle"] else "its follower does not finish its last WAL"
+
+
+async def _read_choice(servers: SiteServers) -> tuple[str, list[str]]:
+    """Returns the chosen server, and the words of its note."""
     answers = await servers.databases.require(f"cat {CHOSEN} 2>/dev/null || true", "cannot be asked")
-    return next((name for name, timeline in answers.items() if timeline), None)
+    return next(((name, note.decode().split()) for name, note in answers.items() if note), ("", []))
+
+
+async def replayed_until(servers: SiteServers) -> float:
+    """Returns the Unix time of the partner's last commit that the primary has, or 0 if its note does not say."""
+    _, words = await _read_choice(servers)
+    return float(words[1]) if words[1:] else 0
 
 
 async def forget_choice(servers: SiteServers) -> None:
@@ -59,15 +101,22 @@ async def forget_choice(servers: SiteServers) -> None:
 
 async def start_database(servers: SiteServers) -> None:
     """Promotes the chosen server, and starts Patroni on all. No app has run yet, so this may be repeated."""
-    if not (primary := await chosen_primary(servers)):
+    primary, words = await _read_choice(servers)
+    if not primary:
         raise UserError(servers.site.name, "no database server was chosen as the primary", AGAIN)
     databases = servers.databases
-    replacement = DatabaseReplacement(servers.layout, databases, primary, servers.session.log, AGAIN)
+
+    def log(line: str) -> None:
+        """Leaves out the waits of each server, because the caller shows one line for all."""
+        if not isinstance(line, WaitLine):
+            servers.session.log(line)
+
+    replacement = DatabaseReplacement(servers.layout, databases, primary, log, f"{AGAIN}; {RESTORE}")
     await databases.require(STOP, "the database does not stop", replacement.replicas)
     await databases.require(STOP, "the database does not stop", (primary,))
     # A server that no longer stands by has been through this step.
     marked = await databases.require(f"cat {STANDS_BY} 2>/dev/null && echo yes || true", "cannot be asked")
-    verbs = {name: f"promote $(cat {CHOSEN})" if name == primary else "replica" for name in marked if marked[name]}
+    verbs = {name: f"promote {words[0]}" if name == primary else "replica" for name in marked if marked[name]}
     await replacement.replace({name: f"{FOLLOW} {verb}" for name, verb in verbs.items()}, "has stopped following")
     await servers.switch("unmark")
     async with unmounted_uploads(servers.site, servers.fleet):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Iterator
+from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from pathlib import Path
 from time import perf_counter
@@ -11,26 +12,32 @@ from time import perf_counter
 from colonnade.components.app.api import PYTHON_OF_RELEASE, TRANSLATE_PORT, command_line, port
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.finding import Finding
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, host_port
 from colonnade.observe.standby import serving_partner
+from colonnade.onhost.follower import HEARTBEAT
+from colonnade.onhost.standby_watch import EVERY
 from colonnade.operations.opening.opening import open_operation
-from colonnade.operations.rehearse.on_copy import PROXY, confined, proxy_to_copy
+from colonnade.operations.rehearse.on_copy import ON_COPY, PROXY, confined, proxy_to_copy, rehearse_migration
 from colonnade.operations.rehearse.rehearse import running_copy
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps
+from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
+from colonnade.operations.standby.choices import needs_migration
 from colonnade.operations.standby.following import require_following
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.texts import Rehearsal
 from colonnade.remote.connection import Remote
+from colonnade.remote.waiting import Wait
 
 UNIT = "colonnade-rehearsal-worker.service"
 
 
-async def rehearse_takeover(session: Session) -> Rehearsal:
-    """Returns the times of the steps that a takeover has too. Raises UserError if an app does not start."""
+async def rehearse_takeover(session: Session, *, ignore_checks: bool = False) -> Rehearsal:
+    """Returns the times of the steps that a takeover has too. Raises UserError if a check or an app fails."""
     partner = require_partner(session)
     async with open_operation(session, "take-over --rehearse") as fleet:
         servers = SiteServers(session, fleet)
@@ -38,23 +45,43 @@ async def rehearse_takeover(session: Session) -> Rehearsal:
         if not await serving_partner(fleet):
             raise UserError(session.site.name, "is the site that serves", f"run the command {partner.option}")
         require_following(partner.name, await servers.followers())
+        accept_obstacles(servers, await _read_obstacles(servers), ignore=ignore_checks)
         started = perf_counter()
         with tempfile.TemporaryDirectory(prefix="colonnade-") as scratch:
-            saved = await apps.load_releases(servers, Path(scratch))
-            if missing := [app.spec_name for app, bundle in saved.items() if bundle is None]:
-                raise UserError(missing[0], "the bucket has no release", f"run deploy {partner.option}")
+            with servers.waiting(f"the releases of {partner.name} from the bucket"):
+                saved = {app: await apps.load_release(servers, app, Path(scratch)) for app in session.site.apps}
             shipped = await apps.ship(servers, saved)
         sending, starts = perf_counter() - started, {}
-        async with running_copy(servers.first_database, session.log) as copy:
+        async with AsyncExitStack() as stack:
+            with servers.waiting("the copy of the database"):
+                copy = await stack.enter_async_context(running_copy(servers.first_database, session.log))
             for own in shipped:
                 if own.app.disk:
                     session.log(f"{own.app.spec_name} is not started, because it would write to its disk")
                     continue
                 remote = fleet.remotes[own.releases.servers.apps[0].name]
                 worker = _Worker(servers.layout, own.app, own.bundle.release, remote)
-                starts[f"{own.app.spec_name}, release {worker.release}"] = await worker.time_start(copy)
+                with servers.waiting(f"{own.app.spec_name} to start on the copy"):
+                    if own.app.migrate and needs_migration(own.saved_at, await _last_heartbeat(copy)):
+                        await worker.migrate(copy)
+                    starts[f"{own.app.spec_name}, release {worker.release}"] = await worker.time_start(copy)
         require_following(partner.name, await servers.followers())
     return Rehearsal(sending, starts)
+
+
+async def _read_obstacles(servers: SiteServers) -> list[Finding]:
+    """Gives the watch one more look before it believes an obstacle: `stand-by` may have ended a moment ago."""
+    wait = Wait(EVERY, EVERY)
+    with servers.waiting("the checks of this site"):
+        while (obstacles := await read_obstacles(servers)) and await wait.pause():
+            pass
+    return obstacles
+
+
+async def _last_heartbeat(copy: Remote) -> float:
+    """Returns a Unix time up to which the copy has the partner's commits."""
+    question = f"SELECT extract(epoch FROM written) FROM {HEARTBEAT}"  # noqa: S608
+    return float(await copy.require(ON_COPY, "the copy has no heartbeat", question.encode()))
 
 
 @dataclass(frozen=True)
@@ -63,6 +90,12 @@ class _Worker:
     app: App
     release: str
     remote: Remote
+
+    async def migrate(self, copy: Remote) -> None:
+        result = await rehearse_migration(self.layout, self.app, self.release, self.remote, copy)
+        if not result.passed:
+            problem = f"migrate of release {self.release} fails on the copy, which is older than that release"
+            raise UserError(self.app.spec_name, problem, "rehearse again in two minutes", detail=result.output)
 
     async def time_start(self, copy: Remote) -> float:
         """Returns the seconds until the worker answers its health path, and removes the worker."""

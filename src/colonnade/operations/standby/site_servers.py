@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -9,6 +10,7 @@ from colonnade.components.haproxy.api import Route, route_visitors
 from colonnade.components.standby.api import ROLE
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
+from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
 from colonnade.onhost import takeover_record
 from colonnade.onhost.follower import Follower, read_follower
@@ -18,6 +20,7 @@ from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import Waiting, waiting_for
 
 
 @dataclass(frozen=True)
@@ -48,6 +51,10 @@ class SiteServers:
     def with_role(self, role: Role) -> list[str]:
         return self.fleet.reached(self.site.with_role(role))
 
+    def waiting(self, what: str) -> AbstractContextManager[Waiting]:
+        """Shows one line, `shop: waiting for WHAT, 5 s`, during the block. Without `what` it shows nothing."""
+        return waiting_for(server_lines(self.session.log), self.site.name, what)
+
     def require_all(self, hint: str = "bring them back") -> None:
         if failures := self.fleet.failures:
             problem = f"{', '.join(failures)} cannot be reached; nothing was changed"
@@ -63,7 +70,7 @@ class SiteServers:
         await self.fleet.require(route_visitors(route), "visitors cannot be redirected", self.with_role(Role.LB))
 
     async def remember(self, takeover: Takeover) -> None:
-        await self.fleet.run_or_raise(lambda remote: ask(remote, takeover_record.write_local, takeover))
+        await self.fleet.run_or_raise(lambda remote: ask(remote, takeover_record.keep_newest, takeover))
 
     async def followers(self, *, wake: bool = False) -> dict[str, Follower | None]:
         """Reads how far each database server is. With `wake`, each looks for more WAL at once."""

@@ -8,7 +8,6 @@ from colonnade.apply.generations import stop_app
 from colonnade.apply.steps import apply_changes
 from colonnade.components.app.api import root
 from colonnade.components.pgbackrest.api import FOLLOW
-from colonnade.components.standby.api import ROLE
 from colonnade.errors import UserError
 from colonnade.model.plan import RETIRE
 from colonnade.model.progress import Progress
@@ -18,11 +17,12 @@ from colonnade.model.textfile import path_of
 from colonnade.onhost.standby_paths import DISPENSABLE, EXPORTS, FOLLOWS
 from colonnade.operations.database_servers import RESTORE_UNIT
 from colonnade.operations.maintenance import switch_maintenance
-from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.restore.replace_database import DatabaseReplacement
-from colonnade.operations.serving_site import read_takeover, require_partner, serving_name
+from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
-from colonnade.operations.standby.following import LOGS, await_followers, lacks_recent_commit
+from colonnade.operations.standby.decide import stage_of_standby
+from colonnade.operations.standby.following import LOGS, Pace, await_followers, lacks_recent_commit
+from colonnade.operations.standby.pair import open_pair
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.stages import mark_stage
 from colonnade.remote.fleet import open_fleet
@@ -33,26 +33,25 @@ VERB = "stand-by"
 async def stand_by(session: Session, *, yes: bool = False) -> float:
     """Replaces the site's database by the partner's backup. Returns the Unix time of the last replayed commit."""
     partner = require_partner(session)
-    async with open_operation(session, VERB, record=VERB) as fleet:
-        servers = SiteServers(session, fleet)
-        servers.require_all()
-        await fleet.require(f"test -x {ROLE}", "does not know its partner yet", hint="colonnade apply")
-        takeover, error = await read_takeover(session, fleet)
-        if error:
-            raise error
-        if serving_name(session, takeover) != partner.name:
-            problem = f"is the site that serves, and {partner.name} has not taken over; nothing was changed"
-            raise UserError(session.site.name, problem, f"run take-over {partner.option} first")
+    async with open_pair(session, VERB) as pair:
+        servers, (situation, _) = pair.own, await pair.settle()
+        stage = stage_of_standby(situation)
         keepers = await _with_own_commits(servers)
         await _confirm(session, keepers, yes)
-        if takeover:
-            await servers.remember(takeover)
-        await servers.switch("mark", "stop")
-        await _forget_apps(servers)
-        await mark_stage(fleet, None)
+        if situation.takeover:
+            await servers.remember(situation.takeover)
+        await mark_stage(servers.fleet, stage)
+        with servers.waiting("the database and the apps to stop"):
+            await servers.switch("mark", "stop")
+            await _forget_apps(servers)
         await _restore(servers, keepers)
         hint = f"{LOGS}; if {partner.name} is lost, go on with take-over --lost"
-        followers = await await_followers(servers, partner.name, partial(lacks_recent_commit, partner.name), hint, 2)
+        pace = Pace(f"the database to catch up with {partner.name}", every=2)
+        # The partner of a site that the record names commits nothing any more.
+        lacks = (lambda follower: "") if stage else partial(lacks_recent_commit, partner.name)
+        followers = await await_followers(servers, partner.name, lacks, hint, pace)
+    if stage:
+        session.log(f"{session.site.name} has begun to take over. To finish that: colonnade take-over --lost")
     return min(follower["replayed"] for follower in followers.values())
 
 

@@ -1,238 +1,325 @@
-"""Makes a standby the site that serves: docs/design/standby.md.
-
-The record in the bucket decides. Before it changes, the old site has stopped or is lost, and nothing runs on the new
-site. After it has changed, only the new site can serve. So a command that is run again goes on from where it was.
-"""
+"""Makes a standby the site that serves: docs/design/standby.md. decide.py chooses the steps; this file takes them."""
 
 from __future__ import annotations
 
 import asyncio
 import tempfile
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import time
 
-from colonnade.components.standby.api import ROLE, record_place
 from colonnade.errors import UserError
-from colonnade.model.partner import Partner
-from colonnade.model.progress import server_lines, silent
-from colonnade.observe.standby import serving_partner
-from colonnade.onhost import takeover_record
-from colonnade.onhost.standby_paths import DISPENSABLE
-from colonnade.onhost.takeover_record import Takeover
-from colonnade.operations.apply import apply_under_lock
+from colonnade.model.app import App
+from colonnade.model.progress import silent
+from colonnade.onhost.follower import Follower
+from colonnade.onhost.takeover_record import Takeover, newest
+from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.backup.making import make_backups
-from colonnade.operations.opening.opening import lock_site, open_operation
-from colonnade.operations.serving_site import partner_session, read_takeover, require_partner, serving_name
+from colonnade.operations.opening.opening import lock_site
+from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps, hand_over, promotion, texts
 from colonnade.operations.standby.caches import empty_caches
-from colonnade.operations.standby.following import await_followers, require_following, require_same_database
+from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
+from colonnade.operations.standby.choices import needs_migration
+from colonnade.operations.standby.decide import Request, Step, next_record, remaining_steps, way_out
+from colonnade.operations.standby.following import (
+    await_any_follower,
+    await_followers,
+    require_following,
+    require_same_database,
+)
+from colonnade.operations.standby.pair import Pair, offer_record, open_pair, stop_site
 from colonnade.operations.standby.results import require_answers
-from colonnade.operations.standby.site_servers import SiteServers
-from colonnade.operations.standby.stages import Stage, mark_stage, read_stage
-from colonnade.operations.standby.texts import FENCE_SECONDS
-from colonnade.remote.agent import ask
-from colonnade.remote.fleet import open_fleet
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.operations.standby.situation import Situation, Stage
+from colonnade.operations.standby.stages import mark_stage
+from colonnade.operations.visit import Visit, visit_apps
+from colonnade.remote.waiting import Wait
 
 VERB = "take-over"
 
 
-async def take_over(
-    session: Session, *, lost: bool = False, yes: bool = False, on_serving: Callable[[], None] = silent
-) -> bool:
-    """Returns once the site serves and has its first backup. Returns False if it was the serving site before.
-
-    `on_serving` is called as soon as visitors get pages.
-    """
-    partner, other = require_partner(session), partner_session(session)
-    async with AsyncExitStack() as stack:
-        new = SiteServers(session, await stack.enter_async_context(open_operation(session, VERB, record=VERB)))
-        new.require_all()
-        old = SiteServers(other, await stack.enter_async_context(open_fleet(other.site.servers, other.site.access)))
-        scratch = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="colonnade-")))
-        takeover, no_bucket = await read_takeover(session, new.fleet, old.fleet)
-        run, stage = _Run(new, old, partner, scratch, yes, no_bucket), await read_stage(new.fleet)
-        is_chosen = serving_name(session, takeover) == session.site.name
-        if is_chosen and stage in (None, Stage.HANDS_OVER):
-            await run.keep_serving(takeover, stage)
-            return False
-        if no_bucket and not lost:
-            raise no_bucket
-        if takeover and is_chosen:
-            shipped = await run.ship()
-        else:
-            if not lost:
-                old.require_all("bring them back; to take over without them: colonnade take-over --lost")
-                await stack.enter_async_context(lock_site(other, old.fleet, VERB))
-            shipped = await (run.begin_without_partner() if lost else run.begin_with_partner())
-            takeover, stage = await run.decide(takeover, lost=lost), Stage.BEGUN
-        if stage is Stage.BEGUN:
-            await run.start_database(takeover)
-        failures = await run.start_apps(takeover, shipped)
-        on_serving()
-        await run.finish(shipped, failures)
-    return True
-
-
 @dataclass(frozen=True)
+class Outcome:
+    has_taken_over: bool
+    """False if the site was the serving site before."""
+    visit: Visit
+
+
+async def take_over(
+    session: Session,
+    request: Request,
+    on_switched: Callable[[], None] = silent,
+    on_serving: Callable[[Visit], None] = silent,
+) -> Outcome:
+    """Returns once the site serves and has its first backup.
+
+    `on_switched` is called when visitors are let in, and `on_serving` as soon as their requests are answered.
+    """
+    require_partner(session)
+    async with AsyncExitStack() as stack:
+        pair = await stack.enter_async_context(open_pair(session, VERB))
+        situation, failures = await pair.settle()
+        steps = remaining_steps(situation, request)
+        if Step.STOP_SERVING in steps:
+            # The loss of the old site, and so of its lock, must not end a takeover.
+            await stack.enter_async_context(lock_site(pair.partner.session, pair.partner.fleet, VERB, stops=False))
+            situation, failures = await pair.settle()
+            steps = remaining_steps(situation, request)
+        scratch = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="colonnade-")))
+        run = _Run(pair, situation, request, scratch, on_switched, on_serving, failures)
+        for index, step in enumerate(steps):
+            try:
+                with pair.own.waiting(texts.WAITS.get(step, "").format(old=situation.partner.name)):
+                    await ACTIONS[step](run)
+            except UserError as error:
+                raise texts.with_way_out(error, way_out(situation, request, steps[index:])) from None
+        return Outcome(Step.FINISH in steps, await visit_apps(session, pair.own.fleet))
+
+
+@dataclass
 class _Run:
-    new: SiteServers
-    old: SiteServers
-    partner: Partner
+    pair: Pair
+    situation: Situation
+    request: Request
     scratch: Path
-    yes: bool
-    no_bucket: UserError | None
-    """Why the bucket does not say which site serves."""
+    on_switched: Callable[[], None]
+    on_serving: Callable[[Visit], None]
+    failures: list[UserError]
+    """They keep back neither the apps nor the first backup, and end the command after that."""
+    saved: dict[App, apps.Saved | None] = field(default_factory=dict)
+    """An app is missing while its saved release is unknown."""
+    shipped: list[apps.Shipped] = field(default_factory=list)
+    failed: list[App] = field(default_factory=list)
 
-    async def keep_serving(self, last: Takeover | None, stage: Stage | None) -> None:
-        """On the site that the record names: calls off a takeover that its partner has begun."""
-        if stage is Stage.HANDS_OVER or await serving_partner(self.new.fleet):
-            if self.no_bucket:
-                self.old.require_all(
-                    "wait until they or the bucket answer: only they know whether they have taken over"
-                )
-            await self._confirm(*texts.before_call_off(self.new.site.name, self.partner.name, self.old.fleet.failures))
-            # The partner's record may have reached the bucket unseen. It has the same number, and an earlier time.
-            await self.decide(last, lost=False)
-            await hand_over.call_off(self.new, self.old)
-        await require_answers(self.new)
+    def __post_init__(self) -> None:
+        self.new, self.old = self.pair.own, self.pair.partner
+        self.takeover, self.log = self.situation.takeover, self.new.session.log
 
-    async def begin_with_partner(self) -> list[apps.Shipped]:
-        """Returns once the old site has stopped, and the new site has all that it had."""
-        new, old = self.new, self.old
-        followers = require_following(self.partner.name, await new.followers())
-        require_same_database(self.partner.name, followers, await hand_over.read_systems(old))
-        has_stopped = await serving_partner(old.fleet)
-        if await read_stage(old.fleet) is not Stage.HANDS_OVER:
-            await hand_over.require_ready(old, new)
-        saved = await apps.load_releases(new, self.scratch)
-        await apps.require_live(old, self.partner, saved)
-        await self._confirm(*texts.before_planned(new.site, self.partner.name))
-        await promotion.thaw(new)
-        await apply_under_lock(new.session)
-        shipped = await apps.ship(new, saved)
-        await mark_stage(new.fleet, Stage.BEGUN)
+    async def fetch_releases(self) -> None:
+        self.saved = {app: await apps.load_release(self.new, app, self.scratch) for app in self.new.site.apps}
+
+    async def try_releases(self) -> None:
+        for app in self.new.site.apps:
+            try:
+                self.saved[app] = await apps.load_release(self.new, app, self.scratch)
+            except UserError as error:
+                self.log(f"warning: {app.spec_name}: {error.problem}")
+
+    async def check_planned(self) -> None:
+        new, old, partner = self.new, self.old, self.situation.partner
+        with new.waiting("the checks of both sites"):
+            followers = require_following(partner.name, await new.followers())
+            require_same_database(partner.name, followers, await hand_over.read_systems(old))
+            if partner.stage is not Stage.HANDS_OVER:
+                await hand_over.require_ready(old, new)
+            await promotion.thaw(new)
+        if not partner.is_marked:
+            # The checks read what production has applied from its last heartbeat.
+            await hand_over.catch_up(old, new)
+        with new.waiting("the checks of both sites"):
+            accept_obstacles(new, await read_obstacles(new, with_follower=False), ignore=self.request.ignore_checks)
+            await apps.require_live(old, require_partner(new.session), self.saved)
+            await preview_apply(new.session)
+        await self._confirm(texts.before_planned(new.site, partner.name))
+
+    async def check_lost(self) -> None:
+        new, partner = self.new, self.situation.partner
         try:
-            if not has_stopped:
-                await hand_over.wind_down(old, new)
-            await hand_over.stop_serving(old, new)
-        except UserError as error:
-            hint = f"run the command again; to let {self.partner.name} serve again, run take-over {self.partner.option}"
-            raise UserError(error.where, error.problem, hint, detail=error.detail, exit_code=error.exit_code) from None
-        return shipped
-
-    async def begin_without_partner(self) -> list[apps.Shipped]:
-        """Says what is lost, and stops the old servers that can be reached."""
-        new, old, name = self.new, self.old, self.partner.name
-        await promotion.thaw(new)
-        if self.no_bucket:
-            new.session.log(texts.without_bucket(name, self.no_bucket.problem))
-            await promotion.freeze(new, restart=True)
-        else:
-            require_following(name, await new.followers())
-            await promotion.replay_archive(new, name)
-        try:
-            followers = await await_followers(new, name, lambda follower: "")
+            with new.waiting("the checks of this site"):
+                followers = await self._usable_followers()
+                await preview_apply(new.session)
+                obstacles = await read_obstacles(new, with_follower=False)
+            accept_obstacles(new, obstacles, ignore=True)
+            if problem := self.situation.bucket_problem:
+                self.log(texts.without_bucket(partner.name, problem))
             replayed = max(follower["replayed"] for follower in followers.values())
-            await self._confirm(*texts.before_lost(new.site, name, replayed, time(), old.fleet.remotes))
+            await self._confirm(texts.before_lost(new.site, partner.name, replayed, time(), partner.running))
         except BaseException:
             await promotion.thaw(new)
             raise
-        await apply_under_lock(new.session)
-        shipped = await self.ship()
-        await mark_stage(new.fleet, Stage.BEGUN)
-        await new.route("hold")
-        await old.fleet.run_on(lambda remote: remote.run(f"{ROLE} fence"))
-        return shipped
 
-    async def ship(self) -> list[apps.Shipped]:
-        """Without a bucket, the apps need a deploy after the takeover."""
-        saved = (
-            dict.fromkeys(self.new.site.apps) if self.no_bucket else await apps.load_releases(self.new, self.scratch)
-        )
-        return await apps.ship(self.new, saved)
+    async def _usable_followers(self) -> dict[str, Follower]:
+        """Without the bucket nothing can repair a follower, and its data may be all that is left."""
+        if self.request.without_bucket:
+            return await await_any_follower(self.new, self.old.site.name)
+        return await await_followers(self.new, self.old.site.name, lambda follower: "")
 
-    async def decide(self, last: Takeover | None, *, lost: bool) -> Takeover:
-        """Writes the record that names the new site. From here on there is no way back but another takeover."""
-        new = self.new
-        # `take-over --lost` and a call-off each hold the lock of their own site alone.
-        if not self.no_bucket:
-            seen, error = await read_takeover(new.session, new.fleet)
-            if error:
-                raise error
-            if seen and takeover_record.newest(last, seen) != last:
-                problem = f"another take-over has chosen {seen['serving']} meanwhile; this take-over has stopped"
-                raise UserError(new.site.name, problem, "colonnade status")
-        takeover = Takeover(number=last["number"] + 1 if last else 1, serving=new.site.name, at=time(), lost=lost)
-        await promotion.forget_choice(new)
-        if not self.no_bucket:
-            await ask(new.first_database, takeover_record.publish, record_place(new.site, new.session.vault), takeover)
-        await new.remember(takeover)
-        return takeover
+    async def confirm_call_off(self) -> None:
+        partner = self.situation.partner
+        await self._confirm(texts.before_call_off(self.new.site.name, partner.name, partner.silent))
+        # An interrupted call-off may have removed the marks already.
+        await mark_stage(self.new.fleet, Stage.HANDS_OVER)
 
-    async def start_database(self, takeover: Takeover) -> None:
-        new, name = self.new, self.partner.name
-        await new.remember(takeover)
-        if not await promotion.chosen_primary(new):
-            if takeover["lost"]:
-                await self._await_fence(takeover)
-                await asyncio.gather(empty_caches(new), apps.skip_missed_jobs(new))
-            await promotion.choose_primary(new, name)
-        await promotion.start_database(new)
-        await mark_stage(new.fleet, Stage.DATABASE_RUNS)
-
-    async def _await_fence(self, takeover: Takeover) -> None:
-        """Gives an old site that still runs the time to stop, and replays what it has archived meanwhile."""
-        if self.no_bucket:
-            return
-        wait = Wait(min(FENCE_SECONDS, takeover["at"] + FENCE_SECONDS - time()), 0.5)
-        with waiting_for(server_lines(self.new.session.log), self.partner.name, "it to stop, in case it still runs"):
-            while await wait.pause():
-                pass
-        await promotion.thaw(self.new)
-        await promotion.replay_archive(self.new, self.partner.name)
-
-    async def start_apps(self, takeover: Takeover, shipped: list[apps.Shipped]) -> list[UserError]:
-        """Lets visitors in, and returns why apps have not started. The other apps serve, and a deploy may help."""
-        new, failures = self.new, list[UserError]()
-        await new.switch("start")
-        for app in shipped:
-            try:
-                await apps.start(app, migrate=takeover["lost"])
-            except UserError as error:
-                new.session.log(f"{app.app.spec_name} has not started: {error.problem}")
-                failures.append(error)
-        await new.route("serve")
-        if not takeover["lost"] and not self.old.fleet.failures:
-            await self.old.remember(takeover)
-            await self.old.switch("stop")
-            await self.old.databases.require(f"touch {DISPENSABLE}", "cannot note that it has handed all commits over")
-            await mark_stage(self.old.fleet, None)
-        return failures
-
-    async def finish(self, shipped: list[apps.Shipped], failures: list[UserError]) -> None:
-        """Protects the new site's writes, runs what an apply had left for a primary, and looks at the result."""
-        new, session = self.new, self.new.session
-        if self.no_bucket:
-            raise UserError(new.site.name, "serves without backups", "give it a bucket, and run the command again")
-        session.log("New writes can be restored once the first backup has ended.")
-        await make_backups(new.site, new.databases, session.log, full=True)
-        if failures:
-            raise failures[0]
-        for app in shipped:
-            await apps.save(new, app, self.scratch)
-        await apply_under_lock(session)
-        for app in shipped:
-            await apps.require_processes(app)
-        await promotion.forget_choice(new)
-        await mark_stage(new.fleet, None)
-        await require_answers(new)
-
-    async def _confirm(self, *lines: str) -> None:
-        self.new.session.log("\n".join(lines))
-        if not self.yes:
+    async def _confirm(self, lines: Iterable[str]) -> None:
+        self.log("\n".join(lines))
+        if not self.request.yes:
             await self.new.session.operator.ask("Go on?")
+
+    async def send_releases(self) -> None:
+        for app, saved in self.saved.items():
+            try:
+                self.shipped += await apps.ship(self.new, {app: saved})
+            except UserError as error:
+                if not self.situation.is_chosen:
+                    raise
+                self._note(app, error)
+
+    async def forget_old_state(self) -> None:
+        await asyncio.gather(empty_caches(self.new), apps.skip_missed_jobs(self.new))
+
+    async def begin(self) -> None:
+        await mark_stage(self.new.fleet, Stage.BEGUN)
+
+    async def stop_partner(self) -> None:
+        await self.new.route("hold")
+        self.failures += await stop_site(self.old, self.situation.partner.not_stopped)
+
+    async def record(self) -> None:
+        """Writes the record that names this site. From here on there is no way back but another takeover."""
+        situation, name = self.situation, self.new.site.name
+        # `take-over --lost` and a call-off each hold the lock of their own site alone.
+        seen = await self.pair.read_situation(ask_bucket=not situation.bucket_problem)
+        if (last := newest(situation.takeover, seen.takeover)) and last != situation.takeover:
+            problem = f"another take-over has chosen {last['serving']} meanwhile; this take-over has stopped"
+            raise UserError(name, problem, "colonnade status")
+        if seen.bucket_problem and not self.request.without_bucket:
+            raise UserError("backups.bucket", seen.bucket_problem)
+        situation = replace(situation, bucket_problem=situation.bucket_problem or seen.bucket_problem)
+        self.takeover = next_record(situation, self.request, time())
+        await promotion.forget_choice(self.new)
+        try:
+            if not situation.bucket_problem:
+                await self.pair.publish(self.takeover)
+        except UserError as error:
+            if not self.request.without_bucket:
+                raise UserError("backups.bucket", error.problem) from None
+            self.log(texts.without_bucket(self.old.site.name, error.problem))
+        await self.new.remember(self.takeover)
+
+    @property
+    def record_in_force(self) -> Takeover:
+        if not self.takeover:
+            raise RuntimeError("this step comes only after the record")
+        return self.takeover
+
+    async def inform_partner(self) -> None:
+        await offer_record(self.old, self.situation.partner, self.record_in_force)
+
+    async def await_fence(self) -> None:
+        """Gives an old site that still runs the time to read the record, and to stop."""
+        wait = Wait(texts.FENCE_SECONDS, 0.5)
+        while await wait.pause():
+            pass
+
+    async def choose_primary(self) -> None:
+        replayed = await promotion.choose_primary(self.new)
+        if self.record_in_force["lost"]:
+            self.log(texts.after_last_replay(self.old.site.name, replayed))
+
+    async def promote(self) -> None:
+        await self.new.remember(self.record_in_force)
+        await promotion.start_database(self.new)
+        await mark_stage(self.new.fleet, Stage.DATABASE_RUNS)
+
+    async def start_apps(self) -> None:
+        """Starts each app that can start. The other apps serve, and a deploy may help."""
+        new = self.new
+        with new.waiting("the services to start"):
+            await new.switch("start")
+            replayed = await promotion.replayed_until(new)
+        for shipped in self.shipped:
+            migrate = self.record_in_force["lost"] and needs_migration(shipped.saved_at, replayed)
+            try:
+                await apps.start(shipped, migrate=migrate)
+            except UserError as error:
+                self._note(shipped.app, error)
+        for app in (app for app in new.site.apps if app not in self.saved):
+            try:
+                await apps.require_deployed(new, app)
+            except UserError as error:
+                self._note(app, error)
+
+    def _note(self, app: App, error: UserError) -> None:
+        self.log(f"{app.spec_name} has not started: {error.problem}")
+        self.failures.append(error)
+        self.failed.append(app)
+
+    async def admit_visitors(self) -> None:
+        await self.new.route("serve")
+        self.on_switched()
+        try:
+            self.on_serving(await visit_apps(self.new.session, self.new.fleet, self.failed))
+        except UserError as error:
+            self.log(f"warning: {error.where}: {error.problem}")
+            self.failures.append(error)
+
+    async def release_partner(self) -> None:
+        try:
+            await hand_over.release(self.old)
+        except UserError as error:
+            self.log(f"warning: {error.where}: {error.problem}. So stand-by will first export its database.")
+
+    async def back_up(self) -> None:
+        self.log("New writes can be restored once the first backup has ended.")
+        await make_backups(self.new.site, self.new.databases, self.log, full=True)
+
+    async def raise_failures(self) -> None:
+        if self.failures:
+            raise self.failures[0]
+
+    async def end_without_backup(self) -> None:
+        name, problem = self.new.site.name, f"has no backups: {self.situation.bucket_problem}"
+        if self.failures:
+            self.log(f"warning: {name} {problem}")
+            raise self.failures[0]
+        raise UserError(name, problem, "give it a bucket, and run the command again")
+
+    async def finish(self) -> None:
+        """Saves the releases for the way back, and runs what an apply had left for a primary."""
+        new = self.new
+        with new.waiting("the releases to be saved in the bucket"):
+            for shipped in self.shipped:
+                await apps.save(new, shipped, self.scratch)
+        with new.waiting(texts.WAITS[Step.APPLY]):
+            await apply_under_lock(new.session)
+        for shipped in self.shipped:
+            await apps.require_processes(shipped)
+        await mark_stage(new.fleet, None)
+        await promotion.forget_choice(new)
+
+
+ACTIONS: dict[Step, Callable[[_Run], Awaitable[None]]] = {
+    Step.CHECK_PLANNED: _Run.check_planned,
+    Step.WIND_DOWN: lambda run: hand_over.wind_down(run.old, run.new),
+    Step.STOP_SERVING: lambda run: hand_over.stop_serving(run.old, run.new),
+    Step.RELEASE_PARTNER: _Run.release_partner,
+    Step.REPLAY_ARCHIVE: lambda run: promotion.replay_archive(run.new, run.old.site.name),
+    Step.TRY_REPLAY: lambda run: promotion.try_replay(run.new, run.old.site.name),
+    Step.FREEZE: lambda run: promotion.freeze(run.new, restart=True),
+    Step.CHECK_LOST: _Run.check_lost,
+    Step.FORGET_OLD_STATE: _Run.forget_old_state,
+    Step.STOP_PARTNER: _Run.stop_partner,
+    Step.AWAIT_FENCE: _Run.await_fence,
+    Step.APPLY: lambda run: apply_under_lock(run.new.session),
+    Step.FETCH_RELEASES: _Run.fetch_releases,
+    Step.TRY_RELEASES: _Run.try_releases,
+    Step.SEND_RELEASES: _Run.send_releases,
+    Step.BEGIN: _Run.begin,
+    Step.RECORD: _Run.record,
+    Step.INFORM_PARTNER: _Run.inform_partner,
+    Step.CHOOSE_PRIMARY: _Run.choose_primary,
+    Step.PROMOTE: _Run.promote,
+    Step.START_APPS: _Run.start_apps,
+    Step.ADMIT_VISITORS: _Run.admit_visitors,
+    Step.BACK_UP: _Run.back_up,
+    Step.RAISE_FAILURES: _Run.raise_failures,
+    Step.FINISH: _Run.finish,
+    Step.END_WITHOUT_BACKUP: _Run.end_without_backup,
+    Step.REQUIRE_ANSWERS: lambda run: require_answers(run.new),
+    Step.CONFIRM_CALL_OFF: _Run.confirm_call_off,
+    Step.OVERRULE_PARTNER: lambda run: run.old.remember(run.record_in_force),
+    Step.SERVE_AGAIN: lambda run: hand_over.call_off(run.new, run.old),
+}

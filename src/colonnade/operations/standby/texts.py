@@ -7,16 +7,36 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from colonnade.components.haproxy.api import HaproxyOptions
+from colonnade.errors import UserError
 from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.durations import describe_length
 from colonnade.model.site import Site, is_ipv6
 from colonnade.onhost.standby_watch import EVERY
 from colonnade.operations.restore.moments import describe_moment
+from colonnade.operations.standby.decide import Step
 
 # Seconds that a takeover needs for the database, whatever its size: docs/measurements.md.
 DATABASE_SECONDS = 15
 # Seconds in which an old site that runs and reaches the bucket has read the record, and stopped.
 FENCE_SECONDS = EVERY + 5
+
+# What the operator reads during a step. The other steps ask, show their own progress, or take no time.
+WAITS = {
+    Step.FETCH_RELEASES: "the releases of {old} from the bucket",
+    Step.TRY_RELEASES: "the releases of {old} from the bucket",
+    Step.APPLY: "the spec to be applied",
+    Step.FREEZE: "the database to stop following",
+    Step.FORGET_OLD_STATE: "Valkey to be emptied",
+    Step.STOP_SERVING: "{old} to stop, and to hand over its last commits",
+    Step.STOP_PARTNER: "{old} to stop",
+    Step.RECORD: "the takeover to be recorded",
+    Step.INFORM_PARTNER: "{old} to learn of the takeover",
+    Step.OVERRULE_PARTNER: "{old} to learn that its takeover is called off",
+    Step.AWAIT_FENCE: "{old} to stop, in case it still runs",
+    Step.CHOOSE_PRIMARY: "the database to replay its last commits",
+    Step.PROMOTE: "the database to start",
+    Step.RELEASE_PARTNER: "{old} to stop its last services",
+}
 
 
 @dataclass(frozen=True)
@@ -42,7 +62,7 @@ def before_planned(new: Site, old: str) -> Iterator[str]:
 
 
 def before_lost(new: Site, old: str, replayed: float, now: float, answering: Collection[str]) -> Iterator[str]:
-    moment = describe_moment(datetime.fromtimestamp(replayed, UTC))
+    moment = _moment(replayed)
     yield f"{new.name} takes over without {old}."
     yield f"Writes after {moment} are lost, unless the bucket still gets them. That was {_ago(now - replayed)}."
     yield "All sessions and queued tasks in Valkey are lost."
@@ -55,6 +75,17 @@ def before_lost(new: Site, old: str, replayed: float, now: float, answering: Col
         yield f"They also run a second copy of {', '.join(once)}."
 
 
+def after_last_replay(old: str, replayed: float) -> str:
+    return f"the last commit of {old} that this site has is from {_moment(replayed)}"
+
+
+def with_way_out(error: UserError, way_out: str) -> UserError:
+    """Returns the error with a hint that ends with the way out."""
+    parts = [*error.hint.replace("the same command", "the command").split("; "), *way_out.split("; ")]
+    hint = "; ".join(dict.fromkeys(filter(None, parts)))
+    return UserError(error.where, error.problem, hint, detail=error.detail, exit_code=error.exit_code)
+
+
 def before_call_off(site: str, partner: str, silent: Collection[str]) -> Iterator[str]:
     yield f"{partner} has not finished its takeover. {site} serves again."
     if silent:
@@ -62,7 +93,11 @@ def before_call_off(site: str, partner: str, silent: Collection[str]) -> Iterato
 
 
 def without_bucket(old: str, problem: str) -> str:
-    return f"warning: {problem}. So {old} cannot learn of this takeover, and this site makes no backups."
+    return f"warning: {problem}. So {old} cannot learn of this takeover by itself, and this site makes no backups."
+
+
+def _moment(seconds: float) -> str:
+    return describe_moment(datetime.fromtimestamp(seconds, UTC))
 
 
 def _ago(seconds: float) -> str:

@@ -60,7 +60,15 @@ if __name__ == "__main__":
     if sys.argv[1] == "migrate":
         query("CREATE TABLE IF NOT EXISTS keys (key text PRIMARY KEY)")
         query("CREATE TABLE IF NOT EXISTS migrations (at timestamptz)")
+        query("CREATE TABLE IF NOT EXISTS versions (number integer)")
+        # As Alembic does with a revision that it does not know.
+        assert not query("SELECT number FROM versions WHERE number > %s", VERSION)
+        query("INSERT INTO versions VALUES (%s)", VERSION)
         query("INSERT INTO migrations VALUES (now())")
+    elif sys.argv[1] == "slow":
+        print("slow began", flush=True)
+        time.sleep(12)
+        print("slow ended")
     elif sys.argv[1] == "tick":
         print("tick for", *query("SELECT extract(epoch FROM max(point))::bigint FROM colonnade.runs"))
     else:
