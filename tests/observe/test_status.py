@@ -9,14 +9,8 @@ import pytest
 from colonnade.model.probe import PlannedOutage, ProbeFacts, Reading, Status
 from colonnade.model.site import Site
 from colonnade.observe.releases import releases_by_app
-from colonnade.observe.status import (
-    SiteStatus,
-    address_holders,
-    certificate_days,
-    judge,
-    primaries,
-    replication_lag,
-)
+from colonnade.observe.status import SiteStatus, address_holders, judge, primaries
+from colonnade.observe.status_facts import certificate_days, replication_lag
 from tests.readings import Readings, all_well, lost, spoiled
 from tests.sites import NAMES, example, without
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
 
 from colonnade.components import discover
 from colonnade.components.shared.postgres.replication import as_primary_sees
@@ -44,7 +43,7 @@ class SiteStatus:
     @property
     def stands_by_for(self) -> str | None:
         """The partner's name, while the site stands by."""
-        return stands_by_for(_all(self.servers))
+        return stands_by_for(all_readings(self.servers))
 
     @property
     def is_unseen(self) -> bool:
@@ -72,7 +71,7 @@ def verdict(
     tiers = tiers_with_unknown(tiers_of, readings)
     if _is_unseen(readings):
         return SiteStatus(UNKNOWN, ("no server answered",), tiers, readings, outside, planned)
-    if stands_by_for(_all(readings)):
+    if stands_by_for(all_readings(readings)):
         return _standby_verdict(outline, tiers, readings, planned)
     answers = tuple(reading for reading in outside if _says_something(reading, planned))
     clusters = cluster_primaries(outline, readings)
@@ -104,13 +103,13 @@ def _standby_verdict(
     reasons = (*_planned(planned), *_degrading(outline, tiers, cluster_primaries(outline, readings), readings, ()))
     word = DEGRADED if reasons else STANDING_BY
     if commit_age(readings) is None:
-        word = UNKNOWN if is_any_late((r for r in _all(readings) if r.name == "follower"), STANDBY) else DOWN
+        word = UNKNOWN if is_any_late((r for r in all_readings(readings) if r.name == "follower"), STANDBY) else DOWN
     return SiteStatus(word, reasons, tiers, readings, (), planned)
 
 
 def commit_age(readings: Readings) -> int | None:
     """Returns the seconds since the newest commit that a standby has replayed, or None without a follower."""
-    return min((r.facts.commit_age for r in _all(readings) if r.facts.commit_age is not None), default=None)
+    return min((r.facts.commit_age for r in all_readings(readings) if r.facts.commit_age is not None), default=None)
 
 
 def _says_something(reading: Reading, planned: PlannedOutage) -> bool:
@@ -287,66 +286,13 @@ def summary(readings: Iterable[Reading]) -> str:
     return "; ".join(dict.fromkeys(bad or good)) or "healthy"
 
 
-def _all(readings: Readings) -> Iterable[Reading]:
+def all_readings(readings: Readings) -> Iterable[Reading]:
     return (reading for server_readings in readings.values() for reading in server_readings)
 
 
 def _is_unseen(readings: Readings) -> bool:
-    return all(reading.status is Status.UNKNOWN for reading in _all(readings))
+    return all(reading.status is Status.UNKNOWN for reading in all_readings(readings))
 
 
 def _has(readings: Readings, component: str) -> bool:
-    return any(r.component == component for r in _all(readings))
-
-
-def replication_lag(readings: Readings) -> dict[str, int]:
-    """Bytes of WAL that each replica has yet to replay, as far as one look at different moments can tell."""
-    positions = {
-        name: (r.facts.role, r.facts.wal)
-        for name, server_readings in readings.items()
-        for r in server_readings
-        if r.component == "patroni" and r.facts.wal is not None
-    }
-    ahead = max((at for role, at in positions.values() if role == "primary"), default=None)
-    if ahead is None:
-        return {}
-    return {name: max(0, ahead - at) for name, (role, at) in positions.items() if role != "primary"}
-
-
-def public_certificates(readings: Readings) -> dict[str, str]:
-    """Of each name that visitors use, what is known of its certificate: of the load balancer that has the worst."""
-    worst_last = sorted(_all(readings), key=lambda r: ORDER.index(r.status))
-    return {r.facts.certificate_of: r.text for r in worst_last if r.facts.certificate_of}
-
-
-def uploaded_files(readings: Readings) -> dict[str, str]:
-    """Of each app with uploads, how much room they take."""
-    return {r.facts.uploads_of: r.text for r in _all(readings) if r.facts.uploads_of}
-
-
-def recoverable_since(readings: Readings) -> datetime | None:
-    """To this moment and every later one the database can go back; None where no backup is known."""
-    timestamps = [r.facts.oldest for r in _all(readings) if r.facts.oldest is not None]
-    return datetime.fromtimestamp(min(timestamps), UTC) if timestamps else None
-
-
-def lacks_recovery_sheet(readings: Readings) -> bool:
-    """Whether the operator has yet to confirm that the recovery sheet is stored outside the site."""
-    backup_readings = [r for r in _all(readings) if r.component == "pgbackrest"]
-    return bool(backup_readings) and all(r.facts.sheet is False for r in backup_readings)
-
-
-def last_verification(readings: Readings) -> tuple[datetime, int] | None:
-    """When a backup was last restored and checked, and the seconds that its recovery took."""
-    verifications = [
-        (r.facts.verification, r.facts.recovery_seconds or 0)
-        for r in _all(readings)
-        if r.facts.verified and r.facts.verification is not None
-    ]
-    return (datetime.fromtimestamp(max(verifications)[0], UTC), max(verifications)[1]) if verifications else None
-
-
-def certificate_days(readings: Readings) -> int | None:
-    """Days until the first certificate of the site ends; None when none could be read."""
-    days = [r.facts.certificate_days for r in _all(readings) if r.facts.certificate_days is not None]
-    return min(days, default=None)
+    return any(r.component == component for r in all_readings(readings))

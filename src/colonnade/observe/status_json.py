@@ -12,14 +12,10 @@ from colonnade.model.probe import ProbeFacts, Reading
 from colonnade.model.site import Site, host_port
 from colonnade.observe.old_copies import old_copies
 from colonnade.observe.releases import releases_by_app
-from colonnade.observe.status import (
-    SiteStatus,
-    address_holders,
-    apps_of,
+from colonnade.observe.status import SiteStatus, address_holders, apps_of, commit_age, primaries
+from colonnade.observe.status_facts import (
     certificate_days,
-    commit_age,
     last_verification,
-    primaries,
     recoverable_since,
     replication_lag,
     uploaded_files,

@@ -14,7 +14,7 @@ from colonnade.observe.dashboard.metrics import NOW, Answers, links, loads, read
 from colonnade.observe.dashboard.page import parts
 from colonnade.observe.dashboard.snapshot import Load, Observation
 from colonnade.observe.prometheus import Sample
-from colonnade.observe.status import public_certificates
+from colonnade.observe.status_facts import public_certificates
 from tests.observe.dashboard.stories import NOON, shape
 from tests.sites import designed, example
 

@@ -15,17 +15,14 @@ from colonnade.observe.late_probes import may_have_primary
 from colonnade.observe.old_copies import old_copies
 from colonnade.observe.placement import lease_holders
 from colonnade.observe.releases import releases_by_app
-from colonnade.observe.status import (
-    SiteStatus,
-    address_holders,
+from colonnade.observe.status import SiteStatus, address_holders, primaries, summary
+from colonnade.observe.status_facts import (
     certificate_days,
     lacks_recovery_sheet,
     last_verification,
-    primaries,
     public_certificates,
     recoverable_since,
     replication_lag,
-    summary,
     uploaded_files,
 )
 from colonnade.observe.status_json import dashboard_url

@@ -16,11 +16,11 @@ from colonnade.observe.status import (
     address_holders,
     cluster_primaries,
     is_healthy,
-    replication_lag,
     summary,
     verdict,
     worst_status,
 )
+from colonnade.observe.status_facts import replication_lag
 
 Holders = Mapping[str, Sequence[str]]
 """Names of the load balancers that hold each virtual address."""

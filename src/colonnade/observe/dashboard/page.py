@@ -19,7 +19,7 @@ from colonnade.observe.html import FOLDER
 from colonnade.observe.html.text import clean
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.releases import releases_by_app
-from colonnade.observe.status import certificate_days, public_certificates, uploaded_files
+from colonnade.observe.status_facts import certificate_days, public_certificates, uploaded_files
 
 PAGE = Path(__file__).parent / "page"
 # In the order in which an incident is worked.

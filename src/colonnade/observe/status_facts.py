@@ -1,0 +1,61 @@
+"""What `status` reports beside the verdict: lag, certificates, uploads and backups. Pure."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+from colonnade.model.probe import Readings
+from colonnade.observe.status import ORDER, all_readings
+
+
+def replication_lag(readings: Readings) -> dict[str, int]:
+    """Bytes of WAL that each replica has yet to replay, as far as one look at different moments can tell."""
+    positions = {
+        name: (r.facts.role, r.facts.wal)
+        for name, server_readings in readings.items()
+        for r in server_readings
+        if r.component == "patroni" and r.facts.wal is not None
+    }
+    ahead = max((at for role, at in positions.values() if role == "primary"), default=None)
+    if ahead is None:
+        return {}
+    return {name: max(0, ahead - at) for name, (role, at) in positions.items() if role != "primary"}
+
+
+def public_certificates(readings: Readings) -> dict[str, str]:
+    """Of each name that visitors use, what is known of its certificate: of the load balancer that has the worst."""
+    worst_last = sorted(all_readings(readings), key=lambda r: ORDER.index(r.status))
+    return {r.facts.certificate_of: r.text for r in worst_last if r.facts.certificate_of}
+
+
+def uploaded_files(readings: Readings) -> dict[str, str]:
+    """Of each app with uploads, how much room they take."""
+    return {r.facts.uploads_of: r.text for r in all_readings(readings) if r.facts.uploads_of}
+
+
+def recoverable_since(readings: Readings) -> datetime | None:
+    """To this moment and every later one the database can go back; None where no backup is known."""
+    timestamps = [r.facts.oldest for r in all_readings(readings) if r.facts.oldest is not None]
+    return datetime.fromtimestamp(min(timestamps), UTC) if timestamps else None
+
+
+def lacks_recovery_sheet(readings: Readings) -> bool:
+    """Whether the operator has yet to confirm that the recovery sheet is stored outside the site."""
+    backup_readings = [r for r in all_readings(readings) if r.component == "pgbackrest"]
+    return bool(backup_readings) and all(r.facts.sheet is False for r in backup_readings)
+
+
+def last_verification(readings: Readings) -> tuple[datetime, int] | None:
+    """When a backup was last restored and checked, and the seconds that its recovery took."""
+    verifications = [
+        (r.facts.verification, r.facts.recovery_seconds or 0)
+        for r in all_readings(readings)
+        if r.facts.verified and r.facts.verification is not None
+    ]
+    return (datetime.fromtimestamp(max(verifications)[0], UTC), max(verifications)[1]) if verifications else None
+
+
+def certificate_days(readings: Readings) -> int | None:
+    """Days until the first certificate of the site ends; None when none could be read."""
+    days = [r.facts.certificate_days for r in all_readings(readings) if r.facts.certificate_days is not None]
+    return min(days, default=None)
