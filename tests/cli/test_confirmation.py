@@ -103,7 +103,9 @@ def test_no_question_stops_the_event_loop() -> None:
 def test_yes_answers_each_question_of_an_operation() -> None:
     asking = [function for function in functions("operations", "trial") if re.search(ASKS, function[1])]
     assert len(asking) > 10
-    assert [name for name, code in asking if not re.search(r"\b(if|not) (self\.)?yes\b", code)] == CALLED_WITHOUT_YES
+    assert [
+        name for name, code in asking if not re.search(r"\b(if|not) (self\.(request\.)?)?yes\b", code)
+    ] == CALLED_WITHOUT_YES
 
 
 def test_every_command_takes_yes_unless_it_runs_another_program() -> None:
