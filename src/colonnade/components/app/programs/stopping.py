@@ -39,6 +39,8 @@ class Process(NamedTuple):
     """The pipe that is its standard input."""
     writes: tuple[str, ...] = ()
     """The pipes that are its standard output and error."""
+    sleeps: int = 0
+    """How often it has gone to sleep."""
 
 
 def stop_unit(main: int, members: Members) -> None:
@@ -82,9 +84,11 @@ def ask_to_stop(processes: Mapping[int, Process], chosen: Sequence[int], members
     asked = [pid for pid in chosen if pid not in below]
 
     def traps_have_run() -> bool:
-        states = (read_process(pid) for pid in scripts)
-        commands = (pid for pid in members() - processes.keys() if read_process(pid).parent in scripts)
-        return all(script.state in "SZ" and not script.has_request for script in states) and not any(commands)
+        before = [read_process(pid) for pid in scripts]
+        has_command = any(read_process(pid).parent in scripts for pid in members() - processes.keys())
+        # A script that has run meanwhile may have begun or ended a command unseen.
+        is_still = before == [read_process(pid) for pid in scripts]
+        return is_still and not has_command and all(own.state in "SZ" and not own.has_request for own in before)
 
     # A suspended program keeps a signal pending, so /proc shows what a trap has sent.
     send(signal.SIGSTOP, programs)
@@ -134,6 +138,7 @@ def read_process(pid: int) -> Process:
         has_request=any(pending >> (number - 1) & 1 for number in REQUESTS),
         reads=_pipe(pid, 0),
         writes=tuple(filter(None, (_pipe(pid, 1), _pipe(pid, 2)))),
+        sleeps=int(values["voluntary_ctxt_switches"]),
     )
 
 
