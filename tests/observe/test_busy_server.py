@@ -134,6 +134,14 @@ def test_an_unreachable_primary_is_down_if_no_page_answers():
     assert judge(SITE, lost(all_well(SITE), "a"), (replace(PAGE[0], status=Status.DOWN),)).verdict == "down"
 
 
+@pytest.mark.parametrize("role", ["lb", "web", "app"])
+def test_a_tier_that_only_ssh_cannot_reach_is_unknown_beside_its_page(role):
+    site = example("guestbook")
+    readings = lost(all_well(site), f"{role}1", f"{role}2")
+    assert judge(site, readings, PAGE).verdict == "unknown"
+    assert judge(site, readings, (replace(PAGE[0], status=Status.DOWN),)).verdict == "down"
+
+
 def test_late_probes_hide_no_proven_failure():
     late = timed_out(all_well(SITE), "etcd", "a")
     assert judge(SITE, lost(late, "b", "c"), PAGE).verdict == "down"

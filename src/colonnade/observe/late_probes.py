@@ -9,6 +9,7 @@ from colonnade.model.component import Tier
 from colonnade.model.probe import Reading, Readings, Status
 
 TiersOf = Callable[[Readings], tuple[Tier, ...]]
+ON_A_PAGES_WAY = frozenset({"haproxy", "nginx", "app"})
 
 
 def with_living_servers(readings: Readings) -> Readings:
@@ -25,11 +26,26 @@ def with_living_servers(readings: Readings) -> Readings:
     if all(fact.senders is None for fact in facts) and any(fact.replication == "streaming" for fact in facts):
         # A replica does not name the server from which it streams.
         living = {name for name, own in readings.items() if any(r.component == "patroni" for r in own)}
-    unreachable = {name for name, own in readings.items() if all(r.status is Status.UNKNOWN for r in own)}
+    late = living & _unreachable(readings)
     return {
-        name: tuple(replace(r, is_late=True) for r in own) if name in living & unreachable else own
+        name: tuple(replace(r, is_late=True) for r in own) if name in late else own for name, own in readings.items()
+    }
+
+
+def with_answered_page(readings: Readings, outside: Iterable[Reading]) -> Readings:
+    """Marks a component's readings as late if a page has come through it, and none of its servers answers."""
+    if not any(reading.status is Status.OK for reading in outside):
+        return readings
+    unreachable = _unreachable(readings)
+    unseen = ON_A_PAGES_WAY - {r.component for name, own in readings.items() if name not in unreachable for r in own}
+    return {
+        name: tuple(replace(r, is_late=True) if r.component in unseen else r for r in own)
         for name, own in readings.items()
     }
+
+
+def _unreachable(readings: Readings) -> set[str]:
+    return {name for name, own in readings.items() if all(r.status is Status.UNKNOWN for r in own)}
 
 
 def tiers_with_unknown(tiers_of: TiersOf, readings: Readings) -> tuple[Tier, ...]:

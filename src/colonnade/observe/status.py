@@ -18,6 +18,7 @@ from colonnade.observe.late_probes import (
     is_any_late,
     may_have_primary,
     tiers_with_unknown,
+    with_answered_page,
     with_living_servers,
 )
 from colonnade.observe.placement import placed_tiers, without_holder
@@ -67,7 +68,7 @@ def verdict(
     planned: PlannedOutage = NO_OUTAGE,
 ) -> SiteStatus:
     """The same from the outline of a site, which is all that a monitor knows."""
-    readings = with_living_servers(readings)
+    readings = with_answered_page(with_living_servers(readings), outside)
     tiers = tiers_with_unknown(tiers_of, readings)
     if _is_unseen(readings):
         return SiteStatus(UNKNOWN, ("no server answered",), tiers, readings, outside, planned)
