@@ -77,11 +77,12 @@ class Job:
             self.run(command.replace("URL@COMMIT", source), programs=programs)
 
     def check_out(self, answer: str) -> None:
-        """A fresh clone of a commit whose health page has this answer."""
+        """A fresh clone of the repository's next commit, whose health page has this answer."""
         repository = self.folder / "repository"
-        for folder in (repository, self.clone):
-            shutil.rmtree(folder, ignore_errors=True)
-        shutil.copytree(self.site.session.site.apps[0].path, repository, ignore=OPERATORS_FILES)
+        shutil.rmtree(self.clone, ignore_errors=True)
+        if repository.exists():
+            subprocess.run(["git", "rm", "-rq", "."], cwd=repository, check=True)
+        shutil.copytree(self.site.session.site.apps[0].path, repository, ignore=OPERATORS_FILES, dirs_exist_ok=True)
         for file in (self.site.state / "known_hosts", *self.site.spec.parent.glob("*.pem")):
             shutil.copy(file, repository)
         (repository / "colonnade.toml").write_text(self._production_spec())
