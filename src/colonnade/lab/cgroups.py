@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.lab import host
+from colonnade.lab import host, hung_mounts
 from colonnade.lab.spec import Machine
 
 ENTER = 'while [ "$1" != -- ]; do echo $$ > "$1/cgroup.procs" || exit; shift; done; shift; exec "$@"'
@@ -60,6 +60,9 @@ def remove(machine: Machine) -> None:
         host.attempt("systemctl", "stop", f"{_name(machine)}.scope")
         return
     for group in (*_groups(machine), *_processor_groups(machine)):
+        if emptied(group, PATIENCE / 10):
+            continue
+        hung_mounts.abort(_processes(group))
         if not emptied(group, PATIENCE):
             raise _busy(machine, group)
 
