@@ -48,7 +48,7 @@ def test_the_list_gets_shorter_with_each_step(trio: LabSite) -> None:
         trio.spec.write_text(spec.replace('bucket = "backups"', 'bucket = "bakcups"'))
         refused = trio.run("apply", "-e", "lab", "--yes", check=False)
         trio.spec.write_text(spec)
-        assert refused.returncode == 1 and "NoSuchBucket" in refused.stderr, refused
+        assert refused.returncode == 1 and f"bakcups at {bucket.endpoint}: 403: AccessDenied" in refused.stderr, refused
 
 
 def test_a_spec_that_is_behind_is_stopped(trio: LabSite) -> None:

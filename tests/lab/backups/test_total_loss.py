@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import pytest
 
 from tests.lab.backups.queries import ask, keys
-from tests.lab.backups.storage import Storage, storage
+from tests.lab.backups.storage import LabBucket
 from tests.lab.disasters.documented import run_documented
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -25,6 +24,7 @@ ca = "storage.pem"
 access_key = "S3_ID"
 secret_key = "S3_KEY"
 """
+AT_PROVIDER = SETTINGS.format(endpoint="fsn1.your-objectstorage.com").replace('ca = "storage.pem"\n', "")
 WATCH = "systemctl start colonnade-backup-watch"
 PUSH_OF_COPY = """cd /var/lib/postgresql/beside 2>/dev/null || exit 0
 ! runuser -u postgres -- pgbackrest --stanza=colonnade --pg1-path=$PWD --no-archive-async \
@@ -34,18 +34,14 @@ WAL = "SELECT pg_logical_emit_message(false, 'test', repeat(md5(i::text), 32768)
 
 
 @pytest.fixture(scope="module")
-def bucket(site: LabSite) -> Iterator[Storage]:
-    """The site's backups are in it."""
-    host = site.network.gateway
-    with storage(site.spec.parent, host, "backups") as server:
-        site.spec.write_text(site.spec.read_text() + SETTINGS.format(endpoint=server.endpoint))
-        for name in ("S3_ID", "S3_KEY"):
-            site.run("secrets", "set", name, "-e", "lab", stdin="test")
-        site.run("apply", "-e", "lab", "--yes")
-        yield server
+def bucket(site: LabSite) -> LabBucket:
+    """The spec names production's bucket, and the site's backups are in the lab's."""
+    site.spec.write_text(site.spec.read_text() + AT_PROVIDER)
+    site.lab("up")
+    return LabBucket(site.name)
 
 
-def test_a_bucket_that_is_silent_costs_no_write(site: LabSite, bucket: Storage) -> None:
+def test_a_bucket_that_is_silent_costs_no_write(site: LabSite, bucket: LabBucket) -> None:
     with bucket.silent(), traffic(site) as running:
         ask(site, WAL, "--admin")
         running.await_writes(20)
@@ -63,7 +59,7 @@ def with_passphrase(site: LabSite, passphrase: str) -> None:
     site.run("secrets", "set", "BACKUP_PASSPHRASE", "--replace-passphrase", "-e", "lab", stdin=passphrase)
 
 
-def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storage) -> None:
+def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: LabBucket) -> None:
     assert " backups " in site.run("backup", "list", "-e", "lab").stdout
     note = site.spec.parent.parent / "guestbook" / "note.txt"
     note.write_text("only in the release that was live")
@@ -77,7 +73,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: Storag
     written = set(running.seen.acknowledged)
     (passphrase,) = re.findall(r"passphrase +(\S+)", site.run("backup", "sheet", "-e", "lab").stdout)
     note.unlink()
-    site.lab("down")
+    site.lab("down", "--keep-bucket")
     site.lab("up")
     assert not keys(site) & written and release not in site.status()["releases"]
     with_passphrase(site, f"not {passphrase}")

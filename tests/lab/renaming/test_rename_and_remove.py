@@ -9,7 +9,6 @@ import asyncio
 import json
 import re
 import shutil
-import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -48,9 +47,7 @@ servers.all.a = "10.0.0.11"
 uploads = {{ path = "media" }}
 """
 IN_DATABASE = 'uploads = { path = "media" }'
-IN_BUCKET = (
-    'uploads = {{ path = "media", bucket = "{}", ca = "storage.pem", access_key = "TOKEN", secret_key = "TOKEN" }}'
-)
+IN_BUCKET = 'uploads = {{ path = "media", bucket = "{}", ca = "storage.pem", access_key = "S3", secret_key = "S3" }}'
 RENAMED = '[apps.shop]\nstored_as = "side"'
 WORKER = "systemctl show -p MainPID 'colonnade-side@*'"
 
@@ -185,7 +182,8 @@ def test_a_plan_names_the_backups_that_stay(site):
 
 
 def test_uploads_move_to_a_bucket_and_to_another_as_the_manual_says(site, tmp_path):
-    with storage(site.spec.parent, site.network.gateway, "first") as server:
+    with storage(site.spec.parent, site.network.gateway, "first", "second") as server:
+        run(site, "secrets set S3", stdin="test")
         first, second = (f"https://{server.endpoint}/{name}" for name in ("first", "second"))
         edit(site, IN_DATABASE, IN_BUCKET.format(first))
         assert "the files are in the database" in run(site, "apply --yes", check=False).stderr
@@ -205,7 +203,7 @@ def test_uploads_move_to_a_bucket_and_to_another_as_the_manual_says(site, tmp_pa
         edit(site, first, second)
         refused = run(site, "apply --yes", check=False).stderr
         assert f"the content of the files is in {first}," in refused
-        copy_folder(first, second, re.search(r"copy the folder (\S+)", refused)[1])
+        copy_folder(server, re.search(r"copy the folder (\S+)", refused)[1])
         assert f"{first}/uploads-" in run(site, "apply --yes --uploads-copied shop").stderr
         on(site, "a", "rm -r /var/cache/colonnade-uploads/side/*; systemctl restart colonnade-uploads-side")
         assert data(site, "side")["files"] == 3
@@ -216,15 +214,11 @@ def test_uploads_move_to_a_bucket_and_to_another_as_the_manual_says(site, tmp_pa
         run(site, "apply --yes")
 
 
-def copy_folder(source, target, folder):
-    def curl(*words):
-        return subprocess.run(["curl", "-sfk", *words], capture_output=True, text=True, check=True).stdout
-
-    curl("-X", "PUT", target)
-    keys = re.findall("<Key>(.*?)</Key>", curl(f"{source}?prefix={folder}/"))
+def copy_folder(server, folder):
+    keys = server.keys("first", f"{folder}/")
     assert keys
     for key in keys:
-        curl("-X", "PUT", "-H", f"x-amz-copy-source: /{source.rpartition('/')[2]}/{key}", f"{target}/{key}")
+        server.request("PUT", f"/second/{key}", body=server.request("GET", f"/first/{key}"))
 
 
 def test_a_new_app_takes_the_host_once_apply_is_told(site):

@@ -17,11 +17,9 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from pathlib import Path
 
-from colonnade.cli.lab import spec_of
-from colonnade.lab.network import ensure_bridge
 from colonnade.spec import load
 from tests.docs.pages import ROOT
-from tests.lab.backups.storage import storage
+from tests.lab.backups.storage import LabBucket
 from tests.lab.machines import on
 from tests.lab.sites import LabSite, renamed
 from tests.lab.waiting import until
@@ -108,17 +106,14 @@ class Pair:
 
 @contextmanager
 def with_bucket(folder):
-    """Copies the site's files there, and starts a bucket on the lab's network. Starts no machine."""
+    """Copies the site's files there. `lab up` will start the machines and the bucket."""
     shutil.copytree(Path(__file__).with_name("site"), folder)
     lab = LabSite(folder / "colonnade.toml")
     renamed(lab.spec)
     for name in ("S3_ID", "S3_KEY"):
         lab.run("secrets", "set", name, "-e", "lab", stdin="test")
     lab.lab("down")
-    ensure_bridge(spec_of(lab.session), print)
-    with storage(folder, lab.network.gateway, "backups") as bucket:
-        (folder / "colonnade.lab.toml").write_text(f'[backups]\nendpoint = "{bucket.endpoint}"\nca = "storage.pem"\n')
-        yield Pair(lab, bucket)
+    yield Pair(lab, LabBucket(lab.name))
 
 
 def with_one_server(spec):

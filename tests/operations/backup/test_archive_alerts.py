@@ -3,13 +3,8 @@
 from __future__ import annotations
 
 import json
-import os
-import signal
-import subprocess
-import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,7 +15,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.model.design import Design
 from tests.golden.test_accepted import root as root  # the image
 from tests.golden.test_rules import RULES, promtool
-from tests.lab.backups.storage import write_certificate
+from tests.lab.backups.storage import Storage, storage, write_certificate
 from tests.lab.waiting import until
 from tests.operations.backup.members import PG_CTL, REPOSITORY, Member, little_room, members
 from tests.postgres_paths import BIN, DATA
@@ -29,16 +24,6 @@ from tests.sites import VAULT, design_of, example, file_of, with_options, withou
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 BACKUP = f"{ROOT}/backup"
 ALONE = without(example("trio"), "b", "c")
-S3 = """import os
-from moto.server import DomainDispatcherApplication, create_backend_app
-moto = DomainDispatcherApplication(create_backend_app)
-def app(request, respond):
-    if request["REQUEST_METHOD"] in ("GET", "HEAD") or not os.path.exists("read-only"):
-        return moto(request, respond)
-    request["wsgi.input"].read()
-    respond("403 Forbidden", [("Content-Length", "0")])
-    return []
-"""
 
 
 @pytest.fixture(scope="module")
@@ -118,50 +103,31 @@ def test_a_rehearsal_costs_no_backup_and_other_files_do(root: Path, tmp_path: Pa
     assert alone.backups() == ["full"]
 
 
-@contextmanager
-def bucket_beside(member: Member, folder: Path) -> Iterator[None]:
-    """Runs an S3 storage in the member's network. It refuses writes while the folder has a file `read-only`."""
-    (folder / "storage.py").write_text(S3)
-    uv = [str(Path(sys.executable).with_name("uv")), "tool", "run", "--from", "gunicorn", "--with", "moto[server]"]
-    # That network has no package index.
-    subprocess.run([*uv, "gunicorn", "--version"], check=True, capture_output=True)
-    enter = ["nsenter", f"--net=/proc/{member.pid}/ns/net"]
-    options = ["--threads=8", "--certfile=storage.pem", "--keyfile=storage.key", f"--bind={member.address}:9443"]
-    words = [*enter, *uv, "--offline", "gunicorn", *options, "storage:app"]
-    with subprocess.Popen(words, cwd=folder, start_new_session=True) as server:
-        try:
-            create = "curl -sfk --noproxy * --retry 120 --retry-connrefused --retry-delay 1 -X PUT"
-            subprocess.run([*enter, *create.split(), f"https://{member.address}:9443/shop"], check=True)
-            yield
-        finally:
-            os.killpg(server.pid, signal.SIGTERM)
-
-
 @pytest.fixture(scope="module")
-def with_bucket(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Member, Design, Path]]:
+def with_bucket(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Member, Design, Storage]]:
     folder, address = tmp_path_factory.mktemp("bucket"), ALONE.servers[0].address
     write_certificate(folder, address)
     ca = (folder / "storage.pem").read_text()
     options = BackupOptions(bucket="shop", endpoint=f"{address}:9443", access_key="ID", secret_key="KEY", ca=ca)
-    vault = replace(VAULT, values=((PASSPHRASE, "open sesame"), ("ID", "id"), ("KEY", "key")))
+    vault = replace(VAULT, values=((PASSPHRASE, "open sesame"), ("ID", "test"), ("KEY", "test")))
     design = design_of(with_options(ALONE, options), vault)
-    with members(root, folder, design) as (member,), bucket_beside(member, folder):
+    with (
+        members(root, folder, design) as (member,),
+        storage(folder, address, "shop", network=f"/proc/{member.pid}/ns/net") as bucket,
+    ):
         member.require(f"{BACKUP} first")
-        yield member, design, folder
+        yield member, design, bucket
 
 
-def test_a_bucket_that_lists_and_refuses_writes_raises_alerts(root: Path, with_bucket) -> None:
-    member, design, folder = with_bucket
-    (folder / "read-only").touch()
-    try:
+def test_a_bucket_that_lists_and_refuses_writes_raises_alerts(root: Path, with_bucket, tmp_path: Path) -> None:
+    member, design, bucket = with_bucket
+    with bucket.failing(403, methods=("PUT", "POST", "DELETE")):
         complete_segment(member)
         assert "the bucket refuses writes" in member.run(BACKUP).stdout
-        assert_alerts(root, folder, design, member.watch(), "ArchiveBehind", "BackupFailed")
-    finally:
-        (folder / "read-only").unlink()
+        assert_alerts(root, tmp_path, design, member.watch(), "ArchiveBehind", "BackupFailed")
     member.require(BACKUP)
     await_archive(member)
-    assert_alerts(root, folder, design, member.watch())
+    assert_alerts(root, tmp_path, design, member.watch())
 
 
 def test_a_new_database_in_the_bucket_is_due_for_a_backup_of_its_own(with_bucket) -> None:
