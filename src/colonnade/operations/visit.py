@@ -6,6 +6,7 @@ import asyncio
 import ssl
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from http import HTTPStatus
 
 from colonnade.apply.drain.status import apps_in_maintenance
 from colonnade.components.app.api import root
@@ -25,7 +26,6 @@ from colonnade.remote.waiting import Wait, waiting_for
 # Seconds besides an app's `start`: systemd starts its workers after their uploads' mount has had its try.
 SECONDS = 90.0
 POLL_SECONDS = 1.0
-SERVER_ERROR = 500
 
 
 @dataclass(frozen=True)
@@ -138,7 +138,7 @@ async def _ask_at(session: Session, app: App, address: str) -> str:
         return _describe(app.health, health)
     for path in app.warm:
         page = await check_address(address, host, path, context, headers, app.timeout)
-        if (page.facts.status or SERVER_ERROR) >= SERVER_ERROR:
+        if not page.facts.status or page.facts.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
             return _describe(path, page)
     return ""
 
