@@ -27,7 +27,7 @@ class Reply:
     by: str = ""
     """The worker that has answered. Another worker answers for a worker that is out of rotation."""
     error: str = ""
-    """Why the request has failed on its way."""
+    """The error of a connection that has failed."""
     within: float = 0
     """The seconds that the request had."""
 

@@ -53,7 +53,7 @@ class LockHolders:
     async def take_again(self, log: Log) -> None:
         """Take the lock again if it was lost. Raises UserError unless nobody else can have had it meanwhile.
 
-        Any two majorities share a server, and whoever takes the lock there replaces the text of its file.
+        Any two majorities share a server, and each new holder replaces the text of the lock's file there.
         """
         if self.has_majority:
             return

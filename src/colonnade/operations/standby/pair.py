@@ -24,7 +24,7 @@ from colonnade.remote.connection import AGAIN, Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.waiting import Wait
 
-# Seconds in which a database that was told to stop refuses connections.
+# Seconds until a database that is shutting down must refuse connections.
 STOPPING = 60.0
 # The statuses of pg_isready for a database that shuts down, and for none.
 NO_CONNECTIONS = (1, 2)
