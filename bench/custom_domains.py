@@ -19,13 +19,13 @@ from statistics import median
 
 from bench.row import Row, at_most, skipped
 from colonnade.components.custom_domains.paths import CRT_LIST, FOLDER, ROUTES, STATES
-from colonnade.components.custom_domains.programs.registry import MOST_NAMES
 from colonnade.components.tls.leaf import issue
 from colonnade.design import design
 from colonnade.lab import image
 from colonnade.model.layout import Certificate
 from colonnade.model.resources import File
 from colonnade.model.vault import Vault
+from colonnade.onhost.programs.custom_domains.registry import MOST_NAMES
 from colonnade.operations.session import load_session
 
 LIMIT = 1.05

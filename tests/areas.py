@@ -40,8 +40,8 @@ GATE = Area(
     "__init__ errors version model/ spec/ cli/common cli/main cli/output components/__init__ components/shared/ "
     "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
     "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
-    "apply/side_effects onhost/__init__ onhost/apply onhost/content onhost/lock onhost/plan_steps onhost/probe "
-    "onhost/read.py onhost/replace_files onhost/shared operations/__init__ operations/deploy/__init__ "
+    "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock onhost/steps/plan_steps onhost/steps/probe "
+    "onhost/steps/read.py onhost/steps/replace_files onhost/lib/shared operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
     "operations/own_addresses operations/site_state operations/status",
 )
@@ -55,7 +55,7 @@ AREAS = {
     "apps": Area(
         _in("lab", "day_to_day open_connections"),
         "components/app components/pgbouncer observe cli/exec cli/logs cli/psql cli/run_once cli/trace "
-        "onhost/run_attached operations/deploy/run_command",
+        "onhost/steps/run_attached operations/deploy/run_command",
     ),
     "backups": Area(
         _in("lab/backups", "beside rehearsal damage restore"),
@@ -66,59 +66,59 @@ AREAS = {
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool")
         + _in("lab/guestbook", "deploy reboot patch"),
         "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
-        "operations/deploy/gate_ operations/deploy/step_back onhost/https "
-        "operations/drain cli/drain onhost/release onhost/worker "
+        "operations/deploy/gate_ operations/deploy/step_back onhost/steps/https "
+        "operations/drain cli/drain onhost/steps/release onhost/steps/worker "
         "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
         "operations/deploy/server_ components/shared/generations components/shared/haproxy "
         "operations/patch/order",
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install app_packages"),
-        "onhost/packages apply/preflight remote onhost/connect onhost/listen onhost/preflight onhost/units "
-        "onhost/waiting */app_packages.py",
+        "onhost/steps/packages apply/preflight remote onhost/steps/connect onhost/steps/listen onhost/steps/preflight onhost/steps/units "
+        "onhost/steps/waiting */app_packages.py",
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
-        "operations/backup/*bucket operations/readiness operations/try_alerts onhost/*bucket "
+        "operations/backup/*bucket operations/readiness operations/try_alerts onhost/lib/*bucket onhost/steps/*bucket "
         "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
-        "onhost/try_receivers operations/lab_bucket lab/bucket lab/s3_server",
+        "onhost/steps/try_receivers operations/lab_bucket lab/bucket lab/s3_server",
     ),
-    "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/usage components/slo/capacity"),
+    "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/steps/usage components/slo/capacity"),
     "certificates": Area(_in("lab/certificates", "orders renewals outages"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/deploy_ operations/deploy/*key model/deploy_key onhost/release "
+        "components/deploy_keys onhost/programs/deploy_keys/deploy_ operations/deploy/*key model/deploy_key onhost/steps/release "
         "operations/deploy/connect",
     ),
     "custom-domains": Area(
         "lab/custom_domains",
-        "components/custom_domains model/custom_domains components/public_certificates/programs/account "
-        "components/public_certificates/programs/certificate",
+        "components/custom_domains model/custom_domains onhost/programs/public_certificates/account "
+        "onhost/programs/public_certificates/certificate",
     ),
     "damage": Area(
         _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
-        "components/ballast components/reserved_blocks components/pgbackrest/programs/backup.py "
-        "components/pgbackrest/programs/watch operations/backup/making operations/make_room",
+        "components/ballast components/reserved_blocks onhost/programs/pgbackrest/backup.py "
+        "onhost/programs/pgbackrest/watch operations/backup/making operations/make_room",
     ),
     "copies": Area(
         _in("operations/dumps", "whole_dumps whole_follow vacuum_alerts")
         + _in("components", "lease")
         + _in("lab/backups", "dumps old_transactions"),
-        "components/databases/programs/read_dump components/databases/alerts operations/dumps cli/db "
-        "components/app/programs/*lease",
+        "onhost/programs/databases/read_dump components/databases/alerts operations/dumps cli/db "
+        "onhost/programs/app/*lease",
     ),
     "corruption": Area(
         _in("daemons", "corruption") + _in("lab/healing", "corruption"),
-        "components/patroni/corruption components/patroni/programs/corruption components/patroni/programs/pages "
-        "components/patroni/programs/copy_anew components/patroni/programs/rewind",
+        "components/patroni/corruption onhost/programs/patroni/corruption onhost/programs/patroni/pages "
+        "onhost/programs/patroni/copy_anew components/patroni/programs/rewind",
     ),
     "dashboard": Area(
         _in("lab", "dashboard"),
-        "components/dashboard observe/dashboard observe/html cli/dashboard onhost/watch",
+        "components/dashboard observe/dashboard observe/html cli/dashboard onhost/steps/watch",
     ),
     "detached": Area(
         _in("lab", "detached"),
-        "cli/exec cli/output/detached */detached onhost/in_use onhost/transient",
+        "cli/exec cli/output/detached */detached onhost/steps/in_use onhost/steps/transient",
     ),
     "disasters": Area(
         _in("lab/disasters", "recover"),
@@ -126,7 +126,7 @@ AREAS = {
     ),
     "drills": Area(
         _in("lab/guestbook", "faults undoing workloads drills"),
-        "drill cli/drill onhost/drill_files onhost/fault onhost/relay",
+        "drill cli/drill onhost/steps/drill_files onhost/steps/fault onhost/steps/relay",
     ),
     "edge": Area(
         _in("golden", "edge_rules private_apps") + _in("lab", "edge"),
@@ -144,26 +144,26 @@ AREAS = {
     ),
     "finishing": Area(
         _in("lab/finishing", "finishing") + _in("components", "job_runs"),
-        "components/app/programs/stop components/app/programs/run_job components/app/programs/kill_timer "
-        "components/app/programs/*-run components/app/*old?copies */old_copies operations/deploy/old_copies "
-        "operations/deploy/kill_old onhost/schedules",
+        "onhost/programs/app/stop onhost/programs/app/run_job onhost/programs/app/kill_timer "
+        "onhost/programs/app/*-run components/app/*old?copies */old_copies operations/deploy/old_copies "
+        "operations/deploy/kill_old onhost/steps/schedules",
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(_in("lab", "one_server"), "apply/markers apply/preconditions operations/dumps/copy_data"),
     "generations": Area(
         _in("lab/generations", "settings background"),
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
-        "operations/deploy/process_gate onhost/app_ onhost/background onhost/generations onhost/in_use onhost/pausing "
+        "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations onhost/steps/in_use onhost/steps/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
         "components/app/settings",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
-        "components/patroni/programs/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
+        "onhost/programs/patroni/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
     ),
     "images": Area(
         _in("lab", "images guestbook_image"),
-        "operations/deploy/build/image operations/deploy/build/layer onhost/layers onhost/file_lists "
+        "operations/deploy/build/image operations/deploy/build/layer onhost/steps/layers onhost/steps/file_lists "
         "operations/deploy/send_release",
     ),
     "builds": Area(
@@ -173,10 +173,11 @@ AREAS = {
     ),
     "interruptions": Area(
         _in("lab/generations", "interruptions"),
-        "onhost/candidates onhost/own_program onhost/unfinished observe/unfinished_changes operations/deploy/leases",
+        "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes operations/deploy/leases",
     ),
     "interruptions-model": Area(
-        _in("operations/deploy", "interruptions"), "onhost/generation operations/deploy/rollout"
+        _in("operations/deploy", "interruptions"),
+        "onhost/lib/generation onhost/steps/generation operations/deploy/rollout",
     ),
     "life-apps": Area(_in("lab/life", "apps")),
     "life-data": Area(_in("operations/uploads", "mounts") + _in("lab/life", "data"), "operations/opening"),
@@ -193,11 +194,11 @@ AREAS = {
     "members": Area(_in("lab/scaling", "databases"), "apply/decommission apply/members"),
     "migrations": Area(
         _in("operations/deploy/migrations", "guard") + _in("lab/sessions", "migrations"),
-        "operations/deploy/migration onhost/migrate components/app/*migration",
+        "operations/deploy/migration onhost/steps/migrate components/app/*migration",
     ),
     "model": Area(
         _in("failover_model", "every_order reads") + _in("components", "mover"),
-        "components/patroni/programs/failover.py",
+        "onhost/programs/patroni/failover.py",
     ),
     "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
     "limits": Area(
@@ -208,17 +209,19 @@ AREAS = {
         _in("lab/observing", "app_metrics slow events forwarding") + _in("golden", "forwarding"),
         "components/app_metrics components/events components/forwarding components/statements "
         "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events "
-        "onhost/sum_paths",
+        "onhost/steps/sum_paths",
     ),
     "own-python": Area(
         _in("lab", "own_python"),
         "operations/deploy/build/interpreter operations/deploy/build/conda_forge operations/deploy/build/pythons "
-        "operations/old_python onhost/bytecode onhost/collect",
+        "operations/old_python onhost/steps/bytecode onhost/steps/collect",
     ),
-    "patch": Area(_in("lab/trio", "patch"), "operations/patch cli/patch onhost/needs_restart onhost/updates"),
+    "patch": Area(
+        _in("lab/trio", "patch"), "operations/patch cli/patch onhost/steps/needs_restart onhost/steps/updates"
+    ),
     "placement": Area(
         _in("lab/placement", "processes disk"),
-        "components/disks components/app/*once components/app/programs/*lease */placement.py model/app_disks",
+        "components/disks components/app/*once onhost/programs/app/*lease */placement.py model/app_disks",
     ),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
@@ -230,9 +233,9 @@ AREAS = {
         _in("daemons", "promotion pool")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
-        "components/patroni/programs/before_promotion components/patroni/programs/cluster "
-        "components/patroni/programs/hang_detector components/patroni/programs/rewind "
-        "components/pgbouncer/programs/reconnect",
+        "onhost/programs/patroni/before_promotion onhost/programs/patroni/cluster "
+        "onhost/programs/patroni/hang_detector components/patroni/programs/rewind "
+        "onhost/programs/pgbouncer/reconnect",
     ),
     "reads": Area(
         "lab/reads",
@@ -244,7 +247,7 @@ AREAS = {
     ),
     "recipes-uploads": Area(
         _in("lab", "recipes_with_uploads"),
-        "operations/deploy/build/static_files onhost/collect onhost/opened_files operations/deploy/collect_static "
+        "operations/deploy/build/static_files onhost/steps/collect onhost/lib/opened_files operations/deploy/collect_static "
         "operations/deploy/kept_output",
     ),
     "recovery": Area(
@@ -254,7 +257,7 @@ AREAS = {
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
         _in("operations/restore", "programs"),
-        "components/pgbackrest/programs/choose_ components/pgbackrest/programs/fetch- "
+        "onhost/programs/pgbackrest/choose_ components/pgbackrest/programs/fetch- "
         "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox operations/backup/server_programs",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
@@ -265,7 +268,7 @@ AREAS = {
     ),
     "secrets": Area(
         _in("lab", "rotation intruder"),
-        "spec/secrets components/tls operations/rotat cli/rotate cli/secrets onhost/processes_with_passwords",
+        "spec/secrets components/tls operations/rotat cli/rotate cli/secrets onhost/steps/processes_with_passwords",
     ),
     "sessions": Area(
         _in("lab/sessions", "sessions pools top"),
@@ -277,17 +280,17 @@ AREAS = {
     ),
     "standby": Area(
         _in("lab/standby", "operations"),
-        "components/standby apply/standby design/standby observe/standby operations/serving_site onhost/follower "
-        "onhost/standby_ components/shared/standby_",
+        "components/standby apply/standby design/standby observe/standby operations/serving_site onhost/steps/follower "
+        "onhost/lib/standby_ onhost/programs/standby/standby_ components/shared/standby_",
     ),
     "standby-roles": Area(
         _in("operations/standby", "every_fault") + _in("lab/standby", "separate_roles three_members"),
-        "components/standby/programs/role operations/standby/take_over operations/standby/decide onhost/server_role",
+        "components/standby/programs/role operations/standby/take_over operations/standby/decide onhost/steps/server_role",
     ),
-    "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/bucket"),
+    "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/lib/bucket"),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
-        "operations/standby cli/standby onhost/takeover_ components/pgbackrest/programs/follow components/*/partner "
+        "operations/standby cli/standby onhost/steps/takeover_ components/pgbackrest/programs/follow components/*/partner "
         "operations/deploy/release_copies",
     ),
     "trio": Area(
@@ -296,22 +299,22 @@ AREAS = {
     ),
     "try": Area(
         _in("lab/trial", "facts rounds on_host image"),
-        "trial cli/trial cli/output/trial onhost/trace_unit onhost/trial_server lab/image",
+        "trial cli/trial cli/output/trial onhost/steps/trace_unit onhost/steps/trial_server lab/image",
     ),
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
         "lab/upgrade",
-        "apply/older_sites onhost/document_versions onhost/manifest onhost/older_apps model/document_versions",
+        "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps model/document_versions",
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads onhost/uploads operations/uploads apply/send_program cli/uploads onhost/install_program "
+        "components/uploads onhost/steps/uploads operations/uploads apply/send_program cli/uploads onhost/steps/install_program "
         "operations/deploy/fetch_programs",
     ),
     "week": Area(
         _in("lab", "week"),
-        "*/events.py */operators.py */operator_access operations/remove_operator remote/command_event onhost/logins "
-        "onhost/ssh_keys cli/common/recorded_commands spec/secrets/departures spec/secrets/merge",
+        "*/events.py */operators.py */operator_access operations/remove_operator remote/command_event onhost/steps/logins "
+        "onhost/lib/ssh_keys cli/common/recorded_commands spec/secrets/departures spec/secrets/merge",
     ),
 }
 

@@ -17,9 +17,10 @@ from colonnade.model import drain, postgres, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
-from colonnade.onhost import events, lock, manifest, release_state, ssh_keys, standby_paths, takeover_record
-from colonnade.onhost.document_versions import MIGRATIONS
-from colonnade.onhost.workers import SUFFIXES, worker_units
+from colonnade.onhost.lib import manifest, ssh_keys, standby_paths
+from colonnade.onhost.lib.document_versions import MIGRATIONS
+from colonnade.onhost.steps import events, lock, release_state, takeover_record
+from colonnade.onhost.steps.workers import SUFFIXES, worker_units
 from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 

@@ -27,7 +27,7 @@ OWN_SCRIPTS = {
     "components/deploy_keys/grant.py": "joins two generated scripts",
     "components/exporters/patched.py": "one command, whose text has lines",
     "components/patroni/diagnostics/query.py": "one line before a generated command",
-    "onhost/migrate.py": "reaches a server as one module, without files beside it",
+    "onhost/steps/migrate.py": "reaches a server as one module, without files beside it",
     "operations/deploy/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
 }
 

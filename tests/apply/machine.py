@@ -16,7 +16,7 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.plan import Change
 from colonnade.model.resources import Unit
 from colonnade.model.site import Server
-from colonnade.onhost.app_settings import name_from, paths_of
+from colonnade.onhost.steps.app_settings import name_from, paths_of
 from tests.sites import FACTS
 
 KINDS = ("files", "directories", "programs", "units", "tasks", "packages", "users")

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.nginx.access_log import PROGRAMS
-from colonnade.components.nginx.programs import read_access_log
 from colonnade.observe.logs import Line, parsed
+from colonnade.onhost.programs.nginx import read_access_log
 from tests.sites import designed, install_program
 
 READER = (sys.executable, "-IS", read_access_log.__file__)

@@ -15,13 +15,13 @@ from colonnade.components.app.background import process_units
 from colonnade.components.app.bounds import read_bounds
 from colonnade.components.app.jobs import run_now
 from colonnade.components.app.probes import read_job, read_process
-from colonnade.components.app.programs import run_job
 from colonnade.components.app.sandbox import apart
 from colonnade.components.app.settings import differences, fingerprints
 from colonnade.model.app import App, Job, Process
 from colonnade.model.design import ServerDesign
 from colonnade.model.probe import Output, Status
 from colonnade.model.resources import File
+from colonnade.onhost.programs.app import run_job
 from colonnade.spec import load
 from colonnade.spec.clock_changes import replacement_times
 from tests.components.test_app_commands import words_of_systemd

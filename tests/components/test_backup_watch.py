@@ -9,17 +9,17 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.pgbackrest.programs import backup as backup_program
-from colonnade.components.pgbackrest.programs import watch_and_prune
-from colonnade.components.pgbackrest.programs.backup import choose_type
-from colonnade.components.pgbackrest.programs.watch_and_prune import (
+from colonnade.onhost.programs.pgbackrest import backup as backup_program
+from colonnade.onhost.programs.pgbackrest import watch_and_prune
+from colonnade.onhost.programs.pgbackrest.backup import choose_type
+from colonnade.onhost.programs.pgbackrest.watch_and_prune import (
     continuous_since,
     is_due,
     is_missing,
     numbers,
     retention,
 )
-from colonnade.components.pgbackrest.programs.watch_and_prune import segment_number as number
+from colonnade.onhost.programs.pgbackrest.watch_and_prune import segment_number as number
 
 HOUR, DAY = 3600, 86400
 FIRST = "0000000100000000000000FE"

@@ -10,11 +10,11 @@ import pytest
 
 from colonnade.components.local_proxy.paths import CONFIG
 from colonnade.components.local_proxy.scripts import BARRIER_LUA
-from colonnade.components.positions.programs import position
-from colonnade.components.positions.programs.position import PAGE, SEGMENT, UNKNOWN, Database, may_end_inside_record
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.resources import File
 from colonnade.model.site import Site
+from colonnade.onhost.programs.positions import position
+from colonnade.onhost.programs.positions.position import PAGE, SEGMENT, UNKNOWN, Database, may_end_inside_record
 from tests.sites import design_of, example, file_of, with_options, without
 
 GUESTBOOK = example("guestbook")

@@ -11,10 +11,10 @@ import pytest
 
 from colonnade.components.patroni import stop_objection
 from colonnade.components.patroni.corruption import NO_MARK, PROBE, find_problems, read_mark
-from colonnade.components.patroni.programs import pages
-from colonnade.components.patroni.programs.corruption import files_in_log, tags
 from colonnade.model.diagnostic import Answer
 from colonnade.model.probe import Output, Status
+from colonnade.onhost.programs.patroni import pages
+from colonnade.onhost.programs.patroni.corruption import files_in_log, tags
 from tests.readings import all_well
 from tests.sites import example
 

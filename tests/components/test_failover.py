@@ -17,10 +17,10 @@ from typing import Any
 import pytest
 
 from colonnade.components.patroni.journals import JOURNALS
-from colonnade.components.patroni.programs.failover import accepts, can_commit_nothing, voters_for
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
+from colonnade.onhost.programs.patroni.failover import accepts, can_commit_nothing, voters_for
 from tests.failover_model.etcd import Etcd
 from tests.sites import design_of, designed, example, install_program, with_options, without
 

@@ -14,8 +14,8 @@ import pytest
 
 from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.components.patroni.journals import JOURNALS
-from colonnade.components.patroni.programs import hang_detector
 from colonnade.drill.journal_events import event_text
+from colonnade.onhost.programs.patroni import hang_detector
 from tests.sites import designed, file_of
 
 Settings = dict[str, Any]

@@ -8,9 +8,9 @@ from unittest.mock import create_autospec
 import pytest
 
 from colonnade.components.patroni.guards import HEAL
-from colonnade.components.patroni.programs import heal
-from colonnade.components.patroni.programs.cluster import Key
-from colonnade.components.patroni.programs.heal import BATCH, Member, completed_sync, reason_to_wait, segment_names
+from colonnade.onhost.programs.patroni import heal
+from colonnade.onhost.programs.patroni.cluster import Key
+from colonnade.onhost.programs.patroni.heal import BATCH, Member, completed_sync, reason_to_wait, segment_names
 from tests.sites import designed, file_of
 
 PRIMARY = {"role": "primary", "state": "running"}

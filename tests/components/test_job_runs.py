@@ -11,10 +11,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.components.app.programs import job_runs, run_job
-from colonnade.components.app.programs.job_runs import SILENCE
-from colonnade.components.app.programs.run_job import HEARTBEAT, TERM, claim_run, send_heartbeats
 from colonnade.components.shared.programs import program
+from colonnade.onhost.programs.app import job_runs, run_job
+from colonnade.onhost.programs.app.job_runs import SILENCE
+from colonnade.onhost.programs.app.run_job import HEARTBEAT, TERM, claim_run, send_heartbeats
 from tests.components.test_lease import CLIENT, DatabaseError
 from tests.components.test_stopping import FINISHED
 from tests.components.test_stopping import running as running_unit

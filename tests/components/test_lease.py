@@ -13,9 +13,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.components.app.programs import job_runs
-from colonnade.components.app.programs import run_with_lease as program
-from colonnade.components.app.programs.run_with_lease import (
+from colonnade.onhost.programs.app import job_runs
+from colonnade.onhost.programs.app import run_with_lease as program
+from colonnade.onhost.programs.app.run_with_lease import (
     CREATE,
     EXPIRY,
     HANDOVER,
@@ -44,7 +44,7 @@ for statements, values in map(json.loads, sys.stdin):
 HELD = Row("other", "b", 7, "", "first")
 STOPS_ITSELF = """
 import os, signal
-from colonnade.components.app.programs.run_with_lease import KillTimer, now
+from colonnade.onhost.programs.app.run_with_lease import KillTimer, now
 KillTimer().set(now() + 0.2)
 os.kill(os.getpid(), signal.SIGSTOP)
 """

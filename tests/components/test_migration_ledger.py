@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from colonnade.components.app.programs.migration_ledger import Session
-from colonnade.components.app.programs.migration_relay import Messages
+from colonnade.onhost.programs.app.migration_ledger import Session
+from colonnade.onhost.programs.app.migration_relay import Messages
 
 RECORD = 'INSERT INTO "django_migrations" ("app", "name") VALUES (1, 2)'
 WRITE = "UPDATE prices SET amount = 1"

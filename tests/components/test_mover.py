@@ -17,11 +17,11 @@ from time import monotonic, sleep
 import pytest
 
 from colonnade.components.keepalived.probes import read_state
-from colonnade.components.keepalived.programs import claim, claim_aws, mover
-from colonnade.components.keepalived.programs.claim_aws import interface
-from colonnade.components.keepalived.programs.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
 from colonnade.lab.provider_api import Cloud, server
 from colonnade.model.probe import Output, Status
+from colonnade.onhost.programs.keepalived import claim, claim_aws, mover
+from colonnade.onhost.programs.keepalived.claim_aws import interface
+from colonnade.onhost.programs.keepalived.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
 
 pytestmark = pytest.mark.slow
 

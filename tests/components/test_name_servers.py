@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.nftables.programs.name_servers import MARK, lend
+from colonnade.onhost.programs.nftables.name_servers import MARK, lend
 
 LENT = f"{MARK}nameserver 192.0.2.53\n"
 

@@ -20,7 +20,7 @@ ip link set eth0 up
 ip link set colonnade0 up
 """
 DEFAULT = "ip route add default via 10.0.0.1 dev eth0 onlink\n"
-USE = "from colonnade.components.nftables.programs.nat_route import use; use('198.18.0.2', 'colonnade0', %r)"
+USE = "from colonnade.onhost.programs.nftables.nat_route import use; use('198.18.0.2', 'colonnade0', %r)"
 NETWORKS = ["10.0.0.0/16"]
 
 

@@ -7,9 +7,9 @@ from dataclasses import replace
 from itertools import combinations
 
 from colonnade.components.base import NIGHTS
-from colonnade.components.nftables.programs.nat_route import is_routed
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server
+from colonnade.onhost.programs.nftables.nat_route import is_routed
 from tests.sites import design_of, designed, example, file_of
 
 

@@ -19,9 +19,9 @@ from acme import errors, messages
 from acme.client import ClientNetwork
 
 from colonnade.components.public_certificates.names import account_key
-from colonnade.components.public_certificates.programs import order
-from colonnade.components.public_certificates.programs.order import NONCES, reason, retried, was_refused
 from colonnade.components.shared.private_keys import as_pem
+from colonnade.onhost.programs.public_certificates import order
+from colonnade.onhost.programs.public_certificates.order import NONCES, reason, retried, was_refused
 from tests.sites import LETSENCRYPT, VAULT
 
 TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}

@@ -21,9 +21,9 @@ from colonnade.components.haproxy import CONFIG, CRT_LIST
 from colonnade.components.public_certificates import SETTINGS
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import read_certificate
-from colonnade.components.public_certificates.programs import metrics, order, renew
 from colonnade.components.shared.readings import CERTIFICATE_METRIC
 from colonnade.model.probe import Output, Status
+from colonnade.onhost.programs.public_certificates import metrics, order, renew
 from tests.sites import LETSENCRYPT, VAULT, design_of, designed, example, file_of, with_options
 
 NAME = "shop.example.com"

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from colonnade.components.app.programs import run_in_unit
+from colonnade.onhost.programs.app import run_in_unit
 from tests.lab.waiting import until
 
 PROGRAM = str(run_in_unit.__file__)

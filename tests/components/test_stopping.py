@@ -11,9 +11,9 @@ from threading import Thread
 
 import pytest
 
-from colonnade.components.app.programs import stopping
-from colonnade.components.app.programs.stopping import stop_unit
 from colonnade.components.shared.programs import program
+from colonnade.onhost.programs.app import stopping
+from colonnade.onhost.programs.app.stopping import stop_unit
 from tests.operations.deploy.test_stop_signal import run_script
 from tests.operations.dumps.postgres_on_loopback import wait_until
 

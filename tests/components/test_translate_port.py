@@ -7,7 +7,7 @@ import struct
 
 import pytest
 
-from colonnade.components.app.programs.translate_port import USER_PORT, instructions
+from colonnade.onhost.programs.app.translate_port import USER_PORT, instructions
 
 
 def run(code: bytes, port: int) -> tuple[int, int]:

@@ -12,11 +12,11 @@ from colonnade.components.nginx.options import NginxOptions
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.components.uploads.api import uploads_unit
 from colonnade.components.uploads.probes import read_mount
-from colonnade.components.uploads.programs.format import environment
 from colonnade.model.app import Bucket, Executable, Uploads
 from colonnade.model.layout import OutboundPort
 from colonnade.model.probe import Output, Status
 from colonnade.model.resources import File, Program, Unit
+from colonnade.onhost.programs.uploads.format import environment
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.uploads import linked
 from tests.sites import VAULT, design_of, example, file_of, with_options, with_uploads

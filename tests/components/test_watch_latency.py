@@ -14,10 +14,10 @@ from colonnade.components.keepalived import JOURNAL
 from colonnade.components.keepalived.latency_watch import is_latency_watched
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.probes import read_addresses
-from colonnade.components.keepalived.programs import watch_latency
-from colonnade.components.keepalived.programs.watch_latency import BACKOFF, RECOVERY, Balancer, Latency, Watcher
 from colonnade.drill.journal_events import event_text
 from colonnade.model.probe import Output, Status
+from colonnade.onhost.programs.keepalived import watch_latency
+from colonnade.onhost.programs.keepalived.watch_latency import BACKOFF, RECOVERY, Balancer, Latency, Watcher
 from tests.sites import example, with_options, without
 
 ADDRESSES = ("127.0.0.1", "127.0.0.2")

@@ -16,9 +16,9 @@ from colonnade.components.haproxy.host_conditions import is_host, known_hosts
 from colonnade.components.public_certificates import DNS, ROOT, SETTINGS
 from colonnade.components.public_certificates.dns_providers import debian_packages, option_names, provider_names
 from colonnade.components.public_certificates.options import CertificateOptions
-from colonnade.components.public_certificates.programs.dns_record import reason
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Site
+from colonnade.onhost.programs.public_certificates.dns_record import reason
 from tests.sites import VAULT, design_of, example, file_of, with_options
 
 HETZNER = {"provider": "hetzner", "secrets": {"auth_token": "DNS_TOKEN"}}

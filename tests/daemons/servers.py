@@ -13,7 +13,7 @@ from pathlib import Path
 from colonnade.apply.plan import make_plan
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine

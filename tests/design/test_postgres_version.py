@@ -15,7 +15,7 @@ from colonnade.model.app import Database
 from colonnade.model.postgres import RECORD
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Role
-from colonnade.onhost import read as agent
+from colonnade.onhost.steps import read as agent
 from colonnade.operations.opening import lock
 from colonnade.remote.connection import Remote, Result
 from tests.apply.fleet import fleet_of

@@ -13,7 +13,7 @@ from io import StringIO
 from types import ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
-from colonnade.components.patroni.programs import failover as installed
+from colonnade.onhost.programs.patroni import failover as installed
 
 SITE = "site"
 # What etcdctl's failure looks like to the program.

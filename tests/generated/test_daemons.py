@@ -8,7 +8,7 @@ import pytest
 from colonnade.apply.plan import make_plan
 from colonnade.lab.host import environment
 from colonnade.model.resources import File, Program, Unit
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from tests.apply.machine import Machine
 from tests.generated.features import APPS, KEYS, pairs

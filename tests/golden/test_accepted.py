@@ -22,7 +22,7 @@ from colonnade.cli.lab import packages
 from colonnade.lab import image
 from colonnade.lab.host import environment
 from colonnade.model.resources import Unit
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine

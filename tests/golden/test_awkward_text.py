@@ -23,7 +23,7 @@ from colonnade.apply.plan import make_plan
 from colonnade.errors import UserError
 from colonnade.lab.host import environment
 from colonnade.model.site import Site
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from colonnade.spec.tables.lookup import Node, bare_schema, example, forms

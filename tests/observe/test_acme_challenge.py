@@ -12,9 +12,9 @@ from lexicon.exceptions import ProviderNotAvailableError
 
 from colonnade.components.public_certificates.names import thumbprint
 from colonnade.components.public_certificates.options import DnsTable
-from colonnade.components.public_certificates.programs import dns_record
 from colonnade.model.site import Site, VirtualAddress
 from colonnade.observe.acme_challenge import challenge_problems
+from colonnade.onhost.programs.public_certificates import dns_record
 from tests.sites import LETSENCRYPT, VAULT, example, with_options
 
 RIGHT = f"HTTP/1.1 200 OK\r\n\r\ncolonnade.{thumbprint(VAULT, LETSENCRYPT)}"

@@ -17,7 +17,7 @@ from colonnade.observe import run_probes
 from colonnade.observe.dashboard.page import parts
 from colonnade.observe.status import judge
 from colonnade.observe.status_json import as_document
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 from tests.observe.dashboard import stories
 from tests.readings import all_well, lost, spoiled
 from tests.sites import designed, example

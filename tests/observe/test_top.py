@@ -7,10 +7,10 @@ import json
 from types import SimpleNamespace
 
 from colonnade.cli.output.top import as_lines, fitted
-from colonnade.components.statements.programs.statements import HOUR, WEEK, costliest, obsolete
 from colonnade.errors import UserError
 from colonnade.observe.top import PathSums, Top, merged_paths
-from colonnade.onhost.sum_paths import MOST_PATHS, sum_up
+from colonnade.onhost.programs.statements.statements import HOUR, WEEK, costliest, obsolete
+from colonnade.onhost.steps.sum_paths import MOST_PATHS, sum_up
 from colonnade.operations import top as operation
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example

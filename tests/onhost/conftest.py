@@ -14,9 +14,10 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import apply as act
-from colonnade.onhost import manifest, packages, units
-from colonnade.onhost import shared as host
+from colonnade.onhost.lib import manifest
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import apply as act
+from colonnade.onhost.steps import packages, units
 
 Answers = list[dict[str, Any]]
 UNIT = {

@@ -7,9 +7,9 @@ import subprocess
 
 import pytest
 
-from colonnade.onhost import app_packages
-from colonnade.onhost.app_packages import check_app_packages
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import app_packages
+from colonnade.onhost.steps.app_packages import check_app_packages
 
 pytestmark = pytest.mark.skipif(not shutil.which("apt-get"), reason="needs apt")
 

@@ -1,6 +1,6 @@
 """How a server stops the units of an app."""
 
-from colonnade.onhost import app_units
+from colonnade.onhost.steps import app_units
 
 
 def test_a_job_that_is_due_again_does_not_start_while_its_app_is_removed(monkeypatch):

@@ -9,8 +9,9 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import manifest, packages, read
-from colonnade.onhost import shared as host
+from colonnade.onhost.lib import manifest
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import packages, read
 from tests.onhost.conftest import UNIT, Agent, file, files, own_names
 
 TASK = {

@@ -7,9 +7,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost import bucket, takeover_record
-from colonnade.onhost.shared import Failed
-from colonnade.onhost.try_bucket import attempt
+from colonnade.onhost.lib import bucket
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import takeover_record
+from colonnade.onhost.steps.try_bucket import attempt
 
 PLACE = {"bucket": {"folder": "shop"}, "key": "secret"}
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import bytecode
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import bytecode
 
 VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"
 

@@ -4,7 +4,7 @@ import json
 import subprocess
 
 from colonnade.model import drain
-from colonnade.onhost import candidates, generations, release_state
+from colonnade.onhost.steps import candidates, generations, release_state
 from colonnade.remote.agent import COMMAND, payload
 from tests.onhost.test_sent import pytestmark  # noqa: F401
 

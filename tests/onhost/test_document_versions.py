@@ -14,8 +14,8 @@ from colonnade.errors import UserError
 from colonnade.model import document_versions
 from colonnade.model.actual import from_answer
 from colonnade.model.site import Role
-from colonnade.onhost import manifest
-from colonnade.onhost.document_versions import MIGRATIONS, migrate
+from colonnade.onhost.lib import manifest
+from colonnade.onhost.lib.document_versions import MIGRATIONS, migrate
 from colonnade.operations.opening import secrets_revision
 from colonnade.version import VERSION
 from tests.apply.fleet import fleet_of

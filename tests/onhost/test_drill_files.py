@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 from pwd import getpwuid
 
-from colonnade.onhost.drill_files import list_intact, remove_files, write_file
+from colonnade.onhost.steps.drill_files import list_intact, remove_files, write_file
 
 USER = getpwuid(os.getuid()).pw_name
 

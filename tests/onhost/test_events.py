@@ -2,9 +2,9 @@
 
 import pytest
 
-from colonnade.onhost import events
-from colonnade.onhost.deploy_requests import checked
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
+from colonnade.onhost.steps import events
 
 LOGIN = {"account": "root", "address": "198.51.100.7", "key": "SHA256:anna"}
 RUN = "a" * 16

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import fault
-from colonnade.onhost import fault_undo as undoing
+from colonnade.onhost.steps import fault
+from colonnade.onhost.steps import fault_undo as undoing
 from tests.onhost.systemd import Systemd
 
 SERVICE = "colonnade-undo-one.service"

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import opened_files
-from colonnade.onhost.opened_files import OpenedFiles
+from colonnade.onhost.lib import opened_files
+from colonnade.onhost.lib.opened_files import OpenedFiles
 
 FILES = ("read.txt", "deep/copied.txt", "deep/only-listed.txt", "settings.py", "pkg/__init__.py", "views.py")
 PROGRAM = "cat read.txt; cp deep/copied.txt /dev/null; stat views.py; ls deep; {} -c 'import settings, pkg'"

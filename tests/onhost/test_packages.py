@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import needs_restart, packages, updates
+from colonnade.onhost.steps import needs_restart, packages, updates
 from tests.onhost.conftest import Agent
 
 SIMULATION = """\

@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import connect as client
-from colonnade.onhost import preflight
-from colonnade.onhost import shared as host
-from colonnade.onhost.listen import MARK, listen
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import connect as client
+from colonnade.onhost.steps import preflight
+from colonnade.onhost.steps.listen import MARK, listen
 from colonnade.remote.agent import COMMAND, payload
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")

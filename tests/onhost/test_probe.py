@@ -7,7 +7,7 @@ import os
 import pytest
 
 from colonnade.model.probe import unit_probe
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 
 FIRST, SECOND = (unit_probe("test", unit).command for unit in ("first.service", "second@web.service"))
 

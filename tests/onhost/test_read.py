@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import read
-from colonnade.onhost import shared as host
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import read
 
 IP = """\
 1: lo    inet 127.0.0.1/8 scope host lo\\       valid_lft forever preferred_lft forever

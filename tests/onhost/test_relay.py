@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost.relay import CLOSE, DATA, HEADER, OPEN, READY, frame, frames
-from colonnade.onhost.relay import relay as relay_step
+from colonnade.onhost.steps.relay import CLOSE, DATA, HEADER, OPEN, READY, frame, frames
+from colonnade.onhost.steps.relay import relay as relay_step
 from colonnade.remote.agent import COMMAND, payload
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")

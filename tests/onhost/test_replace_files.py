@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import replace_files
+from colonnade.onhost.steps import replace_files
 from tests.onhost.conftest import Agent, file, files, left_in
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import run_attached as attended
+from colonnade.onhost.steps import run_attached as attended
 
 SOURCE = Path(attended.__file__).read_text()
 

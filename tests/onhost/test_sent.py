@@ -13,13 +13,14 @@ from typing import Any
 import pytest
 
 from colonnade.model.sources import source_path
-from colonnade.onhost import fault_undo as undoing
-from colonnade.onhost import lock, manifest, packages
-from colonnade.onhost import shared as host
-from colonnade.onhost.apply import carry_out
-from colonnade.onhost.content import read_revisions, read_texts
-from colonnade.onhost.fault import inject_fault
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.lib import manifest
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import fault_undo as undoing
+from colonnade.onhost.steps import lock, packages
+from colonnade.onhost.steps.apply import carry_out
+from colonnade.onhost.steps.content import read_revisions, read_texts
+from colonnade.onhost.steps.fault import inject_fault
+from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote import agent
 from colonnade.remote.agent import COMMAND, payload, program
 from colonnade.version import VERSION
@@ -70,7 +71,7 @@ def test_arguments_are_not_in_a_command_line() -> None:
 @pytest.mark.parametrize("name", MODULES)
 def test_each_module_is_sent_with_all_that_it_imports(name: str) -> None:
     modules = agent._modules(None, SimpleNamespace(__module__=name))
-    request = {"module": "colonnade.onhost.shared", "step": "user_name", "arguments": {"number": 0}}
+    request = {"module": "colonnade.onhost.lib.shared", "step": "user_name", "arguments": {"number": 0}}
     assert name in modules
     assert run(program() + agent._line(request, modules, more=False)) == {"answer": "root"}
 

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from colonnade.onhost import ssh_keys
+from colonnade.onhost.lib import ssh_keys
 from colonnade.spec.tables.operators import public_ssh_key
 
 

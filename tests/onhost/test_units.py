@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost import units
+from colonnade.onhost.steps import units
 from tests.onhost.conftest import UNIT, Agent, file, files
 
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import uploads
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import uploads
 
 
 def test_what_the_app_deletes_meanwhile_is_left_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.onhost.waiting import watched
+from colonnade.onhost.steps.waiting import watched
 
 
 def test_output_need_not_be_text() -> None:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from colonnade.onhost import worker_ports
-from colonnade.onhost.worker_ports import describe
+from colonnade.onhost.steps import worker_ports
+from colonnade.onhost.steps.worker_ports import describe
 
 UNIT = "colonnade-web@1.service"
 

@@ -22,9 +22,9 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.plan import Change, Plan
 from colonnade.observe import detached as observing
 from colonnade.observe.detached import DetachedCommands
-from colonnade.onhost import detached as server
-from colonnade.onhost.plan_steps import StopApp
-from colonnade.onhost.transient import property_flags
+from colonnade.onhost.steps import detached as server
+from colonnade.onhost.steps.plan_steps import StopApp
+from colonnade.onhost.steps.transient import property_flags
 from colonnade.operations import detached
 from colonnade.remote.fleet import Fleet
 from tests.readings import all_well, lost

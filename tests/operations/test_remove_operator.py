@@ -15,7 +15,7 @@ from colonnade.components.base.operators import KEY_FILES
 from colonnade.errors import UserError
 from colonnade.model.operator_keys import OperatorKeys
 from colonnade.model.plan import Change, Plan
-from colonnade.onhost.ssh_keys import HOME_FILES
+from colonnade.onhost.lib.ssh_keys import HOME_FILES
 from colonnade.operations import remove_operator as removing
 from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
 from colonnade.operations.operator import Operator

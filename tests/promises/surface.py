@@ -109,7 +109,7 @@ def _common_variables():
     for file in (SOURCE / "components/app").glob("[a-z]*.py"):
         references = getattr(import_module(f"colonnade.components.app.{file.stem}"), "REFERENCES", ())
         yield from (f"${{{name}}}" for name in references)
-    yield from re.findall(r"\b(COLONNADE_[A-Z_]+)=", (SOURCE / "onhost/release.py").read_text())
+    yield from re.findall(r"\b(COLONNADE_[A-Z_]+)=", (SOURCE / "onhost/steps/release.py").read_text())
 
 
 def _variables(layout):

@@ -13,7 +13,7 @@ import asyncssh
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from tests.remote.server import SERVER, served

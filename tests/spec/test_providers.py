@@ -8,7 +8,7 @@ import yaml
 from colonnade.components.alertmanager import CONFIG
 from colonnade.components.public_certificates.api import provider_settings
 from colonnade.components.public_certificates.options import DnsTable
-from colonnade.components.public_certificates.programs import dns_record
+from colonnade.onhost.programs.public_certificates import dns_record
 from tests.sites import VAULT, design_of, file_of
 from tests.spec.conftest import ALL, APP, HEAD, Loads
 

@@ -10,7 +10,7 @@ import pytest
 
 from colonnade.model.app import App, Uploads
 from colonnade.model.site import Site
-from colonnade.onhost.trial_server import question, response
+from colonnade.onhost.steps.trial_server import question, response
 from colonnade.trial.facts import errors, pages
 from colonnade.trial.facts.pages import Answer, Request
 from colonnade.trial.facts.queues import Queues

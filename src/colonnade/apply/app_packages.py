@@ -11,7 +11,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.site import Role, Site
-from colonnade.onhost.plan_steps import InstallAppPackages
+from colonnade.onhost.steps.plan_steps import InstallAppPackages
 
 
 def missing_app_packages(site: Site, server: str, actual: Actual) -> dict[str, str]:

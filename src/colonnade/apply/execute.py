@@ -22,7 +22,7 @@ from colonnade.model.probe import Reading
 from colonnade.model.progress import Progress
 from colonnade.model.resources import Unit
 from colonnade.observe.run_probes import Readings, run_probes
-from colonnade.onhost.plan_steps import StartUnit
+from colonnade.onhost.steps.plan_steps import StartUnit
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 from difflib import unified_diff
 
 from colonnade.model.plan import Change, Plan
-from colonnade.onhost.content import read_texts
-from colonnade.onhost.plan_steps import NewFile
+from colonnade.onhost.steps.content import read_texts
+from colonnade.onhost.steps.plan_steps import NewFile
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import chain
 
 from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan
-from colonnade.onhost.plan_steps import UNIT_FILES, NewFile, PrepareUnits, WriteFiles
+from colonnade.onhost.steps.plan_steps import UNIT_FILES, NewFile, PrepareUnits, WriteFiles
 
 OWN_PHASES = (PREPARE, PROGRAMS, RELEASE, GENERATION, RETIRE)
 

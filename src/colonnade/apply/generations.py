@@ -12,8 +12,8 @@ from colonnade.model.design import Design, ServerDesign
 from colonnade.model.plan import GENERATION, RETIRE, Change, NewGeneration
 from colonnade.model.resources import File
 from colonnade.model.site import Role
-from colonnade.onhost.app_settings import fits, name_from, paths_of
-from colonnade.onhost.plan_steps import StopApp
+from colonnade.onhost.steps.app_settings import fits, name_from, paths_of
+from colonnade.onhost.steps.plan_steps import StopApp
 
 EFFECT = "none, new workers start beside the old ones"
 

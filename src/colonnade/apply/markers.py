@@ -9,7 +9,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, RETIRE, Change
 from colonnade.model.recovery import HAS_DATABASE, LOST, ONLY_SERVER
 from colonnade.model.site import Role, Site
-from colonnade.onhost.plan_steps import SetMarker
+from colonnade.onhost.steps.plan_steps import SetMarker
 
 
 def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:

@@ -10,7 +10,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.plurals import counted
 from colonnade.model.site import Server
-from colonnade.onhost.plan_steps import RememberServers
+from colonnade.onhost.steps.plan_steps import RememberServers
 
 MEMBERS_STEP = "remember"
 

@@ -20,7 +20,7 @@ from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan, SendProgram
 from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, User
-from colonnade.onhost.plan_steps import (
+from colonnade.onhost.steps.plan_steps import (
     AddUser,
     InstallPackages,
     MakeDirectory,

@@ -7,7 +7,7 @@ from colonnade.model.actual import Actual, from_answer
 from colonnade.model.document_versions import read_document
 from colonnade.model.postgres import require_supported
 from colonnade.model.recovery import MARKERS
-from colonnade.onhost.read import ServerState, read_server
+from colonnade.onhost.steps.read import ServerState, read_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -9,7 +9,7 @@ from platformdirs import user_cache_path
 from colonnade.errors import UserError
 from colonnade.model.plan import SendProgram
 from colonnade.model.progress import silent
-from colonnade.onhost.install_program import install_program
+from colonnade.onhost.steps.install_program import install_program
 from colonnade.remote.agent import send
 from colonnade.remote.connection import Remote
 

@@ -13,8 +13,8 @@ from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import Resource, Task, Unit
 from colonnade.model.site import Site
-from colonnade.onhost.plan_steps import SetMarker
-from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY
+from colonnade.onhost.steps.plan_steps import SetMarker
 
 UNCHANGED = "nothing was changed"
 

@@ -14,8 +14,8 @@ from colonnade.model.plan import PROGRAMS, RELEASE, Change, Step
 from colonnade.model.progress import Progress
 from colonnade.model.site import Site
 from colonnade.model.step_words import awaited
-from colonnade.onhost.apply import carry_out
-from colonnade.onhost.plan_steps import Answer, ServerStep
+from colonnade.onhost.steps.apply import carry_out
+from colonnade.onhost.steps.plan_steps import Answer, ServerStep
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -10,7 +10,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import RETIRE, Change
 from colonnade.model.resources import Resource, Unit
-from colonnade.onhost.plan_steps import Readiness, StartUnit, StopUnit
+from colonnade.onhost.steps.plan_steps import Readiness, StartUnit, StopUnit
 
 ENABLED = frozenset({"enabled", "static", "alias", "indirect", "generated", "enabled-runtime"})
 RESTING = ("inactive", "failed", "")

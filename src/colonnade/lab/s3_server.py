@@ -23,7 +23,7 @@ from colonnade.components.shared.private_keys import as_pem
 from colonnade.errors import UserError
 from colonnade.lab import keys
 from colonnade.model.scripts import shell_script
-from colonnade.onhost.bucket import Bucket, signed
+from colonnade.onhost.lib.bucket import Bucket, signed
 
 PACKAGE, VERSION = "seaweedfs", "4.18"
 """Of conda-forge. Debian 13 has no S3 server that runs as one process."""

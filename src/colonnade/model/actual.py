@@ -11,8 +11,8 @@ from colonnade.model.layout import Facts
 from colonnade.model.site import Role, Server
 
 if TYPE_CHECKING:
-    from colonnade.onhost.app_survey import LiveApp
-    from colonnade.onhost.read import ServerState
+    from colonnade.onhost.steps.app_survey import LiveApp
+    from colonnade.onhost.steps.read import ServerState
 
 # [sha256, owner, group, mode], as the agent describes a file; None when it is not there.
 Description = tuple[str, ...] | None

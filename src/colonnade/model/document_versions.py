@@ -7,7 +7,7 @@ from dataclasses import fields
 from typing import Any, TypeVar
 
 from colonnade.errors import UserError
-from colonnade.onhost.document_versions import STAMP, is_newer, migrate
+from colonnade.onhost.lib.document_versions import STAMP, is_newer, migrate
 from colonnade.version import VERSION
 
 T = TypeVar("T")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NotRequired, TypedDict
 
 from colonnade.model.stored_data import DataNote
-from colonnade.onhost.plan_steps import ServerStep
+from colonnade.onhost.steps.plan_steps import ServerStep
 
 PREPARE = "prepare"
 PROGRAMS = "programs"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.onhost.standby_paths import STANDS_BY, TAKEOVER
+from colonnade.onhost.lib.standby_paths import STANDS_BY, TAKEOVER
 
 HAS_DATABASE = "/etc/colonnade/has-database"
 """On all servers of a site that has had a database. With it, etcd starts no new cluster, so Patroni runs no initdb."""

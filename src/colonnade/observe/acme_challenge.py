@@ -52,7 +52,7 @@ async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
     # Here, not above: every plan would load the DNS library, and only wildcards need it.
     from lexicon.exceptions import ProviderNotAvailableError
 
-    from colonnade.components.public_certificates.programs.dns_record import client, reason
+    from colonnade.onhost.programs.public_certificates.dns_record import client, reason
 
     dns = site.option(CertificateOptions).dns
     settings = provider_settings(dns, vault) if dns else {}

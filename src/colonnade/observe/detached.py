@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from colonnade.errors import Exit, UserError
 from colonnade.model.probe import Readings, Status
 from colonnade.model.site import Role, Site
-from colonnade.onhost.detached import Detached, list_detached
+from colonnade.onhost.steps.detached import Detached, list_detached
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

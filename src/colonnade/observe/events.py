@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from colonnade.errors import UserError
-from colonnade.onhost.events import Event, read_events
+from colonnade.onhost.steps.events import Event, read_events
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 

@@ -16,7 +16,7 @@ from colonnade.errors import UserError
 from colonnade.model.probe import Output, Probe, Reading, Status
 from colonnade.model.site import Access, Server
 from colonnade.observe.run_probes import PROBE_SECONDS, as_reading, unknown
-from colonnade.onhost.watch import watch
+from colonnade.onhost.steps.watch import watch
 from colonnade.remote.agent import open_agent
 from colonnade.remote.connection import LOST, AgentProcess, Remote, connect
 from colonnade.remote.fleet import Fleet

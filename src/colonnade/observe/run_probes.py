@@ -12,7 +12,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, TIMED_OUT, Output, Probe, Reading, Status, stands_by_for
 from colonnade.model.site import Server
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

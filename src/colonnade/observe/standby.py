@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.standby.api import PARTNER
 from colonnade.errors import UserError
-from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.remote.fleet import Fleet
 
 ASK = f"[ ! -e {STANDS_BY} ] || {{ cat {PARTNER} || echo its partner; }}"

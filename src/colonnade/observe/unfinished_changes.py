@@ -13,7 +13,7 @@ from colonnade.model.finding import Finding
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Site
 from colonnade.model.unfinished_change import UnfinishedChange
-from colonnade.onhost.release_state import LOCK
+from colonnade.onhost.steps.release_state import LOCK
 from colonnade.remote.fleet import Fleet
 
 READ = shell_script("observe", "unfinished-changes", APPS=RELEASES, LOCK=LOCK)

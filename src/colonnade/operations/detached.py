@@ -16,7 +16,7 @@ from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.detached import read_detached
 from colonnade.observe.run_probes import run_probes
-from colonnade.onhost.detached import Detached, Start, name_prefix, start_detached, stop_detached
+from colonnade.onhost.steps.detached import Detached, Start, name_prefix, start_detached, stop_detached
 from colonnade.operations.deploy.run_command import PROBED, app_servers, healthy_server, in_live_generation, in_release
 from colonnade.operations.session import Session
 from colonnade.remote.agent import StepFailed, ask

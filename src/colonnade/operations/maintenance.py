@@ -12,8 +12,8 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
-from colonnade.onhost import pausing
-from colonnade.onhost.background import pause_mark
+from colonnade.onhost.steps import pausing
+from colonnade.onhost.steps.background import pause_mark
 from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
 from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
 from colonnade.operations.detached import require_no_detached

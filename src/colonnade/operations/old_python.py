@@ -14,7 +14,7 @@ from colonnade.model.finding import Finding
 from colonnade.model.python_versions import END_OF_LIFE
 from colonnade.model.site import Role, Site
 from colonnade.observe.doctor.findings import unchecked
-from colonnade.onhost.content import read_texts
+from colonnade.onhost.steps.content import read_texts
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.build.interpreter import VERSIONS, look_up
 from colonnade.remote.agent import ask

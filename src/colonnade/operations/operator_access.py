@@ -9,8 +9,8 @@ from colonnade.errors import UserError
 from colonnade.model.finding import Finding
 from colonnade.model.site import Site
 from colonnade.model.spec_history import applied_values
-from colonnade.onhost.operator_access import ServerAccess, read_access
-from colonnade.onhost.ssh_keys import OPERATOR_KEYS
+from colonnade.onhost.lib.ssh_keys import OPERATOR_KEYS
+from colonnade.onhost.steps.operator_access import ServerAccess, read_access
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState
 from colonnade.remote.agent import ask

@@ -21,7 +21,7 @@ from colonnade.model.plurals import counted
 from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import History, applied_values
 from colonnade.observe.standby import serving_partner
-from colonnade.onhost.operator_access import ServerAccess, revoke_key
+from colonnade.onhost.steps.operator_access import ServerAccess, revoke_key
 from colonnade.operations.apply import apply
 from colonnade.operations.opening.last_apply import read_history
 from colonnade.operations.opening.secrets_revision import require_newest

@@ -10,9 +10,9 @@ from colonnade.components.standby.api import first_site, record_place
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.partner import Partner
-from colonnade.onhost import takeover_record
-from colonnade.onhost.standby_paths import STANDS_BY, TAKEOVER
-from colonnade.onhost.takeover_record import Takeover
+from colonnade.onhost.lib.standby_paths import STANDS_BY, TAKEOVER
+from colonnade.onhost.steps import takeover_record
+from colonnade.onhost.steps.takeover_record import Takeover
 from colonnade.operations.session import Session, load_session
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet

@@ -28,7 +28,7 @@ from colonnade.observe.top import (
     load_tables,
     merged_paths,
 )
-from colonnade.onhost.sum_paths import sum_access_log
+from colonnade.onhost.steps.sum_paths import sum_access_log
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet

@@ -9,8 +9,8 @@ from colonnade.components.alertmanager.api import CONFIG, UNIT, AlertsOptions, c
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site
-from colonnade.onhost.content import read_texts
-from colonnade.onhost.try_receivers import try_receivers
+from colonnade.onhost.steps.content import read_texts
+from colonnade.onhost.steps.try_receivers import try_receivers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote

@@ -42,7 +42,7 @@ while line := sys.stdin.buffer.readline():
         module.__source__ = source
         exec(compile(source, name.rpartition(".")[2] + ".py", "exec"), module.__dict__)
     step = getattr(sys.modules[request["module"]], request["step"])
-    sys.modules["colonnade.onhost.shared"].answer(lambda: step(**request["arguments"]))
+    sys.modules["colonnade.onhost.lib.shared"].answer(lambda: step(**request["arguments"]))
     if not request["more"]:
         break
 """
@@ -147,7 +147,7 @@ def _request(
     if not isinstance(remote, KeyRemote):
         return {"module": step.__module__, "step": step.__name__, "arguments": arguments}
     # It imports all steps of a deploy, which other commands do not need.
-    from colonnade.onhost.deploy_requests import NAMES
+    from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES
 
     verb, op = NAMES[step]
     return {"verb": verb, "op": op, **arguments}
@@ -155,7 +155,7 @@ def _request(
 
 def _modules(remote: Remote | None, step: Callable[..., object]) -> list[str]:
     """Returns the modules that the server needs for the step. BOOT makes the packages and the version itself."""
-    needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.shared", *needed_modules(step.__module__))
+    needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.lib.shared", *needed_modules(step.__module__))
     return [name for name in dict.fromkeys(needed) if name.startswith("colonnade.onhost.")]
 
 

@@ -62,7 +62,7 @@ class CommandEvent:
 
     async def _record(self, server: Server, access: Access) -> None:
         # Here, not above: a command that refuses its arguments needs no SSH.
-        from colonnade.onhost.events import write_event
+        from colonnade.onhost.steps.events import write_event
         from colonnade.remote.agent import ask
         from colonnade.remote.connection import LOST, Remote, connect
 

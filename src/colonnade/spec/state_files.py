@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.document_versions import read_document
-from colonnade.onhost.document_versions import is_newer, stamp
+from colonnade.onhost.lib.document_versions import is_newer, stamp
 from colonnade.spec.atomic_files import replace
 
 

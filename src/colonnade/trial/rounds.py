@@ -16,8 +16,8 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.progress import Log, server_lines, silent
 from colonnade.model.site import Site
-from colonnade.onhost.in_use import prune_releases
-from colonnade.onhost.release import set_links
+from colonnade.onhost.steps.in_use import prune_releases
+from colonnade.onhost.steps.release import set_links
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers

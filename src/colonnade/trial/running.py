@@ -14,7 +14,7 @@ from typing import Any, TextIO
 from colonnade.components.app.api import port
 from colonnade.model.app import App
 from colonnade.model.progress import silent
-from colonnade.onhost.trace_unit import Event, run_traced
+from colonnade.onhost.steps.trace_unit import Event, run_traced
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote
 from colonnade.trial.facts.calls import OPTIONS

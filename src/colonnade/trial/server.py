@@ -15,7 +15,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.plan import GENERATION
 from colonnade.model.site import Access, Server
-from colonnade.onhost.trial_server import Host, read_host, write_mark
+from colonnade.onhost.steps.trial_server import Host, read_host, write_mark
 from colonnade.operations.deploy.fetch_programs import fetch_programs
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session

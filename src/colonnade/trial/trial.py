@@ -18,8 +18,8 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.plurals import counted
 from colonnade.model.site import Site
-from colonnade.onhost.trace_unit import write_variables
-from colonnade.onhost.trial_server import answer_names, read_queues
+from colonnade.onhost.steps.trace_unit import write_variables
+from colonnade.onhost.steps.trial_server import answer_names, read_queues
 from colonnade.operations.deploy.run_command import Invocation, exec_command
 from colonnade.operations.operator import Operator
 from colonnade.operations.selection import selected_apps

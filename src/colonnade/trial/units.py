@@ -10,7 +10,7 @@ from colonnade.components.shared.postgres.clients import Client
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL
 from colonnade.model.layout import Layout
-from colonnade.onhost.trace_unit import TracedUnit
+from colonnade.onhost.steps.trace_unit import TracedUnit
 from colonnade.trial.facts.fact import WORKER
 from colonnade.trial.site import NAME
 

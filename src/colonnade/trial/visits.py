@@ -12,7 +12,7 @@ from urllib.parse import quote, urldefrag, urljoin, urlsplit
 
 from colonnade.components.shared.postgres.clients import PORTS
 from colonnade.model.app import App
-from colonnade.onhost.trial_server import count_packets
+from colonnade.onhost.steps.trial_server import count_packets
 from colonnade.remote.agent import ask
 from colonnade.remote.waiting import Wait
 from colonnade.trial.changes import own_files

@@ -16,12 +16,12 @@ import pytest
 from colonnade.components.custom_domains import PROGRAM, SETTINGS
 from colonnade.components.custom_domains.paths import FOLDER
 from colonnade.components.custom_domains.probes import read_lists
-from colonnade.components.custom_domains.programs import leader, serve_domains
-from colonnade.components.custom_domains.programs.neighbours import serve_neighbours
-from colonnade.components.custom_domains.programs.running_haproxy import Haproxy
-from colonnade.components.public_certificates.programs.account import Account
-from colonnade.components.public_certificates.programs.certificate import Certificate
 from colonnade.model.diagnostic import Answer
+from colonnade.onhost.programs.custom_domains import leader, serve_domains
+from colonnade.onhost.programs.custom_domains.neighbours import serve_neighbours
+from colonnade.onhost.programs.custom_domains.running_haproxy import Haproxy
+from colonnade.onhost.programs.public_certificates.account import Account
+from colonnade.onhost.programs.public_certificates.certificate import Certificate
 from tests.components.test_public_certificates import Authority
 from tests.sites import LETSENCRYPT, design_of, example, file_of, with_options
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from colonnade.components.custom_domains.programs.dangers import Danger, dangers_of
-from colonnade.components.custom_domains.programs.registry import DNS_FAILS, Registry, SiteNames
-from colonnade.components.custom_domains.programs.schedule import Validity
+from colonnade.onhost.programs.custom_domains.dangers import Danger, dangers_of
+from colonnade.onhost.programs.custom_domains.registry import DNS_FAILS, Registry, SiteNames
+from colonnade.onhost.programs.custom_domains.schedule import Validity
 
 NOW, DAY = 1e9, 86400
 SITE = SiteNames((), "internal")

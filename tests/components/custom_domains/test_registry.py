@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from colonnade.components.custom_domains.programs.leader import parse_list
-from colonnade.components.custom_domains.programs.registry import GRACE, LONG_GRACE, MOST_NAMES, Registry, SiteNames
+from colonnade.onhost.programs.custom_domains.leader import parse_list
+from colonnade.onhost.programs.custom_domains.registry import GRACE, LONG_GRACE, MOST_NAMES, Registry, SiteNames
 
 SITE = SiteNames({"shop.example.com", "*.blog.example.com"}, "shop.internal")
 TEN = [f"shop{number}.example.org" for number in range(10)]

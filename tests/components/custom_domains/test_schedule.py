@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from colonnade.components.custom_domains.programs.registry import Domain, Registry, SiteNames
-from colonnade.components.custom_domains.programs.schedule import (
+from colonnade.onhost.programs.custom_domains.registry import Domain, Registry, SiteNames
+from colonnade.onhost.programs.custom_domains.schedule import (
     MOST_LOOKUPS,
     Validity,
     next_lookups,

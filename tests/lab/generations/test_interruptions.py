@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from colonnade.onhost.candidates import LEASE_SECONDS
+from colonnade.onhost.steps.candidates import LEASE_SECONDS
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]

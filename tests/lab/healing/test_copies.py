@@ -10,7 +10,7 @@ from time import time
 
 import pytest
 
-from colonnade.onhost.manifest import MANIFEST
+from colonnade.onhost.lib.manifest import MANIFEST
 from colonnade.operations.patch.health import HEALTHY_SECONDS
 from tests.lab.database import PROGRESS, journal, roles, slow_copies
 from tests.lab.machines import on

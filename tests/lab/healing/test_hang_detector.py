@@ -6,8 +6,8 @@ import shlex
 
 import pytest
 
-from colonnade.components.patroni.programs.hang_detector import INTERVAL
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.onhost.programs.patroni.hang_detector import INTERVAL
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until

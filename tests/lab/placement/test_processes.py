@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from colonnade.components.app.programs.run_with_lease import TERM
+from colonnade.onhost.programs.app.run_with_lease import TERM
 from tests.lab.curl import asked
 from tests.lab.firing import ASK, impatient
 from tests.lab.generations.shop_site import HOST

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from colonnade.onhost.standby_paths import EXPORTS
+from colonnade.onhost.lib.standby_paths import EXPORTS
 from tests.lab.machines import on
 from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby
 from tests.lab.waiting import until

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from colonnade.onhost.standby_paths import FROZEN
+from colonnade.onhost.lib.standby_paths import FROZEN
 from tests.lab.machines import on
 from tests.lab.standby.pair import PRODUCTION, STANDBY, with_one_server
 from tests.lab.waiting import until

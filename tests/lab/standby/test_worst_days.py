@@ -12,8 +12,8 @@ import pytest
 
 from colonnade.components.pgbackrest.api import KEEP, STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
-from colonnade.onhost.bucket import SECONDS
-from colonnade.onhost.standby_paths import EXPORTS, FOLLOWER
+from colonnade.onhost.lib.bucket import SECONDS
+from colonnade.onhost.lib.standby_paths import EXPORTS, FOLLOWER
 from tests.lab.machines import on
 from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby, with_one_server
 from tests.lab.waiting import until

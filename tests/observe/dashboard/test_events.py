@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 
 from colonnade.components.events import SETTINGS
-from colonnade.components.events.programs.record import event_of
 from colonnade.observe.dashboard.sources.prometheus_events import events
 from colonnade.observe.prometheus import Sample
+from colonnade.onhost.programs.events.record import event_of
 from tests.sites import designed, file_of
 
 PATRONI, SENTINEL = {"_SYSTEMD_UNIT": "patroni.service"}, {"_SYSTEMD_UNIT": "valkey-sentinel.service"}

@@ -11,7 +11,7 @@ from colonnade.components.uploads.diagnostics import search_command
 from colonnade.model.probe import Output
 from colonnade.observe.doctor.diagnose import COMMAND_SECONDS, diagnostics_of
 from colonnade.observe.doctor.findings import findings_of
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 from colonnade.spec import load
 from tests.sites import design_of
 

@@ -17,7 +17,7 @@ from colonnade.components.pgbackrest.api import INFO, PUSH_WAL, ROOT, STATE
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.lab.host import environment
 from colonnade.model.design import Design
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from tests.apply.machine import Machine
 from tests.golden.test_accepted import CONTAINER

@@ -14,8 +14,8 @@ from colonnade.apply.plan import make_plan
 from colonnade.components.pgbackrest.configuration import CONFIG
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.errors import UserError
-from colonnade.onhost.bucket import signed
-from colonnade.onhost.content import read_texts
+from colonnade.onhost.lib.bucket import signed
+from colonnade.onhost.steps.content import read_texts
 from colonnade.operations.backup import bucket as observed
 from colonnade.operations.backup import new_bucket
 from tests.apply.fleet import fleet_of

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.keepalived.programs import claim_aws
-from colonnade.onhost.bucket import signed
+from colonnade.onhost.lib.bucket import signed
+from colonnade.onhost.programs.keepalived import claim_aws
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
 

@@ -25,7 +25,8 @@ from colonnade.components.shared.generations import PLAIN
 from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
-from colonnade.onhost import (
+from colonnade.onhost.lib import shared as host
+from colonnade.onhost.steps import (
     app_settings,
     app_units,
     candidates,
@@ -37,8 +38,7 @@ from colonnade.onhost import (
     release,
     unfinished,
 )
-from colonnade.onhost import release_state as survey
-from colonnade.onhost import shared as host
+from colonnade.onhost.steps import release_state as survey
 from colonnade.operations.deploy import health_gate as gate
 from colonnade.operations.deploy import process_gate, server_steps
 from colonnade.operations.deploy.gate_route import Route

@@ -15,7 +15,7 @@ from colonnade.design import lay_out
 from colonnade.model.app import Job, Process
 from colonnade.model.site import Role
 from colonnade.observe import unfinished_changes
-from colonnade.onhost import app_survey
+from colonnade.onhost.steps import app_survey
 from colonnade.operations.deploy import health_gate, process_gate
 from colonnade.operations.deploy.health_gate import HealthGate
 from colonnade.operations.deploy.key_servers import KeyServers

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.site import Server
-from colonnade.onhost import release_state as survey
+from colonnade.onhost.steps import release_state as survey
 
 
 @dataclass

@@ -27,8 +27,8 @@ from colonnade.model.drain import HOLD_SECONDS
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Role
-from colonnade.onhost.deploy_requests import NAMES, checked
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES, checked
 from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
 from colonnade.operations.deploy.key_servers import KeyServers

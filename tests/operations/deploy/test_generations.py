@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.app import Job, Process
-from colonnade.onhost import app_survey, pausing
+from colonnade.onhost.steps import app_survey, pausing
 from colonnade.operations.deploy.restart import _restart_process
 
 QUEUE = Process("queue", "python queue.py", settle=1)

@@ -15,7 +15,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.drain import HOLD_SECONDS
-from colonnade.onhost.candidates import LEASE_SECONDS
+from colonnade.onhost.steps.candidates import LEASE_SECONDS
 from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.health_gate import HealthGate
 from tests.operations.deploy.interrupted_site import make_site

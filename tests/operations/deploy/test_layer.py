@@ -15,8 +15,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost import bytecode, file_lists, layers, release, release_state
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import bytecode, file_lists, layers, release, release_state
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.layer import Layer, layer

@@ -7,8 +7,8 @@ from itertools import count
 
 import pytest
 
-from colonnade.components.app.programs.guard_migration import holds_others_up
 from colonnade.errors import Exit, UserError
+from colonnade.onhost.programs.app.guard_migration import holds_others_up
 from colonnade.operations.deploy import migration, migration_reports
 from colonnade.operations.deploy.migration_reports import describe_wait
 

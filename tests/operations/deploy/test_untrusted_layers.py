@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost import collect, release
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.steps import collect, release
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.layer import layer

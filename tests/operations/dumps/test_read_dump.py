@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.databases.programs.read_dump import Refused, filtered, head
+from colonnade.onhost.programs.databases.read_dump import Refused, filtered, head
 
 HEROKU = Path(__file__).with_name("heroku.sql").read_bytes()
 

@@ -7,7 +7,7 @@ from functools import partial
 import pytest
 
 from colonnade.errors import Exit, UserError
-from colonnade.onhost import lock as onhost
+from colonnade.onhost.steps import lock as onhost
 from colonnade.operations.opening import lock, lock_holders
 from colonnade.operations.operator import Operator
 from colonnade.remote import fleet as fleets

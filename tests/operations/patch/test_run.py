@@ -20,7 +20,7 @@ from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Server
 from colonnade.observe import detached
 from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
-from colonnade.onhost.detached import list_detached
+from colonnade.onhost.steps.detached import list_detached
 from colonnade.operations.patch import drain, health, patch, read
 from colonnade.operations.patch.health import Health
 from colonnade.operations.patch.marks import BEGUN

@@ -19,7 +19,7 @@ from colonnade.design import design
 from colonnade.lab import cgroups, nspawn, processes
 from colonnade.lab.host import environment
 from colonnade.lab.spec import Machine
-from colonnade.onhost.apply import carry_out
+from colonnade.onhost.steps.apply import carry_out
 from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load

@@ -10,7 +10,7 @@ from contextlib import suppress
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.onhost import standby_paths as paths
+from colonnade.onhost.lib import standby_paths as paths
 from tests.operations.standby.world import Killed
 
 MOST_COMMANDS = 12

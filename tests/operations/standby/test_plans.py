@@ -7,7 +7,7 @@ from colonnade.apply.standby import require_partner_known, require_same_servers
 from colonnade.errors import UserError
 from colonnade.model.plan import PREPARE
 from colonnade.model.resources import File
-from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY
 from tests.apply.world import carry_out, machines, read
 from tests.operations.standby.pairs import designed, write_pair
 from tests.sites import without

@@ -2,8 +2,9 @@
 
 import pytest
 
-from colonnade.onhost import server_role, standby_watch, takeover_record
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.programs.standby import standby_watch
+from colonnade.onhost.steps import server_role, takeover_record
 
 PLACE = {"bucket": {"folder": "shop"}, "key": "secret"}
 

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.finding import Finding
-from colonnade.onhost import standby_paths as paths
+from colonnade.onhost.lib import standby_paths as paths
 from colonnade.operations.standby import decide, promotion, take_over
 from tests.operations.standby.faults import (
     KINDS,

@@ -16,9 +16,10 @@ from types import SimpleNamespace
 from colonnade.components.haproxy.api import route_visitors
 from colonnade.errors import UserError
 from colonnade.model.postgres import DEFAULT
-from colonnade.onhost import standby_paths as paths
-from colonnade.onhost import standby_watch, takeover_record
-from colonnade.onhost.shared import Failed
+from colonnade.onhost.lib import standby_paths as paths
+from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.programs.standby import standby_watch
+from colonnade.onhost.steps import takeover_record
 from colonnade.operations import serving_site
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.operator import Operator

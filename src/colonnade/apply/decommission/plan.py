@@ -20,7 +20,7 @@ from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import GENERATION, RETIRE, Change, Plan
 from colonnade.model.site import Server, Site
-from colonnade.onhost.plan_steps import ArchiveData, RemoveSite
+from colonnade.onhost.steps.plan_steps import ArchiveData, RemoveSite
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,8 @@ from colonnade.components.app.api import RELEASES, account, adopt_image, restric
 from colonnade.errors import UserError
 from colonnade.model.plan import CopyRelease, CopyStateFiles
 from colonnade.model.scripts import shell_script
-from colonnade.onhost.background import pause_mark
-from colonnade.onhost.release import set_links
+from colonnade.onhost.steps.background import pause_mark
+from colonnade.onhost.steps.release import set_links
 from colonnade.remote.agent import StepFailed, ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -7,8 +7,8 @@ from dataclasses import replace
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.site import Role, Site
-from colonnade.onhost.older_apps import older_job_files, older_units
-from colonnade.onhost.plan_steps import AdoptApp
+from colonnade.onhost.steps.older_apps import older_job_files, older_units
+from colonnade.onhost.steps.plan_steps import AdoptApp
 
 
 def adopt_apps(site: Site, server: str, actual: Actual) -> tuple[list[Change], Actual]:

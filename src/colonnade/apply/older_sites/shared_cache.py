@@ -19,7 +19,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import RETIRE, Change, Plan
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.plan_steps import RunTask
+from colonnade.onhost.steps.plan_steps import RunTask
 
 UNIT = "valkey-server.service"
 PORT, ENDPOINT_PORT = 6379, 16379

@@ -12,7 +12,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.progress import Log, server_lines, silent
 from colonnade.model.site import Site
-from colonnade.onhost.app_packages import check_app_packages
+from colonnade.onhost.steps.app_packages import check_app_packages
 from colonnade.remote.agent import StepFailed, ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

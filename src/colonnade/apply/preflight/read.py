@@ -15,9 +15,9 @@ from colonnade.apply.preflight.packages import missing_packages
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.observe.routes import has_route
-from colonnade.onhost.connect import connect, try_targets
-from colonnade.onhost.listen import listen
-from colonnade.onhost.preflight import Inspection, inspect_server
+from colonnade.onhost.steps.connect import connect, try_targets
+from colonnade.onhost.steps.listen import listen
+from colonnade.onhost.steps.preflight import Inspection, inspect_server
 from colonnade.remote.agent import ask, open_agent
 from colonnade.remote.connection import AgentProcess, Remote
 from colonnade.remote.fleet import Fleet

@@ -17,7 +17,7 @@ from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Site
-from colonnade.onhost.content import read_texts
+from colonnade.onhost.steps.content import read_texts
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -8,7 +8,7 @@ from typing import Any
 
 from colonnade.model.durations import describe_length
 from colonnade.observe.detached import DetachedCommands
-from colonnade.onhost.detached import Detached
+from colonnade.onhost.steps.detached import Detached
 
 
 def state_text(command: Detached) -> str:

@@ -8,12 +8,12 @@ from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.old_copies import OldCopy, describe_old_copy, old_copies_script, parse_old_copies
 from colonnade.components.app.probes import release_probe_name, worker_probes
-from colonnade.components.app.programs.run_with_lease import EXPIRY as LEASE_EXPIRY
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
 from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
 from colonnade.components.app.settings import differences, fingerprints, index_path
 from colonnade.components.app.unit_file import TRANSLATE_PORT
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
+from colonnade.onhost.programs.app.run_with_lease import EXPIRY as LEASE_EXPIRY
 
 __all__ = [
     "CROWDED",

@@ -11,7 +11,7 @@ from colonnade.model.layout import Certificate
 from colonnade.model.site import Server, url_host
 
 PYTHON = "/usr/bin/python3"
-"""A server replaces it in the unit of a release with its own interpreter: see onhost/app_units.py."""
+"""A server replaces it in the unit of a release with its own interpreter: see onhost/steps/app_units.py."""
 PYTHON_OF_RELEASE = "/usr/bin/env python3"
 """For the unit of a trial or a rehearsal: PATH leads to the release's interpreter, or else to Debian's."""
 RUN_UVICORN = "/etc/colonnade/apps/run-uvicorn"

@@ -22,7 +22,7 @@ from colonnade.model.app import App, Job, Process
 from colonnade.model.fault import Fault
 from colonnade.model.resources import File, Package, Resource
 from colonnade.model.site import Server
-from colonnade.onhost.schedules import schedule_path
+from colonnade.onhost.steps.schedules import schedule_path
 
 JOB_IN_IMAGE = "/etc/systemd/system/colonnade-app-image-job.service"
 TIMER = "/etc/systemd/system/colonnade-app-job.timer"
@@ -43,7 +43,7 @@ def process_units(app: App) -> tuple[str, ...]:
 
 
 def running_instance(app: App, unit: str) -> str:
-    """Returns shell for the name under which a process runs now: see onhost/background.py."""
+    """Returns shell for the name under which a process runs now: see onhost/steps/background.py."""
     names = f"{unit} {unit.replace('.service', '[b-z].service')}"
     return f"$(cd {root(app)}/processes 2>/dev/null && ls -tr {names} 2>/dev/null | grep -m 1 . || echo {unit})"
 

@@ -20,7 +20,7 @@ from colonnade.model.app_disks import disk_unit
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Server
-from colonnade.onhost.background import supervised_unit
+from colonnade.onhost.steps.background import supervised_unit
 
 RUN_WITH_LEASE = f"{APPLIED}/run-with-lease"
 TEMPLATE = "/etc/systemd/system/colonnade-app-once@.service"

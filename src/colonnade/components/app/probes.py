@@ -19,7 +19,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
-from colonnade.onhost.background import SUPERVISED, pause_mark
+from colonnade.onhost.steps.background import SUPERVISED, pause_mark
 
 PAUSED = "paused until colonnade maintenance off"
 # One question to systemd, which a busy server answers slowly. The values are numbers and single words.

@@ -12,8 +12,8 @@ from colonnade.components.shared.postgres.clients import Client
 from colonnade.model.app import App
 
 if TYPE_CHECKING:
-    from colonnade.onhost.collect import CollectUnit
-    from colonnade.onhost.migrate import MigrateUnit
+    from colonnade.onhost.steps.collect import CollectUnit
+    from colonnade.onhost.steps.migrate import MigrateUnit
 
 MIGRATION_STOP = 5
 """Seconds from SIGTERM to SIGKILL. A tool that waits for its statement keeps its locks for so long after its limit."""

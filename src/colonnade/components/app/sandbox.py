@@ -13,7 +13,7 @@ from colonnade.model.scripts import shell_script
 
 RELEASES = "/srv/colonnade"
 APPLIED = "/etc/colonnade/apps"
-"""What `apply` writes. A generation runs from a copy: see onhost/app_settings.py."""
+"""What `apply` writes. A generation runs from a copy: see onhost/steps/app_settings.py."""
 # In an app's folder: a link for each worker to its release, and a file beside it once the worker is to end.
 WORKERS, RETIRED = "workers", "retired"
 # After the commands of the app's own packages.

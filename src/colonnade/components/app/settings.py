@@ -23,7 +23,7 @@ from colonnade.model.resources import File
 from colonnade.model.site import Server, part_on
 
 if TYPE_CHECKING:
-    from colonnade.onhost.app_settings import Index
+    from colonnade.onhost.steps.app_settings import Index
 
 UNKNOWN = ""
 """The fingerprint of a secret whose value a deploy key does not have."""

@@ -9,7 +9,7 @@ from colonnade.components.shared.managed import MANAGED
 from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Site
-from colonnade.onhost.ssh_keys import HOME_FILES, OPERATOR_KEYS, parse_keys
+from colonnade.onhost.lib.ssh_keys import HOME_FILES, OPERATOR_KEYS, parse_keys
 
 KEY_FILES = (*HOME_FILES, f"{OPERATOR_KEYS}/%u")
 """sshd's AuthorizedKeysFile on a site with operators."""

@@ -12,7 +12,7 @@ from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.probe import Output, Probe, ProbeFacts, Result, Status, unit_probe
 from colonnade.model.site import Server
-from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY
 
 NAME, UNIT = "custom_domains", "colonnade-custom-domains.service"
 # On a site that stands by, no app has a list.

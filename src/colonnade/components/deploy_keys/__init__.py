@@ -54,7 +54,10 @@ def _programs() -> tuple[Resource, ...]:
         *(Directory(f"{ROOT}{path}") for path in ("", "/accounts", "/colonnade", "/colonnade/onhost")),
         File(LOGIN, program("deploy_keys", "login.sh"), mode=0o755),
         File(SERVE, program("deploy_keys", "serve.py"), mode=0o755),
-        *(File(f"{ROOT}/{path}", text) for path, text in source_files("colonnade.onhost.deploy_key").items()),
+        *(
+            File(f"{ROOT}/{path}", text)
+            for path, text in source_files("colonnade.onhost.programs.deploy_keys.deploy_key").items()
+        ),
     )
 
 

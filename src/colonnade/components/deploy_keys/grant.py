@@ -1,4 +1,4 @@
-"""All that a deploy key may have one server do, by the server's roles. onhost/deploy_requests.py holds it to that."""
+"""All that a deploy key may have one server do, by the server's roles. onhost/programs/deploy_keys/deploy_requests.py holds it to that."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ from colonnade.model.layout import Layout
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
-from colonnade.onhost.deploy_requests import ARGUMENT, RELEASE
-from colonnade.onhost.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY
+from colonnade.onhost.programs.deploy_keys.deploy_requests import ARGUMENT, RELEASE
 
 Steps = dict[str, tuple[str, str]]
 """By name: a script, and the pattern of its argument."""

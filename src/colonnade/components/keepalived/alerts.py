@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.keepalived.programs.mover import METRIC
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity, recent
+from colonnade.onhost.programs.keepalived.mover import METRIC
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:

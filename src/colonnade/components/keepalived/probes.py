@@ -8,10 +8,10 @@ from functools import partial
 
 from colonnade.components.keepalived.latency_watch import SLOW
 from colonnade.components.keepalived.mover import SERVICE, is_moved_by_provider
-from colonnade.components.keepalived.programs.mover import HERE, STATE, YIELDED
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
+from colonnade.onhost.programs.keepalived.mover import HERE, STATE, YIELDED
 
 
 def read_addresses(addresses: frozenset[str], output: Output) -> Result:

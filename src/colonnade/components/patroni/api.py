@@ -13,8 +13,8 @@ from colonnade.components.patroni.configuration import (
 from colonnade.components.patroni.drains import LINK
 from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
 from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
-from colonnade.components.patroni.programs.failover import FENCED, FENCED_ITSELF
-from colonnade.components.patroni.programs.hang_detector import KILLING
+from colonnade.onhost.programs.patroni.failover import FENCED, FENCED_ITSELF
+from colonnade.onhost.programs.patroni.hang_detector import KILLING
 
 __all__ = [
     "COMMIT_ALONE",

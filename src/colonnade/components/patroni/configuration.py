@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from colonnade.components.patroni.programs.heal import WITHOUT_REPLICA
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
 from colonnade.components.pgbackrest.api import PUSH_WAL, backup_servers
 from colonnade.components.shared import timeouts
@@ -18,6 +17,7 @@ from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, host_port
+from colonnade.onhost.programs.patroni.heal import WITHOUT_REPLICA
 
 CONFIG = "/etc/patroni/config.yml"
 DYNAMIC = "/etc/colonnade/patroni/dynamic.json"

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 
 from colonnade.components.patroni import drains
 from colonnade.components.patroni.guards import UNITS, cluster_settings
-from colonnade.components.patroni.programs.corruption import METRIC
 from colonnade.components.shared.postgres.paths import CORRUPTION
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
@@ -18,6 +17,7 @@ from colonnade.model.probe import NO_FACTS, Output, Probe, Reading, Result, Stat
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.rules import AlertRule, Severity
 from colonnade.model.site import Server
+from colonnade.onhost.programs.patroni.corruption import METRIC
 
 SERVICE = "colonnade-corruption.service"
 MARK = f"{drains.FOLDER}/corrupt.yml"

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from colonnade.components.patroni.programs import before_promotion, failover, hang_detector, heal
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
+from colonnade.onhost.programs.patroni import before_promotion, failover, hang_detector, heal
 
 PATRONI = (
     (r"promoted self to leader", "promoted itself"),

@@ -9,7 +9,7 @@ from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 
 if TYPE_CHECKING:
-    from colonnade.onhost.bucket import Bucket
+    from colonnade.onhost.lib.bucket import Bucket
 
 
 def bucket_access(site: Site, vault: Vault) -> Bucket:

@@ -9,7 +9,7 @@ from colonnade.components.pgbackrest.keeper import FULL_DUE
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Server
-from colonnade.onhost import standby_paths as state
+from colonnade.onhost.lib import standby_paths as state
 
 PARTNER_CONFIG = "/etc/colonnade/backups/partner.conf"
 FOLLOW = "/etc/colonnade/backups/follow"

@@ -6,8 +6,6 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
-from colonnade.components.pgbouncer.programs import end_revoked
-from colonnade.components.pgbouncer.programs.reconnect import LIFETIME
 from colonnade.components.pgbouncer.scram import scram_verifier
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
@@ -33,6 +31,8 @@ from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Login
+from colonnade.onhost.programs.pgbouncer import end_revoked
+from colonnade.onhost.programs.pgbouncer.reconnect import LIFETIME
 
 CONFIG = "/etc/pgbouncer/pgbouncer.ini"
 HBA = "/etc/pgbouncer/hba.conf"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
-from colonnade.components.pgbouncer.programs.end_revoked import ADMINISTRATOR, PORT, SOCKETS
 from colonnade.components.shared.programs import program
 from colonnade.components.shared.rendering import render
 from colonnade.model.resources import File, Resource, Unit
 from colonnade.model.site import Site
+from colonnade.onhost.programs.pgbouncer.end_revoked import ADMINISTRATOR, PORT, SOCKETS
 
 PROGRAM = "/etc/colonnade/pgbouncer/reconnect"
 SOCKET = "/etc/systemd/system/colonnade-reconnect.socket"

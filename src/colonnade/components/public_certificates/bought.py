@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 
 from colonnade.components.public_certificates.names import BOUGHT, bought_names
 from colonnade.components.public_certificates.options import PFX, BoughtTable, CertificateOptions
-from colonnade.components.public_certificates.programs.metrics import as_text as as_metrics
 from colonnade.components.shared.programs import json_settings
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.textfile import path_of
 from colonnade.model.vault import Vault
+from colonnade.onhost.programs.public_certificates.metrics import as_text as as_metrics
 
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.shared.generations import either
 from colonnade.model.app import App, Process
-from colonnade.onhost.background import SUPERVISED
+from colonnade.onhost.steps.background import SUPERVISED
 
 ANY_PROGRAM = f".+@[0-9]+[b-z]?{SUPERVISED}"
 

@@ -24,7 +24,7 @@ from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.site import Role, Server
 from colonnade.model.sources import source_files
 from colonnade.model.textfile import FOLDER
-from colonnade.onhost import standby_paths as state
+from colonnade.onhost.lib import standby_paths as state
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -77,7 +77,10 @@ def _watch(layout: Layout, server: Server, partner: Partner) -> Iterable[Resourc
     files = [
         File(f"{ROOT}/watch.json", json.dumps(settings, indent=1) + "\n", mode=0o600, secret=True),
         File(f"{UNITS}/{WATCH}", render(STANDBY, f"{UNITS}/{WATCH}", root=ROOT, writes=writes)),
-        *(File(f"{ROOT}/{path}", text) for path, text in source_files("colonnade.onhost.standby_watch").items()),
+        *(
+            File(f"{ROOT}/{path}", text)
+            for path, text in source_files("colonnade.onhost.programs.standby.standby_watch").items()
+        ),
     ]
     yield from (Directory(f"{ROOT}/{path}") for path in ("colonnade", "colonnade/onhost"))
     yield from files

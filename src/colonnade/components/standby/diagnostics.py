@@ -22,8 +22,8 @@ from colonnade.model.partner import STANDBY, Partner
 from colonnade.model.probe import Status
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site, host_under
-from colonnade.onhost.follower import HEARTBEAT
-from colonnade.onhost.standby_paths import FOLLOWER_SOCKETS
+from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
+from colonnade.onhost.steps.follower import HEARTBEAT
 
 FOLLOWER_CHECK = "the follower"
 LOOK_UP = f"{ROOT}/look-up"

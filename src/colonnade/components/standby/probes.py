@@ -11,7 +11,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import NO_FACTS, Output, Probe, Result, Status, unit_probe
 from colonnade.model.site import Role, Server
-from colonnade.onhost.standby_paths import FOLLOWS, STANDS_BY
+from colonnade.onhost.lib.standby_paths import FOLLOWS, STANDS_BY
 
 # The watch says whether it follows only after its next look.
 READ_GAUGES = (

@@ -12,7 +12,7 @@ from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 
 if TYPE_CHECKING:
-    from colonnade.onhost.takeover_record import Place
+    from colonnade.onhost.steps.takeover_record import Place
 
 
 def first_site(site: Site) -> str:

@@ -21,7 +21,7 @@ from colonnade.drill.site_load import load
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.lab import quota
-from colonnade.onhost.usage import Counters, read_counters
+from colonnade.onhost.steps.usage import Counters, read_counters
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from colonnade.onhost.usage import Counters
+from colonnade.onhost.steps.usage import Counters
 
 
 @dataclass(frozen=True)

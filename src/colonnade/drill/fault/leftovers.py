@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from colonnade.errors import UserError
-from colonnade.onhost.fault import undo_all_faults
+from colonnade.onhost.steps.fault import undo_all_faults
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -15,7 +15,7 @@ from colonnade.drill.fault.result import Injected, NotInjected, Reverted, identi
 from colonnade.errors import UserError
 from colonnade.model.fault import Fault
 from colonnade.model.site import Access
-from colonnade.onhost.fault import inject_fault, undo_fault
+from colonnade.onhost.steps.fault import inject_fault, undo_fault
 from colonnade.remote.agent import follow
 from colonnade.remote.connection import Remote, connect
 from colonnade.remote.fleet import Fleet
@@ -24,7 +24,7 @@ from colonnade.remote.waiting import Wait
 
 # Time for the answer to leave before the network is gone.
 DELAY = 0.2
-# The longest that the server's side takes (see onhost/fault.py), and what a busy one needs beyond it.
+# The longest that the server's side takes (see onhost/steps/fault.py), and what a busy one needs beyond it.
 INJECT_SECONDS = 40.0
 UNDO_SECONDS = 75.0
 # A server that was cut off or booted again answers by then; a large one tests its memory first.

@@ -7,7 +7,7 @@ from typing import cast
 
 import asyncssh
 
-from colonnade.onhost.relay import CLOSE, DATA, OPEN, READY, frame, frames
+from colonnade.onhost.steps.relay import CLOSE, DATA, OPEN, READY, frame, frames
 from colonnade.remote.connection import Remote
 
 

@@ -13,7 +13,7 @@ import asyncssh
 from colonnade.drill.sql.link import Carried, Link, start
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.onhost.relay import relay
+from colonnade.onhost.steps.relay import relay
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.connection import Remote, connect
 

@@ -17,7 +17,7 @@ from colonnade.drill.waiting import pause
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role, Server
-from colonnade.onhost.drill_files import list_intact, remove_files, write_file
+from colonnade.onhost.steps.drill_files import list_intact, remove_files, write_file
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import LOST, Remote, connect
 from colonnade.remote.fleet import open_fleet

@@ -17,7 +17,7 @@ from colonnade.model.site import Role, Server
 from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
 from colonnade.observe.prometheus import curl, query, samples
 from colonnade.observe.standby import serving_partner
-from colonnade.onhost.probe import run_commands as run_on_server
+from colonnade.onhost.steps.probe import run_commands as run_on_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

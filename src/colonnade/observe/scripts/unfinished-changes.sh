@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints `APP KIND VALUE` for each mark that a change has left in the folders of APPS. See onhost/unfinished.py.
+# Prints `APP KIND VALUE` for each mark that a change has left in the folders of APPS. See onhost/steps/unfinished.py.
 cd "$APPS" 2>/dev/null || exit 0
 for app in *; do
     [ -d "$app" ] || continue

@@ -8,8 +8,8 @@ from colonnade.components.pgbackrest.api import BackupOptions, bucket_access
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
-from colonnade.onhost.bucket import Bucket
-from colonnade.onhost.try_bucket import try_bucket
+from colonnade.onhost.lib.bucket import Bucket
+from colonnade.onhost.steps.try_bucket import try_bucket
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.spec.lab_network import lab_network

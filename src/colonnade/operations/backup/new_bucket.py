@@ -10,7 +10,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
-from colonnade.onhost.content import read_texts
+from colonnade.onhost.steps.content import read_texts
 from colonnade.operations.backup.bucket import bucket_error
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote

@@ -7,7 +7,7 @@ from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.plan import Plan
 from colonnade.model.resources import File
-from colonnade.onhost.content import read_texts
+from colonnade.onhost.steps.content import read_texts
 from colonnade.operations.backup.listing import WrongPassphrase, read_backups
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet

@@ -16,7 +16,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server
-from colonnade.onhost.collect import Collected, collect_static, remove_collected
+from colonnade.onhost.steps.collect import Collected, collect_static, remove_collected
 from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.operations.deploy.build import static_files as static
 from colonnade.operations.deploy.build import uploads

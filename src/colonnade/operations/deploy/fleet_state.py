@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from colonnade.model.app import App
 from colonnade.model.document_versions import from_fields, read_document
 from colonnade.model.site import Role, Server
-from colonnade.onhost.app_settings import Settings, fits
-from colonnade.onhost.app_survey import Survey, Units
+from colonnade.onhost.steps.app_settings import Settings, fits
+from colonnade.onhost.steps.app_survey import Survey, Units
 
 RUNNING = ("active", "waiting", "paused", "standby")
 
@@ -47,7 +47,7 @@ class Generation(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Worker:
-    """A worker, or an instance of a process. `Units` in onhost/app_survey.py explains the fields."""
+    """A worker, or an instance of a process. `Units` in onhost/steps/app_survey.py explains the fields."""
 
     state: str
     restarts: int

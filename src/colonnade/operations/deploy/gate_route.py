@@ -15,7 +15,7 @@ from colonnade.model.progress import Log, silent
 from colonnade.model.site import Role, Site
 from colonnade.observe.https import Answer, get
 from colonnade.observe.routes import alternate_balancers, unrouted_addresses
-from colonnade.onhost.https import RETRY_AFTER, Head, request_pages
+from colonnade.onhost.steps.https import RETRY_AFTER, Head, request_pages
 from colonnade.operations.deploy.server_steps import in_time
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote

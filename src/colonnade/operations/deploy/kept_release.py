@@ -13,7 +13,7 @@ from typing import Any
 
 from colonnade.components.pgbackrest.api import KEEP
 from colonnade.errors import UserError
-from colonnade.onhost.layers import FOLDER, KEY
+from colonnade.onhost.steps.layers import FOLDER, KEY
 from colonnade.operations.deploy.build.archive import extract
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer, layer_from_entries

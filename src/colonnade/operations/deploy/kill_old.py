@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import server_lines
-from colonnade.onhost.old_copies import kill_units
+from colonnade.onhost.steps.old_copies import kill_units
 from colonnade.operations.deploy.connect import open_apps
 from colonnade.operations.deploy.old_copies import describe_copies, find_old_copies
 from colonnade.operations.deploy.server_steps import AppServers

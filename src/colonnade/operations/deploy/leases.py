@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.site import Server
-from colonnade.onhost.candidates import LEASE_SECONDS
+from colonnade.onhost.steps.candidates import LEASE_SECONDS
 from colonnade.operations.deploy.server_steps import AppServers
 
 RENEW_EVERY = LEASE_SECONDS / 4

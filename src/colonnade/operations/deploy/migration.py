@@ -12,8 +12,8 @@ from colonnade.components.app.api import migrate_unit
 from colonnade.errors import Exit, UserError
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
-from colonnade.onhost.migrate import MigrationState, run_migration
-from colonnade.onhost.release import forget_migration, mark_migrated, write_intent
+from colonnade.onhost.steps.migrate import MigrationState, run_migration
+from colonnade.onhost.steps.release import forget_migration, mark_migrated, write_intent
 from colonnade.operations.deploy.fleet_state import AppState, Intent
 from colonnade.operations.deploy.migration_output import MigrationOutput
 from colonnade.operations.deploy.migration_reports import (

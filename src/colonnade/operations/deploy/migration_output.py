@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 
 from colonnade.model.plurals import volume
-from colonnade.onhost.migrate import MOST_OUTPUT, MigrationState
+from colonnade.onhost.steps.migrate import MOST_OUTPUT, MigrationState
 
 ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 

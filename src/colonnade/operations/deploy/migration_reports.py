@@ -8,7 +8,7 @@ from typing import Any
 from colonnade.model.app import App
 
 GuardReport = Mapping[str, Any]
-"""A line of components/app/programs/guard_migration.py."""
+"""A line of onhost/programs/app/guard_migration.py."""
 
 FIRST_PAUSE, LONGEST_PAUSE = 4.0, 30.0
 """Seconds between attempts. Each attempt can hold visitors up for two."""

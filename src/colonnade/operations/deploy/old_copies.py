@@ -10,7 +10,7 @@ from time import monotonic
 
 from colonnade.components.app.api import OldCopy, describe_old_copy, parse_old_copies
 from colonnade.errors import UserError
-from colonnade.onhost.background import instances
+from colonnade.onhost.steps.background import instances
 from colonnade.operations.deploy.server_steps import QUICK, AppServers
 
 # In the words of PostgreSQL, PgBouncer, Valkey, the kernel and the usual runtimes.

@@ -16,8 +16,8 @@ from typing import Any
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, TransferProgress, server_lines
 from colonnade.model.site import Role, Server
-from colonnade.onhost.in_use import prune_releases
-from colonnade.onhost.release import add_to_history, forget_all_migrations, set_links, write_intent
+from colonnade.onhost.steps.in_use import prune_releases
+from colonnade.onhost.steps.release import add_to_history, forget_all_migrations, set_links, write_intent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection

@@ -8,8 +8,8 @@ from contextlib import suppress
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Server, runs_on
-from colonnade.onhost.in_use import prune_settings
-from colonnade.onhost.unfinished import mark_finished, mark_unfinished
+from colonnade.onhost.steps.in_use import prune_settings
+from colonnade.onhost.steps.unfinished import mark_finished, mark_unfinished
 from colonnade.operations.deploy.connect import open_apps
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.old_copies import naming_old_copies

@@ -13,7 +13,7 @@ from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.app_settings import pinned
+from colonnade.onhost.steps.app_settings import pinned
 from colonnade.remote.connection import Remote
 
 LIVE = "current"

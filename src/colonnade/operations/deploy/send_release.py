@@ -13,8 +13,8 @@ from colonnade.components.app.api import account
 from colonnade.errors import UserError
 from colonnade.model.progress import TransferProgress
 from colonnade.model.site import Role, Server
-from colonnade.onhost.layers import PYTHON
-from colonnade.onhost.release import add_release, fill_layer, find_missing_files, find_unknown_groups
+from colonnade.onhost.steps.layers import PYTHON
+from colonnade.onhost.steps.release import add_release, fill_layer, find_missing_files, find_unknown_groups
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer
 from colonnade.operations.deploy.fleet_state import AppState

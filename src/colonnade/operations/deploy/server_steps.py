@@ -27,8 +27,8 @@ from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server, runs_on
-from colonnade.onhost.app_survey import read_logs, read_states, survey
-from colonnade.onhost.generations import (
+from colonnade.onhost.steps.app_survey import read_logs, read_states, survey
+from colonnade.onhost.steps.generations import (
     renew_candidate,
     retire_workers,
     start_process,
@@ -36,7 +36,7 @@ from colonnade.onhost.generations import (
     start_workers,
     withdraw_candidate,
 )
-from colonnade.onhost.workers import LAST_REQUESTS
+from colonnade.onhost.steps.workers import LAST_REQUESTS
 from colonnade.operations.deploy.fleet_state import (
     AppState,
     ServerAppState,

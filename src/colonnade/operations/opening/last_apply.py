@@ -17,9 +17,9 @@ from colonnade.model.document_versions import from_fields
 from colonnade.model.plan import LastApply
 from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import AppliedSpec, History, all_finished
-from colonnade.onhost.apply import carry_out
-from colonnade.onhost.content import read_last_apply
-from colonnade.onhost.plan_steps import Answer, RecordApply
+from colonnade.onhost.steps.apply import carry_out
+from colonnade.onhost.steps.content import read_last_apply
+from colonnade.onhost.steps.plan_steps import Answer, RecordApply
 from colonnade.remote.agent import ask, follow
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from colonnade.errors import Exit, UserError
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.lock import Holder, hold_lock
+from colonnade.onhost.steps.lock import Holder, hold_lock
 from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
 from colonnade.remote.connection import AGAIN, LOST, Process, Remote
 from colonnade.remote.fleet import Fleet

@@ -11,7 +11,7 @@ from colonnade.model.document_versions import read_document
 from colonnade.model.revision import PATH, objection
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
-from colonnade.onhost.content import Revisions, read_revisions
+from colonnade.onhost.steps.content import Revisions, read_revisions
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

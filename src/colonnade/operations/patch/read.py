@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from colonnade.model.design import Design
 from colonnade.model.site import Server
-from colonnade.onhost.needs_restart import Outdated, find_outdated
-from colonnade.onhost.updates import Updates, find_updates
+from colonnade.onhost.steps.needs_restart import Outdated, find_outdated
+from colonnade.onhost.steps.updates import Updates, find_updates
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.patch.restarts import packages_of_units, units_to_restart
 from colonnade.operations.patch.server_updates import ServerUpdates, from_answers

@@ -12,8 +12,8 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import File, Unit
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.background import first_name
-from colonnade.onhost.plan_steps import RestartUnit, StopApp
+from colonnade.onhost.steps.background import first_name
+from colonnade.onhost.steps.plan_steps import RestartUnit, StopApp
 
 # What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
 REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from colonnade.onhost.needs_restart import Outdated
-from colonnade.onhost.updates import Updates
+from colonnade.onhost.steps.needs_restart import Outdated
+from colonnade.onhost.steps.updates import Updates
 from colonnade.operations.patch.restarts import needs_reboot
 
 

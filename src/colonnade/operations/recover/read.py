@@ -18,7 +18,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.probe import run_commands
+from colonnade.onhost.steps.probe import run_commands
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from colonnade.components.pgbackrest.api import RESTORES, STATE
 from colonnade.model.document_versions import read_document
-from colonnade.onhost.document_versions import stamp
+from colonnade.onhost.lib.document_versions import stamp
 from colonnade.operations.backup.recovery_target import PastRestore
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import StrEnum
 
 from colonnade.model.app import App
-from colonnade.onhost.release import forget_all_migrations
+from colonnade.onhost.steps.release import forget_all_migrations
 from colonnade.operations.deploy.fleet_state import live_at
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rollback import return_to

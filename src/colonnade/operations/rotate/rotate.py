@@ -14,7 +14,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.progress import server_lines
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.site import Role, Site
-from colonnade.onhost.processes_with_passwords import find_units_with
+from colonnade.onhost.steps.processes_with_passwords import find_units_with
 from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rotate.texts import command, effect, name, step

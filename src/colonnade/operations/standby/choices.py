@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from colonnade.onhost.follower import Follower
+from colonnade.onhost.steps.follower import Follower
 from colonnade.operations.standby.following import lacks_wal
 
 SEGMENT_BITS = 24

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 from colonnade.errors import Exit, UserError
-from colonnade.onhost.takeover_record import Takeover
+from colonnade.onhost.steps.takeover_record import Takeover
 from colonnade.operations.standby.situation import Situation, Stage
 
 AGAIN = "run the command again"

@@ -9,7 +9,7 @@ from time import time
 from colonnade.components.shared.standby_readings import BEHIND
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
-from colonnade.onhost.follower import Follower
+from colonnade.onhost.steps.follower import Follower
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.waiting import Wait
 

@@ -13,8 +13,8 @@ from colonnade.components.uploads.api import uploads_unit
 from colonnade.errors import UserError
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, apps_with_uploads
-from colonnade.onhost.follower import position_of
-from colonnade.onhost.standby_paths import DISPENSABLE
+from colonnade.onhost.lib.standby_paths import DISPENSABLE
+from colonnade.onhost.steps.follower import position_of
 from colonnade.operations.database_servers import find_primary, primary_by_files
 from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.detached import require_no_detached

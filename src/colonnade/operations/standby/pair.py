@@ -11,9 +11,9 @@ from colonnade.components.standby.api import ROLE, first_site, record_place
 from colonnade.errors import Exit, UserError
 from colonnade.model.partner import environment_option
 from colonnade.model.site import Role
-from colonnade.onhost import takeover_record
-from colonnade.onhost.server_role import read_role
-from colonnade.onhost.takeover_record import Takeover
+from colonnade.onhost.steps import takeover_record
+from colonnade.onhost.steps.server_role import read_role
+from colonnade.onhost.steps.takeover_record import Takeover
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.serving_site import fetch_takeover, partner_session
 from colonnade.operations.session import Session

@@ -9,8 +9,8 @@ from colonnade.components.patroni.api import RESET
 from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.errors import UserError
 from colonnade.model.progress import WaitLine
-from colonnade.onhost.follower import Follower
-from colonnade.onhost.standby_paths import CHOSEN, FOLLOWER, FROZEN, STANDS_BY, STATE
+from colonnade.onhost.lib.standby_paths import CHOSEN, FOLLOWER, FROZEN, STANDS_BY, STATE
+from colonnade.onhost.steps.follower import Follower
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
 from colonnade.operations.standby.choices import lacks_segment, most_advanced

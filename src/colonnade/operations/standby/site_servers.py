@@ -12,9 +12,9 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
-from colonnade.onhost import takeover_record
-from colonnade.onhost.follower import Follower, read_follower
-from colonnade.onhost.takeover_record import Takeover
+from colonnade.onhost.steps import takeover_record
+from colonnade.onhost.steps.follower import Follower, read_follower
+from colonnade.onhost.steps.takeover_record import Takeover
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 
-from colonnade.onhost.server_role import ServerRole
-from colonnade.onhost.takeover_record import Takeover, newest
+from colonnade.onhost.steps.server_role import ServerRole
+from colonnade.onhost.steps.takeover_record import Takeover, newest
 
 
 class Stage(StrEnum):

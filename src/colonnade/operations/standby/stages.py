@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.onhost.standby_paths import UNFINISHED_TAKEOVER
+from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
 from colonnade.operations.standby.situation import Stage
 from colonnade.remote.fleet import Fleet
 

@@ -13,8 +13,8 @@ from time import time
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import silent
-from colonnade.onhost.follower import Follower
-from colonnade.onhost.takeover_record import Takeover, newest
+from colonnade.onhost.steps.follower import Follower
+from colonnade.onhost.steps.takeover_record import Takeover, newest
 from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.backup.making import make_backups
 from colonnade.operations.opening.opening import lock_site

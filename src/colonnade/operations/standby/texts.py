@@ -11,7 +11,7 @@ from colonnade.errors import UserError
 from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.durations import describe_length
 from colonnade.model.site import Site, is_ipv6
-from colonnade.onhost.standby_watch import EVERY
+from colonnade.onhost.programs.standby.standby_watch import EVERY
 from colonnade.operations.restore.moments import describe_moment
 from colonnade.operations.standby.decide import Step
 

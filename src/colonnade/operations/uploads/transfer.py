@@ -17,8 +17,8 @@ from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, TransferProgress, silent
-from colonnade.onhost import uploads as on_server
-from colonnade.onhost.uploads import RESERVED, list_folder, list_uploads, receive_uploads, send_uploads
+from colonnade.onhost.steps import uploads as on_server
+from colonnade.onhost.steps.uploads import RESERVED, list_folder, list_uploads, receive_uploads, send_uploads
 from colonnade.remote.agent import COMMAND, StepFailed, agent_error, ask, payload, send
 from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite

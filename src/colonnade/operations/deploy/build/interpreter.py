@@ -15,7 +15,7 @@ from pathlib import Path
 from colonnade.components.app.api import root
 from colonnade.model.app import App
 from colonnade.model.progress import Log
-from colonnade.onhost.layers import PYTHON
+from colonnade.onhost.steps.layers import PYTHON
 from colonnade.operations.deploy.build import conda_forge
 from colonnade.operations.deploy.build.archive import Member, unpack
 from colonnade.operations.deploy.build.cache import new_folder

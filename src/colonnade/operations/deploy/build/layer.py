@@ -13,7 +13,7 @@ from typing import Any, cast
 from zlib import crc32
 
 from colonnade.errors import UserError
-from colonnade.onhost.layers import FOLDER, Entry
+from colonnade.onhost.steps.layers import FOLDER, Entry
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member, stamp
 

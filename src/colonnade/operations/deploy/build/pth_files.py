@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.onhost.layers import USER_BASE
+from colonnade.onhost.steps.layers import USER_BASE
 from colonnade.operations.deploy.build.archive import Member
 
 # By the name that PYTHONPATH has for the layer: under a second one, Python would search every folder twice.

@@ -1,1 +1,0 @@
-"""Programs that colonnade installs on app servers byte for byte."""

@@ -1,1 +1,0 @@
-"""Programs that colonnade installs on load balancers byte for byte."""

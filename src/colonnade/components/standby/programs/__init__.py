@@ -1,1 +1,0 @@
-"""Programs that colonnade installs on the servers of a site with a partner."""

@@ -1,0 +1,1 @@
+"""What steps and programs share. Standard library only."""

@@ -1,0 +1,103 @@
+"""The client for colonnade's own requests to an S3 bucket. It repeats what S3 asks its clients to repeat."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import hmac
+import http.client
+import socket
+import ssl
+import time
+from typing import TypedDict
+from urllib.parse import quote
+
+from colonnade.onhost.lib.shared import Failed
+
+# Seconds for one request.
+SECONDS = 10
+# Seconds in which a request that has failed is sent again, and the first and the longest pause.
+PATIENCE = 30.0
+FIRST_PAUSE, LONGEST_PAUSE = 0.25, 4.0
+
+
+class Bucket(TypedDict):
+    name: str
+    folder: str
+    host: str
+    port: int
+    region: str
+    style: str
+    access_key: str
+    secret_key: str
+    cas: str
+
+
+def send(
+    bucket: Bucket, method: str, key: str, query: str = "", body: bytes = b"", patience: float = PATIENCE
+) -> tuple[int, bytes]:
+    """Returns the status and the body of the answer. Raises Failed with the reason if there is no answer.
+
+    After 5xx, 429, a timeout or a broken connection, the request is repeated for `patience` seconds.
+    """
+    deadline, pause = time.monotonic() + patience, FIRST_PAUSE
+    while True:
+        try:
+            status, answer = _send_once(bucket, method, key, query, body)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            if _is_lasting(error) or time.monotonic() + pause > deadline:
+                raise Failed(str(error) or type(error).__name__) from error
+        else:
+            if (status < 500 and status != 429) or time.monotonic() + pause > deadline:
+                return status, answer
+        time.sleep(pause)
+        pause = min(2 * pause, LONGEST_PAUSE)
+
+
+def _is_lasting(error: Exception) -> bool:
+    """Returns whether the error is one of the settings: an unknown host, or a certificate that is not trusted."""
+    is_unknown_host = isinstance(error, socket.gaierror) and error.errno == socket.EAI_NONAME
+    return is_unknown_host or isinstance(error, ValueError)
+
+
+def _send_once(bucket: Bucket, method: str, key: str, query: str, body: bytes) -> tuple[int, bytes]:
+    in_host = bucket["style"] == "host"
+    host = f"{bucket['name']}.{bucket['host']}" if in_host else bucket["host"]
+    path = quote(f"/{key}" if in_host else f"/{bucket['name']}/{key}")
+    # The Host header has no port, as pgBackRest sends it.
+    headers = signed(bucket, method, host, path, query, body, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+    connection = http.client.HTTPSConnection(host, bucket["port"], timeout=SECONDS, context=trust(bucket))
+    try:
+        connection.request(method, f"{path}?{query}" if query else path, body or None, headers)
+        answer = connection.getresponse()
+        return answer.status, answer.read(1 << 16)
+    finally:
+        connection.close()
+
+
+def trust(bucket: Bucket) -> ssl.SSLContext:
+    """Not the default context, which refuses certificates that pgBackRest accepts."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(cadata=bucket["cas"].encode("ascii", "ignore").decode())
+    context.load_default_certs()
+    return context
+
+
+def signed(bucket: Bucket, method: str, host: str, path: str, query: str, body: bytes, now: str) -> dict[str, str]:
+    """Return the request's headers with AWS's signature, version 4."""
+    content, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{bucket['region']}/s3/aws4_request"
+    headers = {"host": host, "x-amz-content-sha256": content, "x-amz-date": now}
+    if body:
+        # A bucket with object lock demands this header, and AWS demands that it is signed. Names are signed sorted.
+        digest = base64.b64encode(hashlib.md5(body, usedforsecurity=False).digest()).decode()
+        headers = {"content-md5": digest, **headers}
+    names, lines = ";".join(headers), "".join(f"{name}:{value}\n" for name, value in headers.items())
+    request = f"{method}\n{path}\n{query}\n{lines}\n{names}\n{content}"
+    text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
+    key = f"AWS4{bucket['secret_key']}".encode()
+    for part in scope.split("/"):
+        key = hmac.digest(key, part.encode(), "sha256")
+    signature = hmac.digest(key, text.encode(), "sha256").hex()
+    access = f"Credential={bucket['access_key']}/{scope}"
+    headers["authorization"] = f"AWS4-HMAC-SHA256 {access},SignedHeaders={names},Signature={signature}"
+    return headers

@@ -1,0 +1,32 @@
+"""The manifest: what colonnade has put on this server."""
+
+from __future__ import annotations
+
+import json
+import os
+
+from colonnade.onhost.lib.document_versions import migrate, stamp
+from colonnade.onhost.lib.shared import Document, write_atomically
+
+STATE = "/var/lib/colonnade"
+MANIFEST = STATE + "/manifest.json"
+
+
+def load_manifest() -> Document:
+    """Files, units, tasks, packages and users by name, and the members of the site."""
+    try:
+        with open(MANIFEST) as file:
+            manifest = migrate("manifest.json", json.load(file))
+    except (FileNotFoundError, ValueError):
+        # Without it everything is done once more, and ends the same.
+        manifest = {}
+    for key in ("files", "directories", "programs", "units", "tasks", "packages", "users"):
+        manifest.setdefault(key, {})
+    manifest.setdefault("servers", [])
+    return manifest
+
+
+def save_manifest(manifest: Document) -> None:
+    """After each step. Its flush also commits the links, folders and removals of that step on the same file system."""
+    os.makedirs(STATE, mode=0o700, exist_ok=True)
+    write_atomically(MANIFEST, json.dumps(stamp("manifest.json", manifest), sort_keys=True).encode(), 0o600)

@@ -1,0 +1,1 @@
+"""Programs that run on a server by themselves: a folder for each component that installs some."""

@@ -1,0 +1,54 @@
+#!/usr/bin/python3
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""measure-jobs APP: writes for node-exporter when each job of the app last succeeded and failed, and when it is due.
+
+It reads the runs of all servers from the database. While the database does not answer the old numbers stay, so a job
+that cannot run becomes overdue.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
+
+UNITS, METRICS, APPS = Path("/etc/systemd/system"), Path("/var/lib/colonnade-metrics"), Path("/srv/colonnade")
+HAS_RUNS = "SELECT to_regclass('colonnade.runs') IS NOT NULL"
+LAST_RUNS = Path(__file__).with_name("last-runs.sql").read_text()
+
+
+def main(app: str) -> None:
+    import psycopg2
+
+    try:
+        is_off = (APPS / app / "paused").exists() or run_transaction(IS_OFF)[0][0]
+        rows = run_transaction(LAST_RUNS, silence=SILENCE) if run_transaction(HAS_RUNS)[0][0] else []
+    except psycopg2.Error as error:
+        print(str(error).strip(), file=sys.stderr)
+        return
+    runs = {job: [float(moment or 0) for moment in moments] for job, *moments in rows}
+    part = METRICS / f".jobs-{app}"
+    part.write_text("".join(sorted(samples(app, runs, is_off))))
+    part.replace(METRICS / f"jobs-{app}.prom")
+
+
+def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[str]:
+    """Yields the lines of each job that has a timer. A job is due at its first time after its last run or change."""
+    for timer in UNITS.glob(f"colonnade-{app}-*.timer"):
+        text = timer.read_text()
+        if f"for a generation of {app}:" not in text:
+            continue
+        last_seen, succeeded, failed = runs.get(timer.stem.removeprefix(f"colonnade-{app}-"), (0, 0, 0))
+        moments = {"success": succeeded, "failure": failed}
+        schedule = re.findall("(?m)^OnCalendar=(.*)", text)[0]
+        if not is_off and (times := next_times(schedule, max(last_seen, timer.stat().st_mtime))):
+            moments["due"] = times[0]
+        for kind, moment in moments.items():
+            yield f'colonnade_job_{kind}_timestamp_seconds{{app="{app}",name="{timer.stem}"}} {moment:.3f}\n'
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

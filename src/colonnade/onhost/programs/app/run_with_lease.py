@@ -1,0 +1,160 @@
+#!/usr/bin/python3
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""run-with-lease PROCESS SERVER UNIT ARGUMENT…: runs a process on one server of the site at a time.
+
+It waits for the process's lease, a row in the app's database, and then starts UNIT with these arguments of systemd-run.
+TERM seconds after the beginning of its last renewal the kernel kills it, and systemd then kills UNIT. Another server
+takes the lease only after it has seen the row unchanged for EXPIRY seconds. No two clocks are ever compared.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from colonnade.onhost.programs.app.job_runs import run_transaction
+from colonnade.onhost.programs.app.kill_timer import KillTimer, now
+from colonnade.onhost.steps.transient import with_sizes_in_bytes
+
+# Seconds. TERM outlasts a failover of the database, which takes 26 s at most.
+INTERVAL, TERM, EXPIRY = 2, 30, 40
+# Seconds after which the journal names a renewal that has not been answered. A kill by the kernel leaves no reason.
+LATE = 10
+# A released lease is left to its last server for so long. So a deploy restarts the process once, where it is.
+HANDOVER = 2 * INTERVAL + 1
+# Of `systemctl stop`: the unit has stopped, or is gone already.
+STOPPED = (0, 5)
+
+CREATE = Path(__file__).with_name("create-leases.sql").read_text()
+READ = Path(__file__).with_name("read-lease.sql").read_text()
+TAKE = Path(__file__).with_name("take-lease.sql").read_text()
+OWN = "WHERE process = %(process)s AND holder = %(token)s"
+RENEW = f"UPDATE colonnade.leases SET renewals = renewals + 1 {OWN}"  # noqa: S608 - no value is in the text
+RELEASE = f"UPDATE colonnade.leases SET released_in = %(era)s {OWN}"  # noqa: S608
+
+
+class Row(NamedTuple):
+    holder: str
+    server: str
+    renewals: int
+    released_in: str
+    era: str
+    """Changes with a failover, a restore or an import. Each of them can bring back an older row."""
+
+
+@dataclass
+class Lease:
+    process: str
+    server: str
+    token: str = field(default_factory=lambda: os.urandom(16).hex())
+    era: str = ""
+    error: str = ""
+
+    def acquire(self) -> float:
+        """Waits until this server holds the lease. Returns the moment from which its term counts."""
+        seen, since = None, now()
+        while True:
+            row = self.query(CREATE)
+            if row != seen:
+                seen, since = row, now()
+            if row and now() - since >= self.waiting_time(row):
+                began, taken = now(), self.query(TAKE, holder=row.holder, renewals=row.renewals)
+                if taken and (taken.holder, taken.era) == (self.token, row.era):
+                    return began
+            time.sleep(INTERVAL)
+
+    def waiting_time(self, row: Row) -> float:
+        """Returns for how long the row must stay as it is. A new row counts as held: an import drops the old row."""
+        if row.released_in != row.era:
+            return EXPIRY
+        return 0 if row.server == self.server else HANDOVER
+
+    def keep(self, timer: KillTimer) -> None:
+        while True:
+            time.sleep(INTERVAL)
+            late = threading.Timer(LATE, self.log_late_renewal)
+            late.daemon = True
+            late.start()
+            began, row = now(), self.query(RENEW)
+            late.cancel()
+            if row:
+                timer.set(began + TERM if row.holder == self.token else began)
+
+    def log_late_renewal(self) -> None:
+        problem = f"the database has not renewed its lease for {LATE} s"
+        print(f"{self.process}: {problem}; after {TERM} s the process is killed", flush=True)
+
+    def release(self) -> None:
+        self.query(RELEASE, era=self.era)
+
+    def query(self, statement: str, **values: object) -> Row | None:
+        """Runs a statement, and returns the row as it is then. Returns None if the database gives no row."""
+        import psycopg2
+
+        try:
+            rows = run_transaction(
+                statement, READ, process=self.process, server=self.server, token=self.token, **values
+            )
+        except psycopg2.Error as error:
+            if str(error) != self.error:
+                print(f"{self.process}: its lease cannot be read: {str(error).strip()}", flush=True)
+            self.error = str(error)
+            return None
+        self.error = ""
+        if not rows:
+            return None
+        row = Row(*rows[0])
+        self.era = row.era
+        return row
+
+
+def main(process: str, server: str, unit: str, *arguments: str) -> int:
+    lease, timer = Lease(process, server), KillTimer()
+    notify("STATUS=standby\nREADY=1")
+    timer.set(lease.acquire() + TERM)
+    threading.Thread(target=lease.keep, args=(timer,), daemon=True).start()
+    print(f"{process}: {server} holds its lease", flush=True)
+    notify("STATUS=running")
+    status = run(unit, arguments)
+    # systemd-run can also end before its unit.
+    if stop(unit):
+        lease.release()
+    return status
+
+
+def run(unit: str, arguments: tuple[str, ...]) -> int:
+    """Runs the unit until it ends, and returns its exit status. SIGTERM stops the unit."""
+    signals: list[int] = []
+    signal.signal(signal.SIGTERM, lambda number, frame: signals.append(number))
+    # If this program is killed while its request is on the way, the unit must not start after its ExecStopPost.
+    options = (f"--unit={unit}", f"--property=ConditionPathExists=/proc/{os.getpid()}", "--expand-environment=no")
+    program = subprocess.Popen(
+        ["systemd-run", "--quiet", "--wait", "--collect", *options, *with_sizes_in_bytes(arguments)]
+    )
+    while program.poll() is None:
+        if signals:
+            stop(unit)
+        time.sleep(0.2)
+    return 0 if signals else program.returncode
+
+
+def stop(unit: str) -> bool:
+    """Waits until the unit has finished its work, and returns whether it is known to have ended."""
+    return subprocess.run(["systemctl", "stop", unit], stderr=subprocess.DEVNULL, check=False).returncode in STOPPED
+
+
+def notify(message: str) -> None:
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.sendto(message.encode(), os.environ["NOTIFY_SOCKET"])
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

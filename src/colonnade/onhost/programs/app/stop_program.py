@@ -1,0 +1,23 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""stop-program: the ExecStop of an app's units. It asks the unit's program to stop, and waits until it has ended.
+
+systemd runs it as the app's user, and outside of the app's image.
+"""
+
+from __future__ import annotations
+
+import os
+
+from colonnade.onhost.programs.app.stopping import own_unit, stop_unit
+
+
+def main() -> None:
+    members, program = own_unit(), int(os.environ.get("MAINPID", "0"))
+    # After the program has ended by itself or was killed, its restart must not wait for what it has left behind.
+    if program in members():
+        stop_unit(program, members)
+
+
+if __name__ == "__main__":
+    main()

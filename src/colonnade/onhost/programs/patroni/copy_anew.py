@@ -1,0 +1,113 @@
+#!/usr/bin/python3 -IS
+# managed by colonnade: change colonnade.toml and apply, not this file
+"""Replaces the data of this replica by a copy of the primary, if the primary has no bad page.
+
+    copy-anew [--force]         asks first, unless forced
+    copy-anew --check-primary   only verifies the primary: 0 if all pages are right, 2 if there is no primary, else 1
+
+Patroni erases a replica before it copies, and a copy fails at the first bad page. The replica may then have had the
+only good version of that page.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from urllib.parse import urlsplit
+
+from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster
+
+SETTINGS = f"{__file__}.json"
+NO_PRIMARY = 2
+# The primary reads all its files as for a copy, verifies them, and sends nothing.
+VERIFY = "BASE_BACKUP (TARGET 'blackhole', CHECKPOINT 'fast', WAIT false)"
+# Seconds for a new copy to begin streaming, while its position does not change.
+START = 120
+
+
+class NoPrimary(OSError):
+    """No member holds the leader key."""
+
+
+def main() -> None:
+    with open(SETTINGS) as file:
+        cluster = Cluster(json.load(file))
+    try:
+        match sys.argv[1:]:
+            case ["--check-primary"]:
+                verify_primary(cluster)
+            case [] | ["--force"]:
+                copy_anew(cluster, sys.argv[1:])
+            case _:
+                sys.exit(__doc__)
+    except FAILURES as error:
+        print(error, file=sys.stderr)
+        sys.exit(NO_PRIMARY if isinstance(error, NoPrimary) else 1)
+
+
+def copy_anew(cluster: Cluster, options: list[str]) -> None:
+    print("The primary verifies all its pages. That takes as long as reading the database.", flush=True)
+    verify_primary(cluster)
+    before = identity(cluster)
+    reinit = ("patronictl", "-c", cluster.paths["config"], "reinit", cluster.site, cluster.server, "--wait")
+    subprocess.run([*reinit, *options], check=True)
+    # patronictl also ends with 0 when Patroni has refused, or the copy has failed.
+    if identity(cluster) in (None, before):
+        raise OSError(f"{cluster.server} was not copied; try: journalctl -u patroni -n 50")
+    await_streaming(cluster)
+    print(f"{cluster.server} has a new copy, and streams from the primary")
+
+
+def verify_primary(cluster: Cluster) -> None:
+    """Raise OSError unless another member is the primary, and has just found all its checksums right."""
+    keys = cluster.patroni_keys()
+    name = keys.get("leader", ABSENT).value
+    primary = keys.get(f"members/{name}", ABSENT).record
+    if name == cluster.server:
+        raise NoPrimary(f"{name} is the primary; try: colonnade drain {name}, which makes it a replica")
+    if not primary:
+        raise NoPrimary("there is no primary to copy; try: colonnade status")
+    if files := primary.get("tags", {}).get("corrupt"):
+        raise OSError(f"the primary {name} is corrupt, in {', '.join(files)}: {cluster.server} keeps its data")
+    address, paths = urlsplit(primary["conn_url"]), cluster.paths
+    connection = (
+        f"host={address.hostname} port={address.port} user=replicator replication=true "
+        "application_name=colonnade-verify options='-c client_min_messages=warning' "
+        f"sslmode=verify-ca sslrootcert={paths['ca']} sslcert={paths['certificate']} sslkey={paths['key']} "
+        "connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
+    )
+    # psql counts BASE_BACKUP as failed in any case, but prints nothing if the primary sent no error. The second command
+    # proves that the connection has lasted.
+    psql = (paths["psql"], "-wqX", "-d", connection, "-c", VERIFY, "-c", "IDENTIFY_SYSTEM")
+    done = subprocess.run(psql, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, errors="replace")
+    if done.returncode or done.stderr.strip():
+        errors = " ".join(done.stderr.split())
+        raise OSError(f"the primary {name} is not verified, so {cluster.server} keeps its data: {errors}")
+
+
+def identity(cluster: Cluster) -> int | None:
+    """Return a value that only a new copy changes, or None if there is no data."""
+    with suppress(FileNotFoundError):
+        return os.stat(f"{cluster.paths['data']}/PG_VERSION").st_mtime_ns
+    return None
+
+
+def await_streaming(cluster: Cluster) -> None:
+    deadline, position = time.monotonic() + START, None
+    while time.monotonic() < deadline:
+        with suppress(*FAILURES):
+            status = cluster.ask(f"{cluster.url}/patroni")
+            if status.get("replication_state") == "streaming":
+                return
+            if (current := status.get("xlog")) != position:
+                deadline, position = time.monotonic() + START, current
+        time.sleep(1)
+    raise OSError(f"{cluster.server} has a new copy, but does not stream yet; try: colonnade status")
+
+
+if __name__ == "__main__":
+    main()

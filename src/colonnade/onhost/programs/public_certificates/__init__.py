@@ -1,0 +1,1 @@
+"""The programs that `components/public_certificates` installs."""

@@ -1,0 +1,128 @@
+"""Starts and ends an app's processes and jobs on one server.
+
+An instance of a process is named like `colonnade-web-queue@1`. While that instance finishes its work, its successor is
+`@1b`, then `@1c`. The file `processes/UNIT` in the app's folder names its generation, until it is asked to end.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable
+from string import ascii_lowercase
+
+from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.steps import app_units
+from colonnade.onhost.steps.app_settings import index_of
+from colonnade.onhost.steps.app_units import Generation, ask_to_stop, remove_ended, write_unit, written_units
+from colonnade.onhost.steps.release_state import discard, root_of, text
+from colonnade.onhost.steps.schedules import record_schedule
+
+SUFFIXES = ("", *ascii_lowercase[1:])
+SUPERVISED = "-run"
+
+
+def pause_mark(app: str) -> str:
+    """Returns the path of the file that keeps the app's processes and jobs from starting."""
+    return f"{root_of(app)}/paused"
+
+
+def processes_of(app: str) -> dict[str, Generation]:
+    """Returns the instances that are meant to run, by unit."""
+    folder = f"{root_of(app)}/processes"
+    units = (name for name in sorted(os.listdir(folder)) if name.endswith(".service")) if os.path.isdir(folder) else ()
+    records = {unit: text(f"{folder}/{unit}").split() for unit in units}
+    return {unit: Generation(int(words[0]), words[1], words[2]) for unit, words in records.items() if words}
+
+
+def instances(app: str, process: str, units: Iterable[str]) -> list[str]:
+    return [unit for unit in units if unit.startswith(f"colonnade-{app}-{process}@")]
+
+
+def first_name(unit: str) -> str:
+    """Returns the name by which the spec and `status` know an instance: `queue@1` for `queue@1c`."""
+    return re.sub(rf"(@\d+)[a-z]?({SUPERVISED})?\.", r"\1.", unit)
+
+
+def supervised_unit(unit: str) -> str:
+    """Returns the unit in which the program of a process with `once` runs. `unit` is that of its supervisor."""
+    return unit.replace(".service", f"{SUPERVISED}.service")
+
+
+def expected_processes(app: str, settings: str) -> list[str]:
+    counts = {name: process["count"] for name, process in index_of(app, settings)["processes"].items()}
+    return [f"colonnade-{app}-{name}@{n}.service" for name, count in counts.items() for n in range(1, count + 1)]
+
+
+def record_process(app: str, unit: str, generation: Generation) -> None:
+    os.makedirs(f"{root_of(app)}/processes", mode=0o700, exist_ok=True)
+    write_atomically(f"{root_of(app)}/processes/{unit}", " ".join(map(str, generation)).encode(), 0o600)
+
+
+def end_processes(app: str, units: Iterable[str]) -> None:
+    """Asks these instances to finish their work and end, and does not wait for that."""
+    for unit in units:
+        discard(f"{root_of(app)}/processes/{unit}")
+    # Also those that an interrupted step has not asked yet.
+    unwanted = {unit for unit in written_units(app) if re.match(f"colonnade-{app}-.*@", unit)} - set(processes_of(app))
+    remove_ended(unwanted)
+    ask_to_stop(sorted(unwanted.intersection(written_units(app))))
+
+
+def write_processes(app: str, generation: Generation, only: str = "") -> list[str]:
+    """Writes the units that a generation lacks, and returns all its units. Ends those that they must not overlap."""
+    for name, process in index_of(app, generation.settings)["processes"].items():
+        if only not in ("", name):
+            continue
+        own = instances(app, name, units_of(app, generation))
+        if not process["overlap"]:
+            end_processes(app, set(instances(app, name, processes_of(app))) - set(own))
+        # systemd lets a unit that stops go before a unit that starts after it.
+        before = () if process["overlap"] else sorted(set(instances(app, name, written_units(app))) - set(own))
+        for number in range(1, process["count"] + 1):
+            if f"colonnade-{app}-{name}@{number}.service" not in map(first_name, own):
+                write_process(app, generation, _free_name(app, name, number), before)
+    return units_of(app, generation)
+
+
+def units_of(app: str, generation: Generation) -> list[str]:
+    return [unit for unit, own in processes_of(app).items() if own == generation]
+
+
+def write_process(app: str, generation: Generation, unit: str, after: Iterable[str] = ()) -> None:
+    conditions = (f"ConditionPathExists={root_of(app)}/processes/{unit}", f"ConditionPathExists=!{pause_mark(app)}")
+    number = int(first_name(unit).partition("@")[2].partition(".")[0])
+    write_unit(app, generation, unit, (*conditions, *(f"After={other}" for other in after)), number)
+    record_process(app, unit, generation)
+
+
+def _free_name(app: str, process: str, number: int) -> str:
+    taken = written_units(app)
+    for suffix in SUFFIXES:
+        if (unit := f"colonnade-{app}-{process}@{number}{suffix}.service") not in taken:
+            return unit
+    raise Failed(f"{len(SUFFIXES)} earlier generations of {process} are still finishing their work")
+
+
+def job_units(app: str) -> list[str]:
+    return [unit for unit in written_units(app) if "@" not in unit]
+
+
+def write_jobs(app: str, generation: Generation) -> None:
+    """Makes later runs of jobs those of this generation. A run that has begun goes on as it is."""
+    jobs = index_of(app, generation.settings)["jobs"] if generation.release else []
+    services, timers = ([f"colonnade-{app}-{job}.{kind}" for job in jobs] for kind in ("service", "timer"))
+    removed = [unit for unit in job_units(app) if unit not in (*services, *timers)]
+    if stopping := [unit for unit in removed if unit.endswith(".timer")]:
+        run(["systemctl", "stop", *stopping])
+    remove_ended(removed)
+    for job in jobs:
+        record_schedule(app, job, generation.settings)
+    for unit in services:
+        write_unit(app, generation, unit, [f"ConditionPathExists=!{pause_mark(app)}"])
+    for unit in timers:
+        write_unit(app, generation, unit)
+    if jobs or removed:
+        app_units.reload_systemd()
+    # Even the start of a timer that runs would wait for its job, if that is stopping.
+    app_units.start(sorted(set(timers) - set(app_units.at_work(timers))))

@@ -1,0 +1,90 @@
+"""Records an app's generation that has not taken over yet, and keeps its lease.
+
+The file `candidate-SLOT` in the app's folder names the command that has started it. Approval renames the file to
+`approved-SLOT`. The lease is a timer, whose script runs at boot too: see components/base/leases.py.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import suppress
+from typing import NamedTuple
+
+from colonnade.onhost.lib.generation_phases import Phase
+from colonnade.onhost.lib.own_program import own_program
+from colonnade.onhost.lib.shared import Failed, rename, run, write_atomically
+from colonnade.onhost.steps.release_state import discard, root_of, text
+
+LEASES = "/var/lib/colonnade-leases"
+LEASE_PREFIX = "colonnade-back-generation-"
+LEASE_SECONDS = 60
+
+
+class Candidate(NamedTuple):
+    slot: int
+    phase: Phase
+    command: str
+    """A random name of the command that has started it."""
+    process: str = ""
+    """It consists of new instances of this process alone."""
+
+
+def mark_of(app: str, slot: int, phase: Phase = Phase.CANDIDATE) -> str:
+    return f"{root_of(app)}/{phase}-{slot}"
+
+
+def read_candidate(app: str) -> Candidate | None:
+    for slot in (0, 1):
+        for phase in (Phase.CANDIDATE, Phase.APPROVED):
+            if words := text(mark_of(app, slot, phase)).split():
+                return Candidate(slot, phase, *words)
+    return None
+
+
+def record_candidate(app: str, candidate: Candidate) -> None:
+    """Gives the candidate a lease, and records it. Nothing of it may have started before."""
+    program = f"{root_of(app)}/withdraw.pyz"
+    try:
+        write_atomically(program, own_program("colonnade.onhost.steps.generations", "withdraw_candidate", app), 0o600)
+    except OSError:
+        # On a full disk the way back has to work, with the program of an earlier candidate.
+        if not os.path.exists(program):
+            raise
+    os.makedirs(LEASES, exist_ok=True)
+    write_atomically(lease_of(app), f"exec /usr/bin/python3 -I -S {program}\n".encode(), 0o644)
+    renew_lease(app)
+    write_atomically(mark_of(app, candidate.slot), f"{candidate.command} {candidate.process}".encode(), 0o644)
+
+
+def record_phase(app: str, phase: Phase) -> Candidate:
+    if not (candidate := read_candidate(app)):
+        raise Failed(f"{app} has no candidate here")
+    rename(mark_of(app, candidate.slot, candidate.phase), mark_of(app, candidate.slot, phase))
+    return candidate._replace(phase=phase)
+
+
+def forget_candidate(app: str) -> None:
+    if candidate := read_candidate(app):
+        discard(mark_of(app, candidate.slot, candidate.phase))
+    with suppress(FileNotFoundError):
+        os.unlink(lease_of(app))
+    # Not the service: this may be it.
+    run(["systemctl", "stop", f"{LEASE_PREFIX}{app}.timer"])
+
+
+def lease_of(app: str) -> str:
+    return f"{LEASES}/{LEASE_PREFIX}{app}"
+
+
+def renew_lease(app: str) -> None:
+    unit = f"{LEASE_PREFIX}{app}"
+    # The service too: the timer may have started it, and it waits for the lock that the caller holds.
+    run(["systemctl", "stop", f"{unit}.timer", f"{unit}.service"])
+    # A reload of systemd begins the first time anew, and a clock that is set back delays the second.
+    times = (f"--on-active={LEASE_SECONDS}s", f"--on-calendar=@{time.time() + LEASE_SECONDS:.0f}")
+    timer = (*times, "--timer-property=AccuracySec=1s")
+    again = ("--property=Restart=on-failure", "--property=RestartSec=5s")
+    done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *timer, *again, "/bin/sh", lease_of(app)])
+    if done.returncode:
+        raise Failed("the lease of the new generation could not be started", done.stdout)

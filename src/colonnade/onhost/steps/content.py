@@ -1,0 +1,40 @@
+"""Reads single files, and what the manifest says about earlier runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from colonnade.onhost.lib.document_versions import STAMP
+from colonnade.onhost.lib.manifest import load_manifest
+from colonnade.onhost.lib.shared import Document
+
+
+class Revisions(TypedDict):
+    secrets: str | None
+    manifest: Document
+    """Only its version, and who wrote it."""
+
+
+def read_texts(paths: Sequence[str]) -> dict[str, str | None]:
+    """Returns the text of each file, and None for a file that cannot be read."""
+    return {path: text(path) for path in paths}
+
+
+def read_revisions(path: str) -> Revisions:
+    """Returns what commands compare before they change something. `path` has the revision of the secrets."""
+    manifest = load_manifest()
+    return {"secrets": text(path), "manifest": {key: manifest[key] for key in STAMP if key in manifest}}
+
+
+def read_last_apply() -> Document | None:
+    record: Document | None = load_manifest().get("last_apply")
+    return record
+
+
+def text(path: str) -> str | None:
+    try:
+        with open(path, encoding="utf-8", errors="replace") as file:
+            return file.read()
+    except OSError:
+        return None

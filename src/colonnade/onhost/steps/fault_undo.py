@@ -1,0 +1,105 @@
+"""The undoing of a fault: a transient timer of systemd, which needs neither the operator nor us.
+
+Per fault, in a folder that is gone with the next boot, as the timers are: ID.undo, the script; ID.json, how it was
+made; ID.lock, held by the process that injects or reverts it.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from typing import TypedDict
+
+from colonnade.onhost.lib.shared import Failed, run, shell, write_atomically
+
+FOLDER = "/run/colonnade.faults"
+SECONDS = 60
+# An undoing that fails is tried again; one that succeeded stays loaded, as the record of its time.
+KEEPS_TRYING = ("Type=oneshot", "RemainAfterExit=yes", "Restart=on-failure", "RestartSec=2", "StartLimitIntervalSec=0")
+
+
+class Made(TypedDict):
+    made: bool
+    at: float
+    reason: str
+
+
+class Undone(TypedDict):
+    undone: bool
+    at: float
+    reason: str
+    itself: bool
+    """The timer came first."""
+    injected: Made | None
+
+
+def arm(identity: str, undo: str, within: float) -> None:
+    """Starts the timer that runs `undo`. Raises Failed when systemd refuses."""
+    disarm(identity)
+    script = path(identity, "undo")
+    write_atomically(script, undo.encode() + b"\n", 0o600)
+    when = [f"--on-active={within:.3f}s", "--timer-property=AccuracySec=10ms"]
+    properties = [f"--property={value}" for value in (*KEEPS_TRYING, f"TimeoutStartSec={SECONDS}")]
+    name = "--unit=" + unit(identity, "service")
+    done = run(["systemd-run", "--quiet", name, *when, *properties, "/bin/sh", script])
+    if done.returncode:
+        disarm(identity)
+        raise Failed(f"its revert timer could not be started: {done.stdout.strip()}")
+
+
+def undone(identity: str, command: str) -> Undone:
+    """Also where nothing is known of the fault: the server may have booted since."""
+    service = unit(identity, "service")
+    itself, injected = is_active(service), recorded(identity)
+    at, problem = (by_unit if show(service, "LoadState") == "loaded" else by_hand)(service, command)
+    if not problem:
+        disarm(identity)
+    return {"itself": itself, "injected": injected, "undone": not problem, "at": at, "reason": problem}
+
+
+def by_unit(service: str, command: str) -> tuple[float, str]:
+    """The same unit that the timer starts: it runs once, whichever is first."""
+    done = run(["systemctl", "start", service])
+    problem = done.stdout.strip() or "failed" if done.returncode else ""
+    return int(show(service, "ExecMainStartTimestampMonotonic") or 0) / 1e6, problem
+
+
+def by_hand(service: str, command: str) -> tuple[float, str]:
+    at = time.monotonic()
+    code, output = shell(command, SECONDS)
+    return at, output.strip()[-500:] or f"status {code}" if code else ""
+
+
+def recorded(identity: str) -> Made | None:
+    """How the fault was made, where that was after the answer."""
+    try:
+        with open(path(identity, "json")) as file:
+            return json.load(file)  # type: ignore[no-any-return]
+    except (FileNotFoundError, ValueError):
+        return None
+
+
+def disarm(identity: str) -> None:
+    """The timer first, or it would start the unit again."""
+    run(["systemctl", "stop", unit(identity, "timer"), unit(identity, "service")])
+    run(["systemctl", "reset-failed", unit(identity, "service")])
+    for kind in ("undo", "json"):
+        if os.path.exists(path(identity, kind)):
+            os.unlink(path(identity, kind))
+
+
+def path(identity: str, kind: str) -> str:
+    return f"{FOLDER}/{identity}.{kind}"
+
+
+def unit(identity: str, kind: str) -> str:
+    return f"colonnade-undo-{identity}.{kind}"
+
+
+def is_active(name: str) -> bool:
+    return show(name, "ActiveState") == "active"
+
+
+def show(name: str, what: str) -> str:
+    return str(run(["systemctl", "show", "-P", what, name]).stdout.strip())

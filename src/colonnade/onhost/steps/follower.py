@@ -1,0 +1,94 @@
+"""Asks the PostgreSQL that replays the partner's archive how far it is."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from typing import TypedDict
+
+from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
+from colonnade.onhost.steps.release_state import text
+
+AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups")
+SECONDS = 5
+HEARTBEAT = "colonnade_heartbeat"
+"""A table in the database `postgres`. The serving site's primary updates its only row."""
+QUESTIONS = (
+    "SELECT 'commit', extract(epoch FROM pg_last_xact_replay_timestamp())",
+    "SELECT 'pause', pg_get_wal_replay_pause_state()",
+    "SELECT 'startup', wait_event FROM pg_stat_activity WHERE backend_type = 'startup'",
+    f"SELECT 'heartbeat', extract(epoch FROM written), site, spec FROM {HEARTBEAT}",  # noqa: S608
+)
+# Any signal ends PostgreSQL's pause between two looks at the archive.
+WAKE = "SELECT 'woken', pg_reload_conf()"
+
+
+class Follower(TypedDict):
+    system: str
+    """The system identifier of its database. A restore of the partner can begin a database with another one."""
+    timeline: int
+    position: int
+    """Bytes of WAL that are replayed."""
+    replayed: float
+    """Unix time of the last replayed commit, or 0."""
+    site: str
+    spec: str
+    """Who wrote the last heartbeat, and the digest of that site's spec and secrets. Empty without a heartbeat."""
+    is_idle: bool
+    """It has replayed all the WAL that it could get."""
+    is_paused: bool
+    """The WAL demands a higher limit, such as max_connections, than it was started with."""
+    has_diverged: bool
+    """A restore or a failover of the partner has undone commits that are replayed here."""
+
+
+def read_follower(programs: str, data: str, wake: bool = False) -> Follower | None:
+    """Returns None while the follower does not answer. With `wake`, the follower looks for more WAL at once."""
+    rows = psql(programs, FOLLOWER_SOCKETS, "dbname=postgres", *QUESTIONS, *([WAKE] if wake else []))
+    system = psql(programs, FOLLOWER_SOCKETS, "replication=true user=replicator", "IDENTIFY_SYSTEM")
+    answers = {row[0]: row[1:] for row in rows}
+    if not system or "pause" not in answers:
+        return None
+    timeline, position = int(system[0][1]), position_of(system[0][2])
+    written, site, spec = answers.get("heartbeat", ("0", "", ""))
+    return {
+        "system": system[0][0],
+        "timeline": timeline,
+        "position": position,
+        # After a restart, PostgreSQL knows no last commit until it has replayed another.
+        "replayed": max(float(answers["commit"][0] or 0), float(written)),
+        "site": site,
+        "spec": spec,
+        "is_idle": answers.get("startup") == ["RecoveryRetrieveRetryInterval"],
+        "is_paused": answers["pause"] != ["not paused"],
+        "has_diverged": has_diverged(timeline, position, _later_history(data, timeline)),
+    }
+
+
+def has_diverged(timeline: int, position: int, history: str) -> bool:
+    """Returns whether the history file of a later timeline leaves out WAL that is replayed."""
+    forks = {int(number): position_of(at) for number, at in re.findall(r"(?m)^(\d+)\t(\S+)", history)}
+    return bool(forks) and forks.get(timeline, 0) < position
+
+
+def _later_history(data: str, timeline: int) -> str:
+    """PostgreSQL keeps the history file of each timeline that it has found in the archive."""
+    newest = max((name for name in os.listdir(f"{data}/pg_wal") if name.endswith(".history")), default="")
+    return text(f"{data}/pg_wal/{newest}") if newest and int(newest[:8], 16) > timeline else ""
+
+
+def position_of(lsn: str) -> int:
+    high, low = lsn.split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+def psql(programs: str, sockets: str, connection: str, *statements: str) -> list[list[str]]:
+    """Returns the rows of the statements that have succeeded. `programs` is PostgreSQL's folder of them."""
+    commands = (f"--command={statement}" for statement in statements)
+    words = [*AS_POSTGRES, f"{programs}/psql", "-AtqX", "-h", sockets, "-d", connection, *commands]
+    try:
+        done = subprocess.run(words, capture_output=True, text=True, timeout=SECONDS, cwd="/")
+    except subprocess.TimeoutExpired:
+        return []
+    return [line.split("|") for line in done.stdout.splitlines()]

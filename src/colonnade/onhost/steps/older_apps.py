@@ -1,0 +1,105 @@
+"""Turns what a colonnade before 0.4 runs of an app into a generation. Nothing restarts.
+
+Those versions ran workers and processes from templates in /etc/systemd/system, and jobs from units that `apply` wrote.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections import Counter
+from collections.abc import Mapping
+
+from colonnade.onhost.lib.shared import Document, digest, run, write_atomically
+from colonnade.onhost.steps import app_settings, app_units, background, workers
+from colonnade.onhost.steps.app_settings import Index, folder_of, keep_copy, live_name, name_from, variable_names
+from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd
+from colonnade.onhost.steps.release_state import discard, kept, link, pointed, root_of
+
+Entries = Mapping[str, Mapping[str, object]]
+
+
+def older_units(app: str, units: Entries) -> list[str]:
+    """Returns the app's workers, processes and timers among the units of a manifest."""
+    pattern = rf"colonnade-{app}(@\d+b?\.service|-\w+@\d+\.service|-\w+\.timer)"
+    return [name for name, entry in units.items() if entry["component"] == "app" and re.fullmatch(pattern, name)]
+
+
+def older_job_files(app: str, files: Entries) -> list[str]:
+    """Returns the files of a manifest whose names a generation goes on using."""
+    pattern = rf"/etc/systemd/system/colonnade-{app}-\w+\.(service|timer)"
+    return [path for path, entry in files.items() if entry["component"] == "app" and re.fullmatch(pattern, path)]
+
+
+def adopt_app(app: str, manifest: Document) -> None:
+    """Gives each unit that runs a file of its own, and takes the app's units out of the manifest."""
+    units, job_files = older_units(app, manifest["units"]), older_job_files(app, manifest["files"])
+    if release := pointed(root_of(app), "current"):
+        _make_generation(app, release, units)
+    else:
+        run(["systemctl", "stop", *units])
+        for path in job_files:
+            discard(f"{app_units.UNITS}/{os.path.basename(path)}")
+    for unit in set(units) - set(app_units.written_units(app)):
+        discard(boot_link(unit))
+    reload_systemd()
+    manifest["units"] = {name: entry for name, entry in manifest["units"].items() if name not in units}
+    manifest["files"] = {path: entry for path, entry in manifest["files"].items() if path not in job_files}
+
+
+def _make_generation(app: str, release: str, units: list[str]) -> None:
+    if not live_name(app):
+        files = _settings(app, units)
+        name = name_from(map(digest, files.values()))
+        if not os.path.isdir(folder_of(app, name)):
+            keep_copy(app, name, files)
+        link(folder_of(app, "current"), name)
+    settings = live_name(app)
+    os.makedirs(f"{root_of(app)}/workers", exist_ok=True)
+    # 0.1.0 had one slot, and no links.
+    first = Generation(0, release, settings)
+    if not any(workers.serves(app, slot) for slot in (0, 1)):
+        for name in reversed(workers.expected_workers(app, first)):
+            workers.link_worker(app, first, name)
+    for slot in (0, 1):
+        for name in workers.workers_in(app, slot):
+            workers.link_worker(app, Generation(slot, pointed(root_of(app), f"workers/{name}"), settings), name)
+    in_second = workers.serves(app, 1) and workers.generation_in(app, 1).release == release
+    serving = first._replace(slot=int(in_second))
+    for unit in background.expected_processes(app, settings):
+        background.write_process(app, serving, unit)
+    background.write_jobs(app, serving)
+    names = "\n".join(variable_names(app, folder_of(app, settings))).encode()
+    for other in kept(root_of(app)):
+        write_atomically(f"{root_of(app)}/releases/{other}/variables", names, 0o600)
+
+
+def _settings(app: str, units: list[str]) -> dict[str, bytes]:
+    """Returns the files of the older settings, with an index."""
+    counts = Counter(match[1] for unit in units if (match := re.fullmatch(rf"colonnade-{app}-(\w+)@.*", unit)))
+    jobs = [unit.split("-")[2].removesuffix(".timer") for unit in units if unit.endswith(".timer")]
+    templates = [
+        f"colonnade-{app}@.service",
+        *(f"colonnade-{app}-{name}@.service" for name in counts),
+        *(f"colonnade-{app}-{job}.{kind}" for job in jobs for kind in ("service", "timer")),
+    ]
+    variables = (name for name in os.listdir(app_settings.APPLIED) if re.fullmatch(rf"{app}([.-]\w+)?\.env", name))
+    files = {name: _read(f"{app_settings.APPLIED}/{name}") for name in sorted(variables)}
+    files |= {f"{app}.units/{name}": _read(f"{app_units.UNITS}/{name}") for name in templates}
+    runtime = re.search(rb"/runtime\.(\w+)", files[f"{app}.units/{templates[0]}"])
+    index: Index = {
+        "runtime": runtime[1].decode() if runtime else "",
+        "workers": sum(bool(re.fullmatch(rf"colonnade-{app}@\d+\.service", unit)) for unit in units),
+        "processes": {name: {"count": count, "overlap": False} for name, count in counts.items()},
+        "jobs": jobs,
+        "files": list(files),
+        "also_reads": [],
+        "fingerprints": {},
+    }
+    return {f"{app}.json": json.dumps(index).encode(), **files}
+
+
+def _read(path: str) -> bytes:
+    with open(path, "rb") as file:
+        return file.read()

@@ -1,0 +1,105 @@
+"""Stops an app's processes and jobs on one server: for maintenance, before a reboot, or for good."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+
+from colonnade.onhost.lib.shared import Failed, rename, reply, run, write_atomically
+from colonnade.onhost.steps import app_units, background, detached, workers
+from colonnade.onhost.steps.app_settings import folder_of, is_older
+from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units
+from colonnade.onhost.steps.plan_steps import StopApp
+from colonnade.onhost.steps.release import write_metrics
+from colonnade.onhost.steps.release_state import discard, one_at_a_time, root_of
+from colonnade.onhost.steps.waiting import operator_is_gone
+
+# Seconds between two looks at units that are stopping.
+LOOK_EVERY = 0.5
+
+
+@one_at_a_time()
+def pause(app: str) -> list[str]:
+    """Keeps processes and jobs from starting, and asks those that run to stop. Returns the units that still run."""
+    _mark_paused(app)
+    running = at_work([unit for unit in _without_workers(app) if unit.endswith(".service")])
+    ask_to_stop(running)
+    return running
+
+
+@one_at_a_time()
+def hold_jobs(app: str) -> list[str]:
+    """Begins a pause, and stops nothing: no process or job starts any more. Returns the jobs that still run."""
+    _mark_paused(app)
+    return at_work([unit for unit in background.job_units(app) if unit.endswith(".service")])
+
+
+def _mark_paused(app: str) -> None:
+    if is_older(app):
+        raise Failed(f"{app} cannot be paused before the first apply of this version of colonnade")
+    if not os.path.exists(background.pause_mark(app)):
+        write_atomically(background.pause_mark(app), b"paused\n", 0o644)
+        measure_pause(app)
+
+
+@one_at_a_time()
+def resume(app: str) -> int | None:
+    """Ends a pause, and returns the slot whose processes it has started.
+
+    Returns None if there was no pause, or if `finish_resume` has followed since.
+    """
+    if os.path.exists(background.pause_mark(app)):
+        # A job counts as missed from the time of its timer's file on.
+        for unit in background.job_units(app):
+            os.utime(f"{app_units.UNITS}/{unit}")
+        rename(background.pause_mark(app), _resume_mark(app))
+    if not os.path.exists(_resume_mark(app)):
+        return None
+    measure_pause(app)
+    app_units.reload_systemd()
+    app_units.start(background.processes_of(app), wait=False)
+    return int(workers.serves(app, 1))
+
+
+@one_at_a_time()
+def finish_resume(app: str) -> None:
+    """Notes that the processes have stayed up after a pause."""
+    discard(_resume_mark(app))
+
+
+def _resume_mark(app: str) -> str:
+    return f"{root_of(app)}/resuming"
+
+
+def measure_pause(app: str) -> None:
+    is_paused = os.path.exists(background.pause_mark(app))
+    write_metrics(f"paused-{app}", f'colonnade_app_paused{{app="{app}"}} {is_paused:d}\n')
+
+
+def stop_app(step: StopApp) -> None:
+    """Stops the app's processes, and waits until they have finished their work. With `forget`, removes all units."""
+    app = step["app"]
+    background_units = [unit for unit in _without_workers(app) if "@" in unit or step.get("jobs")]
+    units = written_units(app) if step["forget"] else background_units
+    if step["forget"]:
+        # `apply` has refused before. A site that begins to stand by must end them.
+        units += map(os.path.basename, detached.unit_files(app))
+    ask_to_stop(units)
+    while running := at_work(units):
+        if operator_is_gone():
+            raise Failed("the operator has disconnected")
+        reply({"activity": f"waiting until {running[0]} has finished its work"})
+        time.sleep(LOOK_EVERY)
+    if step["forget"]:
+        for slot in (0, 1):
+            run(["systemctl", "stop", workers.ending_unit(app, slot)])
+            workers.kill_workers(app, slot)
+        background.end_processes(app, background.processes_of(app))
+        app_units.remove_ended(written_units(app))
+        app_units.reload_systemd()
+        shutil.rmtree(folder_of(app, ""), ignore_errors=True)
+
+
+def _without_workers(app: str) -> list[str]:
+    return [unit for unit in written_units(app) if not unit.startswith(f"colonnade-{app}@")]

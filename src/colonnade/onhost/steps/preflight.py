@@ -1,0 +1,85 @@
+"""What a server must have before the first apply. Leaves nothing behind."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import TypedDict
+
+from colonnade.onhost.lib.shared import run
+from colonnade.onhost.steps.read import listening, release
+
+DATA = "/var/lib"
+
+
+class Inspection(TypedDict):
+    system: str
+    boot: str
+    free: int
+    networks: dict[str, list[str]]
+    ports: dict[str, tuple[str, int]]
+    services: list[str]
+    packages: str
+    """What apt says against installing the packages."""
+
+
+def inspect_server(packages: Sequence[str]) -> Inspection:
+    return {
+        "system": release("PRETTY_NAME"),
+        "boot": boot(),
+        "free": free_space(DATA),
+        "networks": networks(),
+        "ports": listening(),
+        "services": active_services(),
+        "packages": package_error(packages),
+    }
+
+
+def boot() -> str:
+    """Another one for each machine and each of its starts; containers of one computer share it."""
+    with open("/proc/sys/kernel/random/boot_id") as file, open("/etc/machine-id") as machine:
+        return file.read().strip() + machine.read().strip()
+
+
+def free_space(path: str) -> int:
+    disk = os.statvfs(path)
+    return disk.f_bavail * disk.f_frsize
+
+
+def networks() -> dict[str, list[str]]:
+    """Network interface: its addresses, with the length of their prefix."""
+    listing = subprocess.run(["ip", "-o", "addr"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    addresses: dict[str, list[str]] = {}
+    for _, interface, _, address, *_ in map(str.split, listing):
+        if interface != "lo":
+            addresses.setdefault(interface, []).append(address)
+    return addresses
+
+
+def active_services() -> list[str]:
+    done = run(["systemctl", "list-units", "--type=service", "--state=active", "--plain", "--no-legend"])
+    return [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
+
+
+@contextmanager
+def temporary_lists() -> Iterator[list[str]]:
+    """Gives the options with which apt keeps its lists in a folder that is deleted afterwards."""
+    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+        os.chmod(folder, 0o755)  # noqa: S103 - apt downloads as a user of its own
+        os.makedirs(f"{folder}/lists/partial")
+        yield ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
+
+
+def package_error(names: Sequence[str]) -> str:
+    """What apt says against installing the packages, with lists that are deleted afterwards."""
+    if not names:
+        return ""
+    with temporary_lists() as places:
+        apt = ["apt-get", "-q", "-o", "Acquire::http::Timeout=10", "-o", "Acquire::Retries=0", *places]
+        update = run([*apt, "update"])
+        install = run([*apt, "--simulate", "--no-install-recommends", "install", *names])
+    problems = [*update.stdout.splitlines(), *install.stdout.splitlines()] if install.returncode else []
+    return "\n".join(line for line in problems if line.startswith(("E:", "W:")))

@@ -1,0 +1,139 @@
+"""Keeps an app's releases on one server. Each step is atomic.
+
+Under /srv/colonnade/APP: `layers/` (see there), `releases/ID/` (links to layers, release.env, release.json), `current`
+and, for web servers, `next`, `last` and `kept-N`; `deploy.json` during a deploy; `history.jsonl`.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Mapping
+from contextlib import suppress
+
+from colonnade.onhost.lib.document_versions import stamp
+from colonnade.onhost.lib.shared import Document, Failed, write_atomically
+from colonnade.onhost.steps import file_lists
+from colonnade.onhost.steps.file_lists import GroupNames, Groups
+from colonnade.onhost.steps.layers import USER_BASE, fill, lacking, require_usable_as
+from colonnade.onhost.steps.release_state import discard, history, link, one_at_a_time, root_of
+from colonnade.onhost.steps.unfinished import attend
+
+HISTORY = 200
+METRICS = "/var/lib/colonnade-metrics"
+
+
+@one_at_a_time()
+def find_unknown_groups(app: str, layers: GroupNames) -> dict[str, list[str]]:
+    """Returns for each layer that is not here the parts of its list of files that must be sent."""
+    return file_lists.unknown(f"{root_of(app)}/layers", layers)
+
+
+@one_at_a_time()
+def find_missing_files(app: str, layers: GroupNames, groups: Groups) -> dict[str, list[str]]:
+    """Keeps each layer's list of files, and returns the keys of the files that must be sent."""
+    folder = f"{root_of(app)}/layers"
+    lists = file_lists.complete(folder, layers, groups)
+    # First, since it refuses what a disk has no room for.
+    missing = lacking(folder, {name: file_lists.flat(parts) for name, parts in lists.items()})
+    file_lists.keep(folder, lists)
+    return missing
+
+
+@one_at_a_time()
+def fill_layer(app: str, name: str, kind: str, group: str | None, python: str = "") -> None:
+    """Makes a layer from its list of files. Standard input is a tar of the missing files."""
+    folder = f"{root_of(app)}/layers"
+    if not os.path.isdir(f"{folder}/{name}"):
+        fill(folder, name, file_lists.entries(folder, name), group, kind, python)
+
+
+@one_at_a_time()
+def add_release(app: str, release: str, layers: Mapping[str, str], record: Document) -> None:
+    """Makes a release from layers that are here. `layers` has the name of each layer by its kind."""
+    root = root_of(app)
+    folder = f"{root}/releases/{release}"
+    for kind, layer in layers.items():
+        # A layer that came later would not have been looked at.
+        if not os.path.isdir(f"{root}/layers/{layer}"):
+            raise Failed(f"the release's {kind} folder has not arrived")
+        require_usable_as(kind, f"{root}/layers/{layer}")
+    os.makedirs(folder, exist_ok=True)
+    for kind, layer in layers.items():
+        link(f"{folder}/{kind}", f"../../layers/{layer}")
+    if not os.path.exists(f"{folder}/release.json"):
+        write_atomically(f"{folder}/release.json", json.dumps(stamp("release.json", record)).encode(), 0o600)
+    # Where units, too, can see it.
+    write_atomically(f"{folder}/runtime.{record['runtime']}", b"", 0o644)
+    write_atomically(f"{folder}/release.env", variables(folder, release).encode(), 0o600)
+
+
+def variables(folder: str, release: str) -> str:
+    """Returns the variables that every process of the release gets."""
+    base = f"{folder}/site/{USER_BASE}"
+    return f"COLONNADE_RELEASE={release}\n" + (f"PYTHONUSERBASE={base}\n" if os.path.isdir(base) else "")
+
+
+@one_at_a_time()
+def set_links(app: str, links: Mapping[str, str]) -> None:
+    """Points links such as `current` to releases. An empty release removes the link."""
+    point(app, links)
+
+
+def point(app: str, links: Mapping[str, str]) -> None:
+    for name, release in links.items():
+        if release:
+            link(f"{root_of(app)}/{name}", f"releases/{release}")
+        else:
+            discard(f"{root_of(app)}/{name}")
+    if current := links.get("current"):
+        # Servers on two releases are an alert.
+        write_metrics(f"release-{app}", f'colonnade_release_info{{app="{app}",release="{current}"}} 1\n')
+
+
+def write_metrics(name: str, lines: str) -> None:
+    """Leaves numbers for node-exporter. On a full disk the way back has to work, measured or not."""
+    with suppress(OSError):
+        os.makedirs(METRICS, exist_ok=True)
+        write_atomically(f"{METRICS}/{name}.prom", lines.encode(), 0o644)
+
+
+@one_at_a_time()
+def write_intent(app: str, intent: Document | None) -> None:
+    """Leaves what a deploy intends for the next command. None removes it, when the deploy has ended."""
+    path = f"{root_of(app)}/deploy.json"
+    if intent is not None:
+        attend(app)
+        write_atomically(path, json.dumps(stamp("deploy.json", intent)).encode(), 0o600)
+    else:
+        discard(path)
+
+
+@one_at_a_time()
+def mark_migrated(app: str, release: str, irreversible: bool) -> None:
+    """Notes that a server has run the release's migration for the whole site."""
+    for name in ("migrated", *(["irreversible"] if irreversible else [])):
+        write_atomically(f"{root_of(app)}/releases/{release}/{name}", b"", 0o644)
+
+
+@one_at_a_time()
+def forget_migration(app: str, release: str) -> None:
+    """Removes what an earlier deploy of this release has left, before the release's migration runs again."""
+    for name in ("migrated", "migrate.log"):
+        discard(f"{root_of(app)}/releases/{release}/{name}")
+
+
+@one_at_a_time()
+def forget_all_migrations(app: str) -> None:
+    """Notes that the database was replaced: the next release that needs a migration runs it again."""
+    folder = f"{root_of(app)}/releases"
+    for release in os.listdir(folder):
+        for name in ("migrated", "irreversible"):
+            discard(f"{folder}/{release}/{name}")
+
+
+@one_at_a_time()
+def add_to_history(app: str, line: Document) -> None:
+    root = root_of(app)
+    entries = [*history(root)[-HISTORY:], stamp("history.jsonl", line)]
+    write_atomically(f"{root}/history.jsonl", "".join(f"{json.dumps(entry)}\n" for entry in entries).encode(), 0o600)

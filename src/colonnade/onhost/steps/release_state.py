@@ -1,0 +1,100 @@
+"""An app's folder on one server: its lock, its links, and the records of its releases."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from colonnade.onhost.lib.shared import Document, Failed, exclusive, flush, rename, run
+
+ROOT = "/srv/colonnade"
+LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90
+# The line with which an app's migration says that the release before it cannot work with the database any more.
+IRREVERSIBLE = "colonnade: irreversible"
+PYTHON = f"{sys.version_info.major}.{sys.version_info.minor}"
+MACHINE = os.uname().machine
+
+
+@contextmanager
+def one_at_a_time() -> Iterator[None]:
+    """Holds the server's lock for steps of deploys, and reports an error of the disk as a failure of the step."""
+    try:
+        # A step of a runner that is gone may still be at its end.
+        with exclusive(LOCK, LOCK_SECONDS):
+            yield
+    except BlockingIOError as error:
+        raise Failed("an earlier deploy is still running here") from error
+    except OSError as error:
+        raise Failed(str(error)) from error
+
+
+def root_of(app: str) -> str:
+    return f"{ROOT}/{app}"
+
+
+def link(path: str, target: str) -> None:
+    beside = path + ".new"
+    if os.path.lexists(beside):
+        os.unlink(beside)
+    os.symlink(target, beside)
+    rename(beside, path)
+
+
+def discard(path: str) -> None:
+    if os.path.lexists(path):
+        os.unlink(path)
+        flush(os.path.dirname(path))
+
+
+def pointed(root: str, name: str) -> str:
+    try:
+        return os.path.basename(os.readlink(f"{root}/{name}"))
+    except OSError:
+        return ""
+
+
+def kept(root: str) -> list[str]:
+    folder = f"{root}/releases"
+    return sorted(name for name in os.listdir(folder) if os.path.exists(f"{folder}/{name}/release.env"))
+
+
+def described(folder: str) -> Document:
+    document = loaded(f"{folder}/release.json") or {}
+    if names := text(f"{folder}/variables").split():
+        document["variables"] = names
+    if os.path.exists(f"{folder}/migrated"):
+        document["migrated"] = True
+        document["irreversible"] = os.path.exists(f"{folder}/irreversible") or said_irreversible(folder)
+    return document
+
+
+def said_irreversible(folder: str) -> bool:
+    return any(line.startswith(IRREVERSIBLE) for line in text(f"{folder}/migrate.log").splitlines())
+
+
+def loaded(path: str) -> Document | None:
+    try:
+        with open(path) as file:
+            return json.load(file)  # type: ignore[no-any-return]
+    except (FileNotFoundError, ValueError):
+        return None
+
+
+def text(path: str) -> str:
+    try:
+        with open(path, errors="replace") as file:
+            return file.read().strip()
+    except OSError:
+        return ""
+
+
+def active(unit: str) -> bool:
+    return run(["systemctl", "is-active", unit]).stdout.strip() in ("active", "activating", "deactivating")
+
+
+def history(root: str) -> list[Document]:
+    lines = text(f"{root}/history.jsonl").splitlines()
+    return [json.loads(line) for line in lines if line.startswith("{") and line.endswith("}")]

@@ -1,0 +1,106 @@
+"""Replaces a group of files together: writes, validates, then renames them. A failed check keeps the old files."""
+
+from __future__ import annotations
+
+import os
+import shutil
+
+from colonnade.onhost.lib.shared import Failed, flush, shell
+from colonnade.onhost.steps.plan_steps import NewFile, Ownership
+
+# A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.
+CHECK_SECONDS = 120
+
+
+def replace_files(files: list[NewFile]) -> None:
+    """Failed when a file's own check does not accept it; then nothing has changed."""
+    saved: dict[str, str | None] = {}
+    try:
+        for file in files:
+            stage(file)
+        # All are written before the first is flushed: the disk's journal is then committed once, not for each.
+        for file in files:
+            flush(staged(file))
+        # What others refer to goes first, so that a check sees the configuration as it will be.
+        for file in sorted(files, key=lambda item: item["check"] is not None):
+            if command := file.get("prepare"):
+                prepare(file, command)
+            if command := file["check"]:
+                check(file, command)
+            saved[file["path"]] = keep(file["path"])
+            os.replace(staged(file), file["path"])
+        for folder in {os.path.dirname(path) for path in saved}:
+            flush(folder)
+    except BaseException:
+        restore(saved)
+        raise
+    finally:
+        discard([staged(file) for file in files] + [old for old in saved.values() if old])
+
+
+def staged(file: NewFile) -> str:
+    return file["path"] + ".colonnade-new"
+
+
+def stage(file: NewFile) -> None:
+    os.makedirs(os.path.dirname(file["path"]), exist_ok=True)
+    # What a killed agent left may be readable for more than this file is meant for.
+    discard([staged(file)])
+    descriptor = os.open(staged(file), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    with os.fdopen(descriptor, "wb") as target:
+        target.write(file["content"].encode())
+        give(staged(file), file)
+        os.fchmod(target.fileno(), int(file["mode"], 8))
+
+
+def give(path: str, file: Ownership) -> None:
+    try:
+        shutil.chown(path, file["owner"], file["group"])
+    except LookupError as error:
+        raise Failed(f"{path}: {error}") from error
+
+
+def prepare(file: NewFile, command: str) -> None:
+    code, output = shell(command.replace("{path}", staged(file)), CHECK_SECONDS)
+    if code:
+        raise Failed("{} could not be prepared; the old file is kept".format(file["path"]), output)
+
+
+def check(file: NewFile, command: str) -> None:
+    code, output = shell(command.replace("{path}", staged(file)), CHECK_SECONDS)
+    if code:
+        text = output.replace(staged(file), file["path"])
+        raise Failed("{} was not accepted; the old file is kept".format(file["path"]), text)
+
+
+def check_file(path: str, check: str) -> None:
+    """The file where it is."""
+    code, output = shell(check.replace("{path}", path), CHECK_SECONDS)
+    if code:
+        raise Failed(f"{path} is not accepted any more", output)
+
+
+def keep(path: str) -> str | None:
+    """A second name for the old file, for as long as the group is not complete."""
+    if not os.path.exists(path):
+        return None
+    old = path + ".colonnade-old"
+    discard([old])
+    os.link(path, old)
+    return old
+
+
+def restore(saved: dict[str, str | None]) -> None:
+    for path, old in saved.items():
+        if old:
+            os.replace(old, path)
+        else:
+            discard([path])
+
+
+def discard(paths: list[str]) -> None:
+    for path in paths:
+        try:
+            os.unlink(path)
+        except FileNotFoundError:
+            continue

@@ -1,0 +1,117 @@
+"""Stays while the operator's dashboard is open: a beat twice a second, and answers to what it is asked.
+
+A beat costs no process: it reads one file and asks HAProxy's sockets. Probes start processes, so they run when asked.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import select
+import socket
+import sys
+import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from threading import Lock
+from typing import Any, NoReturn
+
+from colonnade.onhost.lib.shared import shell
+from colonnade.onhost.steps.probe import run_commands
+
+# Twice within the time after which the operator calls a server silent.
+BEAT = 0.5
+# An operator that watches asks every few seconds; one whose link is gone must not be beaten to until TCP notices.
+SILENCE = 30.0
+# HAProxy's answer is on this server; what does not come within this time tells nothing any more.
+PATIENCE = 1.0
+LONGEST = 8 << 20
+"""Bytes of an answer that are read."""
+# Of the whole machine, also where it is a container: cgroups version 2, and version 1 in nanoseconds.
+CPU, CPU_1 = "/sys/fs/cgroup/cpu.stat", "/sys/fs/cgroup/cpuacct/cpuacct.usage"
+STANDARD_INPUT = 0
+
+
+class Watch:
+    """`commands` are probes, `sockets` pairs of a unix socket and what to ask there in every second beat."""
+
+    def __init__(self, commands: Sequence[str], sockets: Sequence[tuple[str, str]], timeout: float) -> None:
+        self.commands, self.sockets, self.timeout = commands, sockets, timeout
+        self.pool = ThreadPoolExecutor(max_workers=len(self.commands) + 4)
+        self.lock = Lock()
+        self.received = b""
+        self.heard = time.monotonic()
+
+    def run(self) -> None:
+        count, due = 0, time.monotonic()
+        while time.monotonic() - self.heard < SILENCE:
+            if due <= time.monotonic():
+                self.beat(count % 2 == 0)
+                count, due = count + 1, max(due + BEAT, time.monotonic())
+            ready, _, _ = select.select([STANDARD_INPUT], [], [], max(0.0, due - time.monotonic()))
+            if ready and not self.listen():
+                return
+
+    def beat(self, full: bool) -> None:
+        answers = [ask(path, words) for path, words in self.sockets] if full else None
+        self.reply({"beat": time.monotonic(), "cpu": cpu(), "cpus": os.cpu_count(), "sockets": answers})
+
+    def listen(self) -> bool:
+        """False when the operator is gone."""
+        data = os.read(STANDARD_INPUT, 1 << 16)
+        self.heard = time.monotonic()
+        *lines, self.received = (self.received + data).split(b"\n")
+        for line in lines:
+            self.pool.submit(self.answer, json.loads(line))
+        return bool(data)
+
+    def answer(self, request: dict[str, Any]) -> None:
+        if "run" in request:
+            self.reply({"ran": request["id"], "output": shell(*request["run"])})
+        else:
+            self.reply({"look": request["id"], "outputs": run_commands(self.commands, self.timeout)})
+
+    def reply(self, answer: object) -> None:
+        with self.lock:
+            sys.stdout.write(json.dumps(answer, separators=(",", ":")) + "\n")
+            sys.stdout.flush()
+
+
+def cpu() -> int | None:
+    """Microseconds of processor that this machine has used so far; None where it cannot be known."""
+    try:
+        if os.path.exists(CPU):
+            with open(CPU) as file:
+                return int(file.readline().split()[1])
+        with open(CPU_1) as file:
+            return int(file.readline()) // 1000
+    except (OSError, ValueError, IndexError):
+        return None
+
+
+def ask(path: str, words: str) -> str | None:
+    """A unix socket's answer to one line; None when there is none."""
+    try:
+        with socket.socket(socket.AF_UNIX) as opened:
+            opened.settimeout(PATIENCE)
+            opened.connect(path)
+            opened.sendall(words.encode() + b"\n")
+            return read_all(opened).decode(errors="replace")
+    except OSError:
+        return None
+
+
+def read_all(opened: socket.socket) -> bytes:
+    parts, length = [], 0
+    while (data := opened.recv(1 << 16)) and length < LONGEST:
+        parts.append(data)
+        length += len(data)
+    return b"".join(parts)
+
+
+def watch(commands: Sequence[str], sockets: Sequence[tuple[str, str]], timeout: float) -> NoReturn:
+    with suppress(BrokenPipeError):
+        Watch(commands, sockets, timeout).run()
+    # Threads may still wait for probes; the operator has disconnected and needs no results.
+    os._exit(0)
