@@ -41,7 +41,7 @@ GATE = Area(
     "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
     "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
     "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock onhost/steps/plan_steps onhost/steps/probe "
-    "onhost/steps/read.py onhost/steps/replace_files onhost/lib/shared operations/__init__ operations/deploy/__init__ "
+    "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
     "operations/own_addresses operations/site_state operations/status",
 )

@@ -12,7 +12,7 @@ from colonnade.components.patroni.diagnostics import query
 from colonnade.components.patroni.probes import COMMIT, PROGRESS, REPLICAS, probes, try_commit
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.model.postgres import DEFAULT
-from colonnade.onhost.lib.shared import shell
+from colonnade.onhost.lib.commands import shell
 from tests.postgres_paths import BIN, DATA
 from tests.sites import designed
 

@@ -14,8 +14,10 @@ from typing import Any
 
 import pytest
 
+from colonnade.onhost.lib import answers as lib_answers
+from colonnade.onhost.lib import commands as lib_commands
 from colonnade.onhost.lib import manifest
-from colonnade.onhost.lib import shared as host
+from colonnade.onhost.lib import systemd as lib_systemd
 from colonnade.onhost.steps import apply as act
 from colonnade.onhost.steps import packages, units
 
@@ -44,7 +46,7 @@ class Agent:
     states: dict[str, list[str]] = field(default_factory=dict)
 
     def act(self, *steps: dict[str, Any]) -> Answers:
-        host.answer(lambda: act.carry_out(steps))
+        lib_answers.answer(lambda: act.carry_out(steps))
         return [json.loads(line) for line in self.said().splitlines()]
 
     @property
@@ -73,7 +75,7 @@ def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Capture
     monkeypatch.setattr(manifest, "MANIFEST", str(tmp_path / "state" / "manifest.json"))
     monkeypatch.setattr(act, "LOCK", agent.lock)
     monkeypatch.setattr(packages, "POLICY", str(agent.policy))
-    real = host.run
+    real = lib_commands.run
 
     def run(command: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
         if command[0] not in ("systemctl", "journalctl"):
@@ -84,7 +86,7 @@ def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Capture
             agent.states.update({name: ["active", "enabled", ""] for name in command if name.endswith(".service")})
         return subprocess.CompletedProcess(command, 0, "")
 
-    for module in (host, act, packages, units):
+    for module in (lib_commands, lib_systemd, act, packages, units):
         monkeypatch.setattr(module, "run", run)
     monkeypatch.setattr(units, "unit_states", agent.unit_states)
     return agent

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import app_packages
 from colonnade.onhost.steps.app_packages import check_app_packages
 

@@ -9,8 +9,10 @@ from typing import Any
 
 import pytest
 
+from colonnade.onhost.lib import commands as lib_commands
+from colonnade.onhost.lib import files as lib_files
+from colonnade.onhost.lib import hashes as lib_hashes
 from colonnade.onhost.lib import manifest
-from colonnade.onhost.lib import shared as host
 from colonnade.onhost.steps import packages, read
 from tests.onhost.conftest import UNIT, Agent, file, files, own_names
 
@@ -51,7 +53,7 @@ def test_packages_are_installed_without_starting_daemons(agent: Agent, monkeypat
 
     def run(command: list[str], **options: Any) -> Any:
         seen.append((command[-2:], agent.policy.read_text().endswith("exit 101\n")))
-        return host.run(["true"])
+        return lib_commands.run(["true"])
 
     monkeypatch.setattr(packages, "run", run)
     agent.act({"op": "install", "component": "base", "names": ["nginx", "curl"]})
@@ -70,10 +72,10 @@ def test_a_policy_that_a_killed_agent_left_is_lifted_and_anothers_stays(agent: A
 
 
 def test_two_agents_never_act_at_once(agent: Agent) -> None:
-    with host.exclusive(agent.lock, 0), pytest.raises(BlockingIOError):
-        host.exclusive(agent.lock, 0)
+    with lib_files.exclusive(agent.lock, 0), pytest.raises(BlockingIOError):
+        lib_files.exclusive(agent.lock, 0)
     assert agent.act(TASK)[0]["ok"]
-    host.exclusive(agent.lock, 0).close()
+    lib_files.exclusive(agent.lock, 0).close()
 
 
 def test_the_lock_is_held_while_a_step_is_done(agent: Agent) -> None:
@@ -88,7 +90,7 @@ def test_a_lock_ends_with_its_process(tmp_path: Path) -> None:
     process.start()
     process.join()
     assert process.exitcode == 0
-    host.exclusive(lock, 0).close()
+    lib_files.exclusive(lock, 0).close()
 
 
 def test_a_lost_or_broken_manifest_is_an_empty_one(agent: Agent) -> None:
@@ -105,9 +107,9 @@ def test_a_file_is_described_by_hash_owner_and_mode(tmp_path: Path) -> None:
     path.write_text("1\n")
     path.chmod(0o640)
     digest = "4355a46b19d348dc2f57c046f8ef63d4538ebb936000f3c9ee954a27460dd865"
-    assert host.describe(str(path)) == [digest, *own_names().values(), "640"]
-    assert host.describe(str(tmp_path))[0] == ""  # type: ignore[index]
-    assert host.describe(str(path / "below")) is host.describe(str(tmp_path / "none")) is None
+    assert lib_hashes.describe(str(path)) == [digest, *own_names().values(), "640"]
+    assert lib_hashes.describe(str(tmp_path))[0] == ""  # type: ignore[index]
+    assert lib_hashes.describe(str(path / "below")) is lib_hashes.describe(str(tmp_path / "none")) is None
 
 
 def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -120,14 +122,14 @@ def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytes
     monkeypatch.setattr(read, "unit_states", agent.unit_states)
     monkeypatch.setattr(read, "RELEASES", str(agent.path("srv")))
     seen = read.read_server("10.0.0.1", [])
-    assert seen["files"] == {str(path): host.describe(str(path))}
+    assert seen["files"] == {str(path): lib_hashes.describe(str(path))}
     assert seen["units"] == {"web.service": ["active", "enabled", ""]}
     assert seen["manifest"] == agent.manifest
     assert (seen["packages"], seen["provided"]) == (["nginx"], ["httpd"])
 
 
 def hold(lock: str) -> None:
-    with host.exclusive(lock, 0):
+    with lib_files.exclusive(lock, 0):
         os._exit(0)
 
 

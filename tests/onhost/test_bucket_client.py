@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from colonnade.onhost.lib import bucket
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import takeover_record
 from colonnade.onhost.steps.try_bucket import attempt
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import bytecode
 
 VERSION = f"{sys.version_info.major}.{sys.version_info.minor}"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
 from colonnade.onhost.steps import events
 

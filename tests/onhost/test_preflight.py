@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from colonnade.onhost.lib import shared as host
+from colonnade.onhost.lib import files as lib_files
 from colonnade.onhost.steps import connect as client
 from colonnade.onhost.steps import preflight
 from colonnade.onhost.steps.listen import MARK, listen
@@ -31,7 +31,7 @@ LOCAL = "127.0.0.1"
 def listening(folder: Path, *listeners: tuple[str, str, int]) -> Iterator[list[str]]:
     """Afterwards the list has the senders of VRRP packets."""
     program = payload(listen, listeners)
-    program = program.replace(host.LOCK.encode(), bytes(folder / "lock"))
+    program = program.replace(lib_files.LOCK.encode(), bytes(folder / "lock"))
     agent = subprocess.Popen(["sh", "-c", f"exec {COMMAND}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert agent.stdin and agent.stdout
     agent.stdin.write(program)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost.lib import shared as host
+from colonnade.onhost.lib import systemd as lib_systemd
 from colonnade.onhost.steps import read
 
 IP = """\
@@ -59,11 +59,11 @@ def test_ports_are_told_with_their_unit_or_program(monkeypatch: pytest.MonkeyPat
 def test_units_are_told_in_the_order_in_which_they_were_asked_for(monkeypatch: pytest.MonkeyPatch) -> None:
     """An alias is shown by another name."""
     says(monkeypatch, SHOWN)
-    assert host.unit_states(["nginx.service", "alias.service"]) == {
+    assert lib_systemd.unit_states(["nginx.service", "alias.service"]) == {
         "nginx.service": ["active", "enabled", "yes"],
         "alias.service": ["inactive", "", "no"],
     }
-    assert host.unit_states([]) == {}
+    assert lib_systemd.unit_states([]) == {}
 
 
 LISTED = [

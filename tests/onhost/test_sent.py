@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from colonnade.model.sources import source_path
+from colonnade.model.sources import ROOT, source_path
+from colonnade.onhost.lib import files as lib_files
 from colonnade.onhost.lib import manifest
-from colonnade.onhost.lib import shared as host
 from colonnade.onhost.steps import fault_undo as undoing
 from colonnade.onhost.steps import lock, packages
 from colonnade.onhost.steps.apply import carry_out
@@ -26,7 +26,9 @@ from colonnade.remote.agent import COMMAND, payload, program
 from colonnade.version import VERSION
 
 PYTHON = Path("/usr/bin/python3")
-MODULES = [f"colonnade.onhost.{file.stem}" for file in sorted(Path(host.__file__).parent.glob("[a-z]*.py"))]
+MODULES = [
+    f"colonnade.onhost.steps.{file.stem}" for file in sorted((ROOT / "colonnade/onhost/steps").glob("[a-z]*.py"))
+]
 pytestmark = pytest.mark.skipif(not PYTHON.exists(), reason="Debian's own python3 is not here")
 
 
@@ -56,7 +58,7 @@ def test_the_manifest_names_the_colonnade_that_wrote_it(tmp_path: Path) -> None:
     task = {"op": "task", "component": "t", "name": "t", "key": "t/t", "stamp": "", "command": "true", "within": 30}
     answers = []
     for request in (payload(carry_out, [task]), payload(read_revisions, str(tmp_path / "none"))):
-        for path in (host.LOCK, manifest.STATE, packages.POLICY):
+        for path in (lib_files.LOCK, manifest.STATE, packages.POLICY):
             request = request.replace(path.encode(), bytes(tmp_path / Path(path).name))
         answers.append(run(request))
     assert answers[0]["ok"]
@@ -71,9 +73,9 @@ def test_arguments_are_not_in_a_command_line() -> None:
 @pytest.mark.parametrize("name", MODULES)
 def test_each_module_is_sent_with_all_that_it_imports(name: str) -> None:
     modules = agent._modules(None, SimpleNamespace(__module__=name))
-    request = {"module": "colonnade.onhost.lib.shared", "step": "user_name", "arguments": {"number": 0}}
+    request = {"module": "colonnade.onhost.lib.answers", "step": "Document", "arguments": {"loads": True}}
     assert name in modules
-    assert run(program() + agent._line(request, modules, more=False)) == {"answer": "root"}
+    assert run(program() + agent._line(request, modules, more=False)) == {"answer": {"loads": True}}
 
 
 def without_docstrings(source: str) -> str:
@@ -85,7 +87,7 @@ def without_docstrings(source: str) -> str:
 
 
 def test_sources_lose_only_comments_and_docstrings_on_their_way() -> None:
-    for name in MODULES:
+    for name in {name for step in MODULES for name in agent._modules(None, SimpleNamespace(__module__=step))}:
         source, original = agent._source(name), source_path(name).read_text()
         assert without_docstrings(source) == without_docstrings(original), name
         assert source.count("\n") == original.count("\n")
@@ -109,7 +111,7 @@ def test_the_agent_ends_with_its_operators_connection(tmp_path: Path) -> None:
     """What waits for other servers would hold the lock against the next operator."""
     task = {"op": "task", "component": "t", "name": "t", "key": "t/t", "stamp": "", "command": "sleep 30", "within": 30}
     program = payload(carry_out, [{**task, "command": "true"}, task])
-    for path in (host.LOCK, manifest.STATE, packages.POLICY):
+    for path in (lib_files.LOCK, manifest.STATE, packages.POLICY):
         program = program.replace(path.encode(), bytes(tmp_path / Path(path).name))
     process = subprocess.Popen(["sh", "-c", f"exec {COMMAND}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert process.stdin and process.stdout
@@ -118,7 +120,7 @@ def test_the_agent_ends_with_its_operators_connection(tmp_path: Path) -> None:
     assert json.loads(process.stdout.readline())["ok"]
     process.stdout.close()
     process.wait(60)
-    host.exclusive(str(tmp_path / Path(host.LOCK).name), 0).close()
+    lib_files.exclusive(str(tmp_path / Path(lib_files.LOCK).name), 0).close()
 
 
 def sent(step: Any, *args: Any, **kwargs: Any) -> Any:

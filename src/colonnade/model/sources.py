@@ -9,6 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 # Far faster than parsing. A program that lacks a module fails in the tests.
 IMPORT = re.compile(r"^ *from (colonnade[\w.]*) import (?:\(([^)]*)\)|(.*))$", re.MULTILINE)
+READS_SQL = re.compile(r'read_sql\(__name__, "([\w-]+\.sql)"\)')
 
 
 @cache
@@ -38,7 +39,14 @@ def source_path(module: str) -> Path | None:
     return next((path for path in (base.with_suffix(".py"), base / "__init__.py") if path.is_file()), None)
 
 
+def source_text(module: str) -> str:
+    if not (path := source_path(module)):
+        raise ModuleNotFoundError(module)
+    return path.read_text()
+
+
 def source_files(program: str) -> dict[str, str]:
-    """Returns the text of each needed module by its path, such as `colonnade/errors.py`."""
-    paths = filter(None, map(source_path, needed_modules(program)))
-    return {path.relative_to(ROOT).as_posix(): path.read_text() for path in sorted(paths)}
+    """Returns the text of each needed module by its path, such as `colonnade/errors.py`, and the SQL that they read."""
+    modules = [path for path in map(source_path, needed_modules(program)) if path]
+    queries = [path.with_name(name) for path in modules for name in READS_SQL.findall(path.read_text())]
+    return {path.relative_to(ROOT).as_posix(): path.read_text() for path in sorted({*modules, *queries})}

@@ -1,4 +1,4 @@
-"""Runs a function of `onhost/` on a server. Its source goes along with the first request, and does not stay there.
+"""Runs a function of `onhost/steps/` on a server. Its source goes along with the first request, and does not stay there.
 
 texts = await ask(remote, read_texts, paths=["/etc/hosts"])
 """
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, ParamSpec, TypeVar
 
 from colonnade.errors import UserError
-from colonnade.model.sources import ROOT, needed_modules
+from colonnade.model.sources import needed_modules, source_text
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.login import unreachable
 from colonnade.version import VERSION
@@ -42,7 +42,7 @@ while line := sys.stdin.buffer.readline():
         module.__source__ = source
         exec(compile(source, name.rpartition(".")[2] + ".py", "exec"), module.__dict__)
     step = getattr(sys.modules[request["module"]], request["step"])
-    sys.modules["colonnade.onhost.lib.shared"].answer(lambda: step(**request["arguments"]))
+    sys.modules["colonnade.onhost.lib.answers"].answer(lambda: step(**request["arguments"]))
     if not request["more"]:
         break
 """
@@ -155,7 +155,7 @@ def _request(
 
 def _modules(remote: Remote | None, step: Callable[..., object]) -> list[str]:
     """Returns the modules that the server needs for the step. BOOT makes the packages and the version itself."""
-    needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.lib.shared", *needed_modules(step.__module__))
+    needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.lib.answers", *needed_modules(step.__module__))
     return [name for name in dict.fromkeys(needed) if name.startswith("colonnade.onhost.")]
 
 
@@ -167,7 +167,7 @@ def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool) -> 
 @cache
 def _source(module: str) -> str:
     """Returns the source without comments and short docstrings: it is most of what a deploy of one line sends."""
-    text = (ROOT / f"{module.replace('.', '/')}.py").read_text()
+    text = source_text(module)
     return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
 
 

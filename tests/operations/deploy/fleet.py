@@ -25,7 +25,7 @@ from colonnade.components.shared.generations import PLAIN
 from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
-from colonnade.onhost.lib import shared as host
+from colonnade.onhost.lib import answers as lib_answers
 from colonnade.onhost.steps import (
     app_settings,
     app_units,
@@ -216,7 +216,7 @@ class FakeRemote:
             patch.setattr(app_units, "UNITS", str(self.machine.folder / "units"))
             patch.setattr(in_use, "PROCESSES", str(self.machine.folder / "proc"))
             patch.setattr(survey, "ROOT", str(self.machine.folder))
-            patch.setattr(host, "reply", said.append)
+            patch.setattr(lib_answers, "reply", said.append)
             patch.setattr(candidates, "LEASES", str(self.machine.folder / "leases"))
             patch.setattr(candidates, "own_program", lambda *words: b"")
             for module in modules_with("run", len(sys.modules)):
@@ -235,7 +235,7 @@ class FakeRemote:
             patch.setattr(sys, "stdin", SimpleNamespace(buffer=io.BytesIO(tar)))
             if self.machine.full:
                 patch.setattr(layers, "free_bytes", lambda folder: 1 << 20)
-            host.answer(call)
+            lib_answers.answer(call)
         return json.dumps(said[-1]).encode()
 
 

@@ -27,7 +27,7 @@ from colonnade.model.drain import HOLD_SECONDS
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Role
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES, checked
 from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key

@@ -13,7 +13,7 @@ import pytest
 from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.errors import UserError
 from colonnade.observe.https import Answer
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import https
 from colonnade.operations.deploy import gate_route
 from colonnade.operations.deploy.gate_route import Balancers, Route

@@ -15,7 +15,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import bytecode, file_lists, layers, release, release_state
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import collect, release
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member

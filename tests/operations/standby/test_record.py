@@ -2,7 +2,7 @@
 
 import pytest
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.standby import standby_watch
 from colonnade.onhost.steps import server_role, takeover_record
 

@@ -17,7 +17,7 @@ from colonnade.components.haproxy.api import route_visitors
 from colonnade.errors import UserError
 from colonnade.model.postgres import DEFAULT
 from colonnade.onhost.lib import standby_paths as paths
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.standby import standby_watch
 from colonnade.onhost.steps import takeover_record
 from colonnade.operations import serving_site

@@ -12,7 +12,7 @@ import time
 from typing import TypedDict
 from urllib.parse import quote
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 
 # Seconds for one request.
 SECONDS = 10

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 
 
 class Phase(StrEnum):

@@ -5,8 +5,9 @@ from __future__ import annotations
 import json
 import os
 
+from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.document_versions import migrate, stamp
-from colonnade.onhost.lib.shared import Document, write_atomically
+from colonnade.onhost.lib.files import write_atomically
 
 STATE = "/var/lib/colonnade"
 MANIFEST = STATE + "/manifest.json"

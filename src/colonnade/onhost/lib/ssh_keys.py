@@ -9,7 +9,10 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterator
 from contextlib import suppress
 
-from colonnade.onhost.lib.shared import Failed, acting_as, digest, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.hashes import digest
+from colonnade.onhost.lib.users import acting_as
 
 OPERATOR_KEYS = "/etc/colonnade/operators"
 """Has a file for the user of `[ssh]`, with the keys of `[operators]`. The comment of a key is its operator's name."""

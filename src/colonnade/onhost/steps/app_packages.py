@@ -11,7 +11,9 @@ from contextlib import nullcontext
 from difflib import get_close_matches
 from typing import NamedTuple, TypedDict
 
-from colonnade.onhost.lib.shared import Failed, flush, run
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import flush
 from colonnade.onhost.steps.packages import (
     KEEP,
     SILENT,

@@ -12,7 +12,9 @@ import shutil
 from collections.abc import Iterable, Mapping
 from typing import NotRequired, TypedDict, cast
 
-from colonnade.onhost.lib.shared import Failed, digest, file_hash, flush, rename, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import flush, rename, write_atomically
+from colonnade.onhost.lib.hashes import digest, file_hash
 from colonnade.onhost.steps.release_state import loaded, pointed, root_of, text
 
 APPLIED = "/etc/colonnade/apps"

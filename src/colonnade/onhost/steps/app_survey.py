@@ -7,7 +7,9 @@ import time
 from collections.abc import Collection, Sequence
 from typing import NotRequired, TypedDict
 
-from colonnade.onhost.lib.shared import Document, run, shown_by_systemd
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.steps import app_settings, background, release_state, workers
 from colonnade.onhost.steps.app_settings import (
     Settings,

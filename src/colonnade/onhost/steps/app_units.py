@@ -7,7 +7,10 @@ import re
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
-from colonnade.onhost.lib.shared import Failed, require, run, shown_by_systemd, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import require, run
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.steps.app_settings import pinned, template_of
 from colonnade.onhost.steps.candidates import mark_of
 from colonnade.onhost.steps.release_state import discard, link, root_of, text

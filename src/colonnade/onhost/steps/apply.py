@@ -13,8 +13,11 @@ import time
 from collections.abc import Iterator, Mapping
 from typing import assert_never
 
+from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.commands import require, run
+from colonnade.onhost.lib.files import LOCK, exclusive, write_atomically
+from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
-from colonnade.onhost.lib.shared import LOCK, Document, Failed, describe, exclusive, require, run, write_atomically
 from colonnade.onhost.steps import plan_steps as plan
 from colonnade.onhost.steps.app_packages import install_app_packages
 from colonnade.onhost.steps.older_apps import adopt_app

@@ -11,7 +11,9 @@ import re
 from collections.abc import Iterable
 from string import ascii_lowercase
 
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, ask_to_stop, remove_ended, write_unit, written_units

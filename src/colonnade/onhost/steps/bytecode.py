@@ -13,7 +13,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import IO, NamedTuple, cast
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 
 # The start of more processes costs as much as to compile about so many modules.
 MANY = 100

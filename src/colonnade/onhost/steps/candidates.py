@@ -11,9 +11,11 @@ import time
 from contextlib import suppress
 from typing import NamedTuple
 
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import rename, write_atomically
 from colonnade.onhost.lib.generation_phases import Phase
 from colonnade.onhost.lib.own_program import own_program
-from colonnade.onhost.lib.shared import Failed, rename, run, write_atomically
 from colonnade.onhost.steps.release_state import discard, root_of, text
 
 LEASES = "/var/lib/colonnade-leases"

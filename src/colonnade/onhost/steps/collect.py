@@ -13,8 +13,10 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import TypedDict
 
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.opened_files import OpenedFiles
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
 from colonnade.onhost.steps.layers import is_inside
 from colonnade.onhost.steps.release_state import active, root_of, text
 from colonnade.onhost.steps.transient import property_flags

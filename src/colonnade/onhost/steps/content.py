@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypedDict
 
+from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.document_versions import STAMP
 from colonnade.onhost.lib.manifest import load_manifest
-from colonnade.onhost.lib.shared import Document
 
 
 class Revisions(TypedDict):

@@ -10,7 +10,9 @@ import time
 from collections.abc import Sequence
 from typing import Literal, TypedDict
 
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work
 from colonnade.onhost.steps.release_state import loaded, text
 from colonnade.onhost.steps.transient import property_flags

@@ -6,7 +6,7 @@ import hashlib
 import os
 import shutil
 
-from colonnade.onhost.lib.shared import acting_as
+from colonnade.onhost.lib.users import acting_as
 
 
 def write_file(folder: str, user: str, name: str) -> tuple[str, str]:

@@ -13,7 +13,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 from functools import cache
 
-from colonnade.onhost.lib.shared import Failed, exclusive
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.lib.ssh_keys import operator_keys
 from colonnade.onhost.steps.logins import Login, own_login
 

@@ -11,7 +11,9 @@ import os
 import time
 from collections.abc import Iterator
 
-from colonnade.onhost.lib.shared import Failed, exclusive, shell, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import shell
+from colonnade.onhost.lib.files import exclusive, write_atomically
 from colonnade.onhost.steps.fault_undo import FOLDER, SECONDS, Made, Undone, arm, disarm, is_active, path, undone, unit
 
 # What has broken nothing by then is undone again; a planned switchover takes 5 s.

@@ -11,7 +11,9 @@ import os
 import time
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import Failed, run, shell, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run, shell
+from colonnade.onhost.lib.files import write_atomically
 
 FOLDER = "/run/colonnade.faults"
 SECONDS = 60

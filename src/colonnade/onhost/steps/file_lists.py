@@ -9,7 +9,7 @@ import json
 import os
 from collections.abc import Mapping, Sequence
 
-from colonnade.onhost.lib.shared import write_atomically
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps.layers import Entries, Entry
 
 SUFFIX = ".list"

@@ -12,8 +12,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.generation_phases import Event, Phase, next_phase
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
 from colonnade.onhost.steps import background, workers
 from colonnade.onhost.steps.app_settings import (
     applied_name,

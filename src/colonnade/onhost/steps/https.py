@@ -7,7 +7,7 @@ import math
 import ssl
 from collections.abc import Mapping, Sequence
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 
 REQUEST = "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: colonnade\r\nConnection: close\r\n{extra}\r\n"
 OWN_BALANCER = ("127.0.0.1", 443)

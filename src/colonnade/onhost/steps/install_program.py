@@ -6,8 +6,9 @@ import gzip
 import os
 import sys
 
+from colonnade.onhost.lib.files import LOCK, exclusive, rename
+from colonnade.onhost.lib.hashes import copy_hashed
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
-from colonnade.onhost.lib.shared import LOCK, copy_hashed, exclusive, rename
 
 
 def install_program(path: str, sha256: str, component: str) -> bool:

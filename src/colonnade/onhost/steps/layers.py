@@ -12,7 +12,9 @@ import tarfile
 from collections.abc import Collection, Mapping, Sequence
 from typing import IO, cast
 
-from colonnade.onhost.lib.shared import Failed, copy_hashed, flush, rename
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import flush, rename
+from colonnade.onhost.lib.hashes import copy_hashed
 from colonnade.onhost.steps.bytecode import Interpreter, bytecode, compile_modules, interpreter_in
 
 # Bytes left for the daemons of a server that a release nearly fills.

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from socketserver import StreamRequestHandler, ThreadingTCPServer
 from threading import Thread
 
-from colonnade.onhost.lib.shared import LOCK, exclusive
+from colonnade.onhost.lib.files import LOCK, exclusive
 
 SIZE = 8000
 """Bytes each way: several packets of any network."""

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 from typing import NotRequired, TypedDict
 
-from colonnade.onhost.lib.shared import exclusive
+from colonnade.onhost.lib.files import exclusive
 
 PATH = "/run/colonnade.lock"
 

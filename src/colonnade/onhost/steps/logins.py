@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import NamedTuple, TypedDict
 
-from colonnade.onhost.lib.shared import run
+from colonnade.onhost.lib.commands import run
 
 SESSION = "sshd-session"
 ACCEPTED = re.compile(r"^Accepted \S+ for (\S+) from (\S+) port \d+ ssh2(?:: \S+ (SHA256:[\w+/]+))?", re.MULTILINE)

@@ -14,7 +14,10 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import NotRequired, TypedDict
 
-from colonnade.onhost.lib.shared import Document, Failed, flush, run, shown_by_systemd
+from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import flush
+from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.steps.app_settings import choose_settings, is_older, pinned
 from colonnade.onhost.steps.release_state import IRREVERSIBLE, active, root_of, said_irreversible, text
 from colonnade.onhost.steps.transient import property_flags

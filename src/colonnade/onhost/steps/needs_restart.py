@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import shown_by_systemd
+from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.steps.packages import REBOOT_REQUIRED
 from colonnade.onhost.steps.read import RELEASES, unit_of
 

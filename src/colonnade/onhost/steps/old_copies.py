@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from colonnade.onhost.lib.shared import run
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.steps import background, workers
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, remove_ended
 from colonnade.onhost.steps.release_state import one_at_a_time

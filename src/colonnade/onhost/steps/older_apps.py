@@ -11,7 +11,10 @@ import re
 from collections import Counter
 from collections.abc import Mapping
 
-from colonnade.onhost.lib.shared import Document, digest, run, write_atomically
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.hashes import digest
 from colonnade.onhost.steps import app_settings, app_units, background, workers
 from colonnade.onhost.steps.app_settings import Index, folder_of, keep_copy, live_name, name_from, variable_names
 from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd

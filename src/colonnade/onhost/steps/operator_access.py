@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import Failed, run
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.ssh_keys import files_with_key, home_keys, operator_keys, remove_key
 from colonnade.onhost.steps.logins import end_logins, logins_with, own_login, unknown_logins
 

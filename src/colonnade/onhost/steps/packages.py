@@ -11,7 +11,9 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
-from colonnade.onhost.lib.shared import Failed, reply, run, write_atomically
+from colonnade.onhost.lib.answers import Failed, reply
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 
 POLICY = "/usr/sbin/policy-rc.d"
 MARK = "# colonnade: daemons start when they are configured, not when they are unpacked"

@@ -6,7 +6,9 @@ import os
 import shutil
 import time
 
-from colonnade.onhost.lib.shared import Failed, rename, reply, run, write_atomically
+from colonnade.onhost.lib.answers import Failed, reply
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import rename, write_atomically
 from colonnade.onhost.steps import app_units, background, detached, workers
 from colonnade.onhost.steps.app_settings import folder_of, is_older
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import run
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.steps.read import listening, release
 
 DATA = "/var/lib"

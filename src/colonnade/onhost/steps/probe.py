@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from threading import Semaphore, Thread
 
-from colonnade.onhost.lib.shared import shell
+from colonnade.onhost.lib.commands import shell
 
 IS_ACTIVE = re.compile(r"systemctl is-active ([\w@.-]+)")
 # The states for which `systemctl is-active` ends with 0, and its exit status for the others.

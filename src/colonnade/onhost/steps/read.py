@@ -11,8 +11,11 @@ import sys
 from collections.abc import Sequence
 from typing import TypedDict
 
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import load_manifest
-from colonnade.onhost.lib.shared import Document, describe, run, unit_states
+from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
 
 RELEASES = "/srv/colonnade"

@@ -11,8 +11,9 @@ import os
 from collections.abc import Mapping
 from contextlib import suppress
 
+from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.document_versions import stamp
-from colonnade.onhost.lib.shared import Document, Failed, write_atomically
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps import file_lists
 from colonnade.onhost.steps.file_lists import GroupNames, Groups
 from colonnade.onhost.steps.layers import USER_BASE, fill, lacking, require_usable_as

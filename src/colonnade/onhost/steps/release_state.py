@@ -8,7 +8,9 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from colonnade.onhost.lib.shared import Document, Failed, exclusive, flush, rename, run
+from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import exclusive, flush, rename
 
 ROOT = "/srv/colonnade"
 LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90

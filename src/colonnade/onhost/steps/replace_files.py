@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import shutil
 
-from colonnade.onhost.lib.shared import Failed, flush, shell
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import shell
+from colonnade.onhost.lib.files import flush
 from colonnade.onhost.steps.plan_steps import NewFile, Ownership
 
 # A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.

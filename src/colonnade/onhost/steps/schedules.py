@@ -10,7 +10,7 @@ import os
 import re
 import time
 
-from colonnade.onhost.lib.shared import write_atomically
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import template_of
 from colonnade.onhost.steps.release_state import root_of, text

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import run
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.standby_paths import CHOSEN, FOLLOWS, STANDS_BY, UNFINISHED_TAKEOVER
 from colonnade.onhost.steps.release_state import text
 from colonnade.onhost.steps.takeover_record import Takeover, read_local

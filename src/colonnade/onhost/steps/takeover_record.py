@@ -6,8 +6,9 @@ import hmac
 import json
 from typing import TypedDict
 
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.bucket import PATIENCE, Bucket, send
-from colonnade.onhost.lib.shared import Failed, write_atomically
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.standby_paths import TAKEOVER
 from colonnade.onhost.steps.release_state import text
 

@@ -12,7 +12,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps.waiting import operator_is_gone
 
 HOLD = 'echo $$; read -r _; exec "$@" </dev/null'

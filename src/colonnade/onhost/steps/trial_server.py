@@ -10,8 +10,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import TypedDict
 
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.manifest import load_manifest
-from colonnade.onhost.lib.shared import run, write_atomically
 from colonnade.onhost.steps.waiting import operator_is_gone
 
 MARK = "/var/lib/colonnade-try"

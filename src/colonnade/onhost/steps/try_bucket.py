@@ -8,8 +8,8 @@ import re
 from typing import TypedDict
 from urllib.parse import quote
 
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.bucket import SECONDS, Bucket, send
-from colonnade.onhost.lib.shared import Failed
 
 # Seconds. One timeout is repeated, and an operator with a wrong endpoint does not wait much longer.
 PATIENCE = SECONDS + 1

@@ -9,7 +9,7 @@ import os
 from contextlib import suppress
 from typing import IO
 
-from colonnade.onhost.lib.shared import exclusive, flush
+from colonnade.onhost.lib.files import exclusive, flush
 from colonnade.onhost.steps import release_state
 from colonnade.onhost.steps.release_state import discard, one_at_a_time, root_of
 

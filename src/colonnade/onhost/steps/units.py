@@ -7,7 +7,9 @@ import time
 from contextlib import suppress
 from itertools import takewhile
 
-from colonnade.onhost.lib.shared import Document, Failed, reply, require, run, shell, unit_states
+from colonnade.onhost.lib.answers import Document, Failed, reply
+from colonnade.onhost.lib.commands import require, run, shell
+from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.plan_steps import UNIT_FILES, Readiness, StartUnit, Steps, StopUnit
 from colonnade.onhost.steps.waiting import operator_is_gone
 

@@ -7,7 +7,7 @@ import re
 import subprocess
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import Failed
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps.packages import apt_in_background, audit, fetch_lists, finish_interrupted
 
 # `Inst openssl [3.5.1-1] (3.5.4-1~deb13u1 Debian-Security:13/stable-security [amd64])`; new packages have no [version].

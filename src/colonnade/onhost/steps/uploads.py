@@ -14,7 +14,8 @@ import tarfile
 from collections.abc import Iterator, Sequence
 from typing import NoReturn, TypedDict
 
-from colonnade.onhost.lib.shared import Failed, acting_as
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.users import acting_as
 
 PIECE = 1 << 20
 # JuiceFS shows these at the top of each mount. No visitor has uploaded them.

@@ -17,7 +17,7 @@ from contextlib import suppress
 from threading import Lock
 from typing import Any, NoReturn
 
-from colonnade.onhost.lib.shared import shell
+from colonnade.onhost.lib.commands import shell
 from colonnade.onhost.steps.probe import run_commands
 
 # Twice within the time after which the operator calls a server silent.

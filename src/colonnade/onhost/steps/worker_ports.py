@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from colonnade.onhost.lib.shared import run
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.steps.release_state import text
 
 LOOPBACK = ("127.", "[::1]")

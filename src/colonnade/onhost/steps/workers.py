@@ -13,7 +13,9 @@ from collections.abc import Sequence
 from contextlib import suppress
 from subprocess import TimeoutExpired
 
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, at_work, remove_ended, write_unit, written_units
 from colonnade.onhost.steps.release_state import discard, link, pointed, root_of

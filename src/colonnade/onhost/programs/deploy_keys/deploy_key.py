@@ -7,7 +7,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from colonnade.onhost.lib.shared import Failed, answer, exclusive, reply
+from colonnade.onhost.lib.answers import Failed, answer, reply
+from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
 from colonnade.onhost.steps.release_state import loaded
 

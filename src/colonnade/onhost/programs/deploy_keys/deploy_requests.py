@@ -15,7 +15,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NotRequired, TypedDict
 
-from colonnade.onhost.lib.shared import Document, Failed
+from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.steps import (
     app_survey,
     collect,

@@ -14,7 +14,9 @@ import ssl
 import time
 from typing import TypedDict
 
-from colonnade.onhost.lib.shared import Failed, run, write_atomically
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.standby_paths import FOLLOWER, FOLLOWS, FROZEN, STANDS_BY, STATE
 from colonnade.onhost.steps import takeover_record
 from colonnade.onhost.steps.follower import HEARTBEAT, psql, read_follower

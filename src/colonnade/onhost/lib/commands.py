@@ -1,0 +1,32 @@
+"""Runs commands."""
+
+from __future__ import annotations
+
+import subprocess
+from typing import Any
+
+from colonnade.onhost.lib.answers import Failed
+
+
+def run(command: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
+    """Output and errors together, as text."""
+    return subprocess.run(
+        command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options
+    )
+
+
+def require(command: list[str], **options: Any) -> None:
+    """Failed when the command does."""
+    done = run(command, **options)
+    if done.returncode:
+        raise Failed("{} failed".format(" ".join(command[:3])), done.stdout)
+
+
+def shell(command: str, timeout: float) -> tuple[int, str]:
+    """Exit status and output of a shell command; 124 when it takes too long, as timeout(1) has it."""
+    try:
+        done = run(["/bin/sh", "-c", command], timeout=timeout)
+    except subprocess.TimeoutExpired as expired:
+        partial = expired.stdout or b""
+        return 124, partial.decode(errors="replace") if isinstance(partial, bytes) else partial
+    return done.returncode, done.stdout

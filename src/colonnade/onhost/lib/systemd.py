@@ -1,0 +1,34 @@
+"""Asks systemd about units, and tells it about this program."""
+
+from __future__ import annotations
+
+import os
+
+from colonnade.onhost.lib.commands import run
+
+
+def unit_states(names: list[str]) -> dict[str, list[str]]:
+    """Unit: [ActiveState, UnitFileState, ConditionResult]."""
+    keys = ("ActiveState", "UnitFileState", "ConditionResult")
+    properties = shown_by_systemd(names, ",".join(keys))
+    return {name: [values.get(key, "") for key in keys] for name, values in properties.items()}
+
+
+def shown_by_systemd(names: list[str], properties: str) -> dict[str, dict[str, str]]:
+    """Unit: its properties by name."""
+    if not names:
+        return {}
+    done = run(["systemctl", "show", "-p", f"Id,{properties}", *names])
+    # One block for each name, in the order asked; an alias shows another Id, so the order decides.
+    blocks = [dict(line.split("=", 1) for line in b.splitlines() if "=" in line) for b in done.stdout.split("\n\n")]
+    return dict(zip(names, blocks, strict=False))
+
+
+def notify(message: str = "READY=1") -> None:
+    """Sends a message to systemd, if this program runs in a unit that listens for one."""
+    # Here, not above: each `plan` sends this module.
+    import socket
+
+    if path := os.environ.get("NOTIFY_SOCKET"):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.sendto(message.encode(), path.replace("@", "\0", 1) if path.startswith("@") else path)

@@ -1,0 +1,41 @@
+"""The server's users and groups."""
+
+from __future__ import annotations
+
+import grp
+import os
+import pwd
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+
+def user_name(number: int) -> str:
+    try:
+        return pwd.getpwuid(number).pw_name
+    except KeyError:
+        return str(number)
+
+
+def group_name(number: int) -> str:
+    try:
+        return grp.getgrgid(number).gr_name
+    except KeyError:
+        return str(number)
+
+
+@contextmanager
+def acting_as(user: str) -> Iterator[None]:
+    """Opens files with this user's rights. Afterwards the process is root again, for its next request."""
+    account, uid, gid, groups = pwd.getpwnam(user), os.geteuid(), os.getegid(), os.getgroups()
+    if account.pw_uid == uid:
+        yield
+        return
+    os.setgroups([])
+    os.setegid(account.pw_gid)
+    os.seteuid(account.pw_uid)
+    try:
+        yield
+    finally:
+        os.seteuid(uid)
+        os.setegid(gid)
+        os.setgroups(groups)
