@@ -40,8 +40,10 @@ GATE = Area(
     "__init__ errors version model/ spec/ cli/common cli/main cli/output components/__init__ components/shared/ "
     "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
     "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
-    "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock onhost/steps/plan_steps onhost/steps/probe "
-    "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ operations/__init__ operations/deploy/__init__ "
+    "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock "
+    "onhost/steps/plan_steps onhost/steps/probe "
+    "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
+    "operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
     "operations/own_addresses operations/site_state operations/status",
 )
@@ -74,7 +76,8 @@ AREAS = {
     ),
     "bare": Area(
         "lab/bare " + _in("lab", "cloud_images interrupted install app_packages"),
-        "onhost/steps/packages apply/preflight remote onhost/steps/connect onhost/steps/listen onhost/steps/preflight onhost/steps/units "
+        "onhost/steps/packages apply/preflight remote onhost/steps/connect onhost/steps/listen onhost/steps/preflight "
+        "onhost/steps/units "
         "onhost/steps/waiting */app_packages.py",
     ),
     "buckets": Area(
@@ -87,7 +90,8 @@ AREAS = {
     "certificates": Area(_in("lab/certificates", "orders renewals outages"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/programs/deploy_keys/deploy_ operations/deploy/*key model/deploy_key onhost/steps/release "
+        "components/deploy_keys onhost/programs/deploy_keys/deploy_ operations/deploy/*key model/deploy_key "
+        "onhost/steps/release "
         "operations/deploy/connect",
     ),
     "custom-domains": Area(
@@ -153,7 +157,8 @@ AREAS = {
     "generations": Area(
         _in("lab/generations", "settings background"),
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
-        "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations onhost/steps/in_use onhost/steps/pausing "
+        "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
+        "onhost/steps/in_use onhost/steps/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
         "components/app/settings",
     ),
@@ -173,7 +178,8 @@ AREAS = {
     ),
     "interruptions": Area(
         _in("lab/generations", "interruptions"),
-        "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes operations/deploy/leases",
+        "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes "
+        "operations/deploy/leases",
     ),
     "interruptions-model": Area(
         _in("operations/deploy", "interruptions"),
@@ -247,7 +253,8 @@ AREAS = {
     ),
     "recipes-uploads": Area(
         _in("lab", "recipes_with_uploads"),
-        "operations/deploy/build/static_files onhost/steps/collect onhost/lib/opened_files operations/deploy/collect_static "
+        "operations/deploy/build/static_files onhost/steps/collect onhost/lib/opened_files "
+        "operations/deploy/collect_static "
         "operations/deploy/kept_output",
     ),
     "recovery": Area(
@@ -285,12 +292,14 @@ AREAS = {
     ),
     "standby-roles": Area(
         _in("operations/standby", "every_fault") + _in("lab/standby", "separate_roles three_members"),
-        "components/standby/programs/role operations/standby/take_over operations/standby/decide onhost/steps/server_role",
+        "components/standby/programs/role operations/standby/take_over operations/standby/decide "
+        "onhost/steps/server_role",
     ),
     "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/lib/bucket"),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
-        "operations/standby cli/standby onhost/steps/takeover_ components/pgbackrest/programs/follow components/*/partner "
+        "operations/standby cli/standby onhost/steps/takeover_ components/pgbackrest/programs/follow "
+        "components/*/partner "
         "operations/deploy/release_copies",
     ),
     "trio": Area(
@@ -304,16 +313,19 @@ AREAS = {
     "tutorial": Area(_in("lab", "tutorial")),
     "upgrade": Area(
         "lab/upgrade",
-        "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps model/document_versions",
+        "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
+        "model/document_versions",
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
-        "components/uploads onhost/steps/uploads operations/uploads apply/send_program cli/uploads onhost/steps/install_program "
+        "components/uploads onhost/steps/uploads operations/uploads apply/send_program cli/uploads "
+        "onhost/steps/install_program "
         "operations/deploy/fetch_programs",
     ),
     "week": Area(
         _in("lab", "week"),
-        "*/events.py */operators.py */operator_access operations/remove_operator remote/command_event onhost/steps/logins "
+        "*/events.py */operators.py */operator_access operations/remove_operator remote/command_event "
+        "onhost/steps/logins "
         "onhost/lib/ssh_keys cli/common/recorded_commands spec/secrets/departures spec/secrets/merge",
     ),
 }

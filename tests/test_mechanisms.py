@@ -9,8 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.shared.programs import program
-
 SOURCE = Path(__file__).parent.parent / "src/colonnade"
 CHANGE_SITES = ("operations", "apply")
 # How many sleeps a file has that wait for nothing.
@@ -74,13 +72,3 @@ def test_scripts_are_files_that_a_linter_reads() -> None:
     files = {path.relative_to(SOURCE): path for path in SOURCE.rglob("*.py")}
     own = {name: path for name, path in files.items() if "recognition" not in name.parts}
     assert {str(name) for name, path in own.items() if has_script(path.read_text())} == set(OWN_SCRIPTS)
-
-
-def test_a_server_gets_the_sql_of_a_program_inside_it() -> None:
-    programs = SOURCE.glob("components/*/programs/*.py")
-    reads = [(path, name) for path in programs for name in re.findall(r"[\w-]+\.sql(?=[\"'])", path.read_text())]
-    assert reads
-    for path, name in reads:
-        installed = program(path.parts[-3], path.name)
-        assert f"\n{path.with_name(name).read_text()}" in strings(ast.parse(installed))
-        assert name not in installed

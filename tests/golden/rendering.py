@@ -3,13 +3,16 @@ Of the others there is only what differs from it."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher, unified_diff
+from functools import cache
 from pathlib import Path
 
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.design import Design, ServerDesign
-from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
+from colonnade.model.resources import ARCHIVES, Archive, Directory, File, Package, Resource, Task, Unit, User
+from colonnade.model.sources import ROOT
 from tests.sites import GOLDEN, NAMES, design_of, designed, example, with_options
 
 COMMAND = ".venv/bin/python scripts/golden"
@@ -23,6 +26,7 @@ LONGEST_DIFFERENCE = 100
 RESOURCES = "/resources"
 # Named by all servers it would be the longest name of all.
 EVERYWHERE = "all"
+DIGEST = re.compile(r"-[0-9a-f]{16}\.zip")
 
 
 def golden_design(name: str) -> Design:
@@ -112,10 +116,20 @@ def difference(stored: Mapping[str, str], rendered: Mapping[str, str]) -> str:
 def _texts(server: ServerDesign) -> Iterator[tuple[str, str]]:
     for component, resources in server.components:
         if lines := [line for resource in resources for line in _words(resource)]:
-            yield f"{RESOURCES}/{component}.txt", "".join(f"{line}\n" for line in lines)
+            yield f"{RESOURCES}/{component}.txt", DIGEST.sub("-DIGEST.zip", "".join(f"{line}\n" for line in lines))
     for _, file in server.all(File):
-        if "-----BEGIN " not in file.content:
+        if "-----BEGIN " not in file.content and not is_program(file):
             yield file.path, file.content
+
+
+def is_program(file: File) -> bool:
+    """Whether the file is a copy of the source or a launcher, which `resources/` lists."""
+    return isinstance(file, Archive) or ARCHIVES in file.content or file.content in _sources()
+
+
+@cache
+def _sources() -> set[str]:
+    return {path.read_text() for path in (ROOT / "colonnade").rglob("*") if path.suffix in (".py", ".sh", ".sql")}
 
 
 def _folder(design: Design, names: list[str]) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from graphlib import TopologicalSorter
 
@@ -19,7 +19,7 @@ from colonnade.components import discover
 from colonnade.model.actual import Actual, Description
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.plan import GENERATION, PREPARE, PROGRAMS, RELEASE, RETIRE, Change, Plan, SendProgram
-from colonnade.model.resources import Directory, File, Package, Program, Resource, Task, User
+from colonnade.model.resources import Archive, Directory, File, Package, Program, Resource, Task, User
 from colonnade.onhost.steps.plan_steps import (
     AddUser,
     InstallPackages,
@@ -32,6 +32,7 @@ from colonnade.onhost.steps.plan_steps import (
 )
 
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
+CODE = (".zip", ".py")
 
 
 def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = False) -> Plan:
@@ -78,11 +79,15 @@ def _first(change: Change, actual: Actual) -> bool:
 
 
 def _prepare(design: ServerDesign, actual: Actual) -> Iterator[Change]:
-    """Early files, then packages, users and directories of all components together."""
+    """Archives and other early files, then packages, users and directories of all components together."""
     server = design.server.name
     early = [(c, f) for c, f in design.all(File) if f.early and _differs(f, actual.files.get(f.path))]
+    if archives := [file for _, file in early if isinstance(file, Archive)]:
+        # Always as new files: an archive that was damaged has no difference to show.
+        yield replace(_files(server, PREPARE, "base", archives, actual), action="add")
     for component, file in early:
-        yield _files(server, PREPARE, component, [file], actual)
+        if not isinstance(file, Archive):
+            yield _files(server, PREPARE, component, [file], actual)
     missing = sorted({p.name for _, p in design.all(Package)} - actual.packages)
     if missing:
         step: InstallPackages = {"op": "install", "names": missing, "component": "base"}
@@ -154,7 +159,7 @@ def _component(
         yield from _task(server, component, task, hashes, actual)
 
 
-def _files(server: str, phase: str, component: str, files: list[File], actual: Actual) -> Change:
+def _files(server: str, phase: str, component: str, files: Sequence[File], actual: Actual) -> Change:
     """One change for a component's files: they are checked and swapped together."""
     step: WriteFiles = {"op": "files", "component": component, "files": [_wire(f) for f in files]}
     new = all(actual.files.get(f.path) is None for f in files)
@@ -199,7 +204,9 @@ def _leftovers(design: ServerDesign, actual: Actual, apps: list[Change]) -> Iter
     paths = {file.path for _, file in design.all(File)}
     programs = {program.path for _, program in design.all(Program)}
     obsolete = sorted({*actual.manifest["files"], *actual.manifest["programs"]} - paths - programs)
-    if obsolete:
-        # A unit that is still to be stopped keeps its files until then.
-        step: RemoveFiles = {"op": "remove", "component": "base", "paths": obsolete}
-        yield Change(design.server.name, RETIRE if stopped else PREPARE, "remove", " ".join(obsolete), step=step)
+    # A unit that is still to be stopped keeps its files until then, and a program its code until it is replaced.
+    late = [path for path in obsolete if stopped or path.endswith(CODE)]
+    for phase, removed in ((PREPARE, [path for path in obsolete if path not in late]), (RETIRE, late)):
+        if removed:
+            step: RemoveFiles = {"op": "remove", "component": "base", "paths": removed}
+            yield Change(design.server.name, phase, "remove", " ".join(removed), step=step)

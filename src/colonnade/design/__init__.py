@@ -112,7 +112,7 @@ def _rank(resource: Resource) -> tuple[int, str]:
             name = resource.path
         case _:
             name = resource.name
-    return RANKS[type(resource)], name
+    return RANKS[File if isinstance(resource, File) else type(resource)], name
 
 
 def _only(kind: type[Kind], offers: Iterable[Offer]) -> tuple[Kind, ...]:

@@ -40,7 +40,9 @@ class ServerDesign:
         resources: dict[type, list[tuple[str, Any]]] = {}
         for component, its_resources in self.components:
             for resource in its_resources:
-                resources.setdefault(type(resource), []).append((component, resource))
+                resources.setdefault(File if isinstance(resource, File) else type(resource), []).append(
+                    (component, resource)
+                )
         return resources
 
 

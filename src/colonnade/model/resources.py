@@ -6,6 +6,8 @@ import hashlib
 from dataclasses import dataclass, field
 from functools import cached_property
 
+ARCHIVES = "/usr/local/lib/colonnade/programs"
+
 
 @dataclass(frozen=True, slots=True)
 class Package:
@@ -51,9 +53,23 @@ class File:
     check: str | None = None
     early: bool = False
 
+    @property
+    def data(self) -> bytes:
+        return self.content.encode(errors="surrogateescape")
+
     @cached_property
     def sha256(self) -> str:
-        return hashlib.sha256(self.content.encode()).hexdigest()
+        return hashlib.sha256(self.data).hexdigest()
+
+
+@dataclass(frozen=True)
+class Archive(File):
+    """The modules of a program, as a zip file in ARCHIVES. `content` has its bytes as surrogate escapes.
+
+    Its name has its digest. It is written before any launcher names it, and removed after the last one is replaced.
+    """
+
+    early: bool = True
 
 
 @dataclass(frozen=True, slots=True)

@@ -90,7 +90,7 @@ class Access:
     timeout: int = SSH_TIMEOUT
     """Seconds that a server which is on may make no progress with a login or the start of a unit."""
     deploy_key: str | None = field(default=None, repr=False)
-    """A private key in place of `key`. Servers take no code from it, only the requests of onhost/programs/deploy_keys/deploy_key.py."""
+    """A private key in place of `key`. Servers take no code from it, only the requests of a deploy or a rollback."""
 
     @property
     def patience(self) -> float:

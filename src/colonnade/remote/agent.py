@@ -1,4 +1,4 @@
-"""Runs a function of `onhost/steps/` on a server. Its source goes along with the first request, and does not stay there.
+"""Runs a function of `onhost/steps/` on a server. Its source goes with the first request, and does not stay there.
 
 texts = await ask(remote, read_texts, paths=["/etc/hosts"])
 """

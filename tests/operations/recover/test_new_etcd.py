@@ -8,7 +8,7 @@ import shlex
 import pytest
 
 from colonnade.components.etcd.hashes import compare_hashes, hashes_command, read_hashes
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import script as script_text
 from colonnade.model.diagnostic import Answer
 from colonnade.model.scripts import shell_script
 from tests.lab.waiting import until
@@ -30,11 +30,11 @@ class Members:
             f"-out /etc/crt -addext subjectAltName={names}; chmod 644 /etc/key; chown etcd /var/lib/etcd"
         )
         tls = "CA=/etc/crt CERTIFICATE=/etc/crt KEY=/etc/key"
-        server.write(ASK, program("etcd", "ask.sh"))
+        server.write(ASK, script_text("etcd", "ask.sh"))
         server.write("/etc/colonnade/etcd/settings", tls)
         for name in ADDRESSES:
             for script in ("ask", "join"):
-                server.write(f"/etc/{name}/{script}", program("etcd", f"{script}.sh"))
+                server.write(f"/etc/{name}/{script}", script_text("etcd", f"{script}.sh"))
             others = " ".join(url for other, url in URLS.items() if other != name)
             cluster = ",".join(f"{member}={url}" for member, url in PEERS.items())
             server.write(

@@ -19,7 +19,10 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.generations import SUFFIXES
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, single_file
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
@@ -70,14 +73,14 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield Directory(APPLIED)
     yield Directory(RELEASES)
     yield File(SERVICES, render("app", SERVICES))
-    yield File(PROGRAM, program("app", "end_workers.py"), mode=0o755)
-    yield File(STOP_PROGRAM, program("app", "stop_program.py"), mode=0o755)
-    yield File(RUN_UVICORN, program("app", "run_uvicorn.py"), mode=0o755)
-    yield File(RUN_GUNICORN, program("app", "run_gunicorn.py"), mode=0o755)
-    yield File(RUN_GRANIAN, program("app", "run_granian.py"), mode=0o755)
-    yield File(FORWARDED, program("app", "colonnade_forwarded.py"))
+    yield from python_program(PROGRAM, "app.end_workers")
+    yield from python_program(STOP_PROGRAM, "app.stop_program")
+    yield File(RUN_UVICORN, single_file("app.run_uvicorn"), mode=0o755)
+    yield File(RUN_GUNICORN, single_file("app.run_gunicorn"), mode=0o755)
+    yield File(RUN_GRANIAN, single_file("app.run_granian"), mode=0o755)
+    yield File(FORWARDED, single_file("app.colonnade_forwarded"))
     if any(app.port for app in layout.site.apps):
-        yield File(TRANSLATE_PORT, program("app", "translate_port.py"), mode=0o755)
+        yield from python_program(TRANSLATE_PORT, "app.translate_port")
 
 
 @cached_resources

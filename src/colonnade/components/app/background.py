@@ -15,7 +15,7 @@ from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import journal_of
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.components.uploads.api import uploads_unit
 from colonnade.model.app import App, Job, Process
@@ -52,10 +52,10 @@ def resources(app: App) -> Iterable[Resource]:
     # Also where there is no job yet: the first one then needs no package, and one lab image serves all sites.
     yield Package("python3-psycopg2")
     # Also where the spec has no use for them: the way back of a failed apply starts the generation before.
-    yield File(RUN_JOB, program("app", "run_job.py"), mode=0o755)
-    yield File(RUN_WITH_LEASE, program("app", "run_with_lease.py"), mode=0o755)
+    yield from python_program(RUN_JOB, "app.run_job")
+    yield from python_program(RUN_WITH_LEASE, "app.run_with_lease")
     if app.image:
-        yield File(RUN_IN_UNIT, program("app", "run_in_unit.py"), mode=0o755)
+        yield from python_program(RUN_IN_UNIT, "app.run_in_unit")
 
 
 def templates(app: App, server: Server) -> Iterable[File]:

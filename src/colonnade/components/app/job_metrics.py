@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.app.environment import FILE, environment
 from colonnade.components.app.sandbox import APPLIED
 from colonnade.components.shared.cached_resources import cached_resources
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -26,7 +26,7 @@ def resources(layout: Layout, app: App) -> Iterable[Resource]:
     # Root gets none of the app's other variables.
     url = render("app", FILE, variables=[(URL, dict(environment(layout, app))[URL])])
     yield File(f"{APPLIED}/{app.name}.runs.env", url, mode=0o600, secret=True)
-    yield File(PROGRAM, program("app", "measure_jobs.py"), mode=0o755)
+    yield from python_program(PROGRAM, "app.measure_jobs")
     for path in (f"/etc/systemd/system/{NAME}.service", f"/etc/systemd/system/{NAME}.timer"):
         yield File(path, render("app", path, program=PROGRAM, applied=APPLIED, metrics=FOLDER))
     yield Unit(f"{NAME}{app.name}.timer")

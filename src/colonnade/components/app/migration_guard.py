@@ -6,15 +6,14 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared.postgres.clients import GUARD, GUARD_SOCKET, PRIMARY_PORT, Client
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.resources import Directory, File, Resource
+from colonnade.model.resources import File, Resource
 from colonnade.model.site import Role, Server
 
-PACKAGE = "/etc/colonnade/apps/migration_guard"
-MODULES = ("guard_migration.py", "migration_ledger.py", "migration_relay.py")
+PROGRAM = "/etc/colonnade/apps/guard-migration"
 UNIT = "/etc/systemd/system/colonnade-migration-guard@.service"
 REPORTS = "/run/colonnade-migration-guard-{app}.json"
 
@@ -27,7 +26,5 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     tls = layout.certificate(Client.MIGRATIONS, server)
     login = {"host": layout.site.role_name(Role.DB), "port": PRIMARY_PORT, "role": GUARD, "tls": tls}
     paths = {"reports": REPORTS.format(app="%i"), "socket": GUARD_SOCKET.format(app="%i")}
-    yield Directory(PACKAGE)
-    for module in MODULES:
-        yield File(f"{PACKAGE}/{module}", program("app", module))
-    yield File(UNIT, render("app", UNIT, user=ENDPOINTS_USER, **paths, **login))
+    yield from python_program(PROGRAM, "app.guard_migration")
+    yield File(UNIT, render("app", UNIT, program=PROGRAM, user=ENDPOINTS_USER, **paths, **login))

@@ -14,13 +14,17 @@ from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import journal_of
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program as python_program
+from colonnade.components.shared.programs import script as script
 from colonnade.components.shared.programs import shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.drain import LEASES
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer
 from colonnade.model.postgres import RECORD as POSTGRES_RECORD
-from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
+from colonnade.model.resources import ARCHIVES, Directory, File, Package, Resource, Task, Unit
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
 from colonnade.model.site import Role, Server, Site
@@ -110,7 +114,7 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     yield Package("dbus")
     # Its package would leave that to the next boot. Not a unit of the site: removing a server stops those.
     yield Task("start D-Bus", "systemctl start dbus.service")
-    yield Directory("/etc/colonnade")
+    yield from (Directory(path) for path in ("/etc/colonnade", ARCHIVES.rpartition("/")[0], ARCHIVES))
     yield from operator_resources(layout.site)
     yield File(REVISION, revision_text(layout.vault))
     # On every server, so that the record outlives the database servers.

@@ -24,7 +24,10 @@ from colonnade.components.public_certificates.api import (
     account_settings,
 )
 from colonnade.components.shared.haproxy_admin import BALANCER
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model import textfile
@@ -70,7 +73,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     files = (
         *account_files(layout, ROOT),
         File(SETTINGS, settings(layout, server)),
-        File(PROGRAM, program(NAME, "serve_domains.py"), mode=0o755),
+        *python_program(PROGRAM, "custom_domains.serve_domains"),
         File(SERVICE, service),
     )
     yield from files
@@ -91,26 +94,28 @@ def settings(layout: Layout, server: Server) -> str:
     # What is in front of the site has addresses that the spec does not know.
     is_direct = ANYWHERE in layout.listeners_of("haproxy", "http")[0].allow
     return json_settings(
-        apps=apps,
-        site_names=sorted(site.names),
-        site_addresses=site.addresses if is_direct else (),
-        internal=site.internal,
-        web_servers=[(layout.address(listener), listener.port) for listener in layout.listeners_of("nginx", "web")],
-        balancers=addresses(layout.with_role(Role.LB)),
-        address=server.address,
-        port=PORT,
-        bundle=tls.bundle_path,
-        site_ca=tls.ca_path,
-        haproxy=BALANCER,
-        configuration=configuration_digest(layout),
-        folder=FOLDER,
-        crt_list=CRT_LIST,
-        routes=ROUTES,
-        states=STATES,
-        status=STATUS,
-        metrics=METRICS,
-        metric_prefix=METRIC,
-        **account_settings(site.option(CertificateOptions), ROOT),
+        dict(
+            apps=apps,
+            site_names=sorted(site.names),
+            site_addresses=site.addresses if is_direct else (),
+            internal=site.internal,
+            web_servers=[(layout.address(listener), listener.port) for listener in layout.listeners_of("nginx", "web")],
+            balancers=addresses(layout.with_role(Role.LB)),
+            address=server.address,
+            port=PORT,
+            bundle=tls.bundle_path,
+            site_ca=tls.ca_path,
+            haproxy=BALANCER,
+            configuration=configuration_digest(layout),
+            folder=FOLDER,
+            crt_list=CRT_LIST,
+            routes=ROUTES,
+            states=STATES,
+            status=STATUS,
+            metrics=METRICS,
+            metric_prefix=METRIC,
+            **account_settings(site.option(CertificateOptions), ROOT),
+        )
     )
 
 

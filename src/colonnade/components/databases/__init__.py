@@ -13,7 +13,9 @@ from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, script, shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, Task
@@ -28,9 +30,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     patterns = {extensions()[name].package for name in extensions_of(*layout.site.apps)}
     yield from map(Package, sorted(map(layout.postgres.package, patterns)))
     yield Directory(FOLDER)
-    yield File(EXTENSIONS, program("databases", "extensions.sql"))
+    yield File(EXTENSIONS, script("databases", "extensions.sql"))
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
-    yield File(READ_DUMP, program("databases", "read_dump.py"), mode=0o755)
+    yield from python_program(READ_DUMP, "databases.read_dump")
     yield from shell_programs("databases", FOLDER, "apply-roles", ROLES=SQL, SOCKETS=SOCKETS)
     yield Task("roles and databases", APPLY, on=(SQL, APPLY), needs_primary=True)
 

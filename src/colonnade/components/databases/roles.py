@@ -9,7 +9,7 @@ from functools import lru_cache
 from colonnade.components.shared.postgres.clients import GUARD
 from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.extensions import extensions_of
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import script
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 
@@ -36,7 +36,7 @@ def roles_sql(layout: Layout) -> str:
 
 def fingerprint(body: str) -> str:
     """Also of the file that it includes."""
-    return hashlib.sha256((body + program("databases", "extensions.sql")).encode()).hexdigest()[:16]
+    return hashlib.sha256((body + script("databases", "extensions.sql")).encode()).hexdigest()[:16]
 
 
 def connections_sql(layout: Layout) -> str:

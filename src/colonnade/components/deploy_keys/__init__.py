@@ -8,14 +8,17 @@ from functools import cache
 
 from colonnade.components.deploy_keys.grant import grant
 from colonnade.components.shared.managed import MANAGED
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.model.app import App
 from colonnade.model.component import Component
 from colonnade.model.deploy_key import deploy_account
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, User
 from colonnade.model.site import Server, host_port
-from colonnade.model.sources import source_files
+from colonnade.model.sources import source_files as source_files
 
 ROOT = "/etc/colonnade/deploy-keys"
 LOGIN, SERVE = f"{ROOT}/login", f"{ROOT}/serve"
@@ -51,13 +54,9 @@ def authorized_keys(layout: Layout, server: Server, app: App) -> str:
 def _programs() -> tuple[Resource, ...]:
     return (
         Package("sudo"),
-        *(Directory(f"{ROOT}{path}") for path in ("", "/accounts", "/colonnade", "/colonnade/onhost")),
-        File(LOGIN, program("deploy_keys", "login.sh"), mode=0o755),
-        File(SERVE, program("deploy_keys", "serve.py"), mode=0o755),
-        *(
-            File(f"{ROOT}/{path}", text)
-            for path, text in source_files("colonnade.onhost.programs.deploy_keys.deploy_key").items()
-        ),
+        *(Directory(f"{ROOT}{path}") for path in ("", "/accounts")),
+        File(LOGIN, script("deploy_keys", "login.sh"), mode=0o755),
+        *python_program(SERVE, "deploy_keys.deploy_key"),
     )
 
 

@@ -1,4 +1,4 @@
-"""All that a deploy key may have one server do, by the server's roles. onhost/programs/deploy_keys/deploy_requests.py holds it to that."""
+"""All that a deploy key may have one server do, by the server's roles. deploy_requests.py holds it to that."""
 
 from __future__ import annotations
 

@@ -10,7 +10,11 @@ from dataclasses import replace
 from functools import partial
 
 from colonnade.components.app.api import account, worker_probes
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program as python_program
+from colonnade.components.shared.programs import script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Disk
 from colonnade.model.app_disks import DISKS, disk_folder, disk_unit, lock_unit
@@ -37,7 +41,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         context = {"app": app, "folder": folder, "unit": unit}
         yield Package("e2fsprogs")
         yield from (Directory(path) for path in (ROOT, DISKS, folder, f"{folder}/mount"))
-        yield File(MOUNT, program(NAME, "mount.sh"), mode=0o755)
+        yield File(MOUNT, script(NAME, "mount.sh"), mode=0o755)
         yield File(
             f"{UNITS}/{unit}",
             render(NAME, f"{UNITS}/colonnade-disk.service", program=MOUNT, account=account(app.name), **context),

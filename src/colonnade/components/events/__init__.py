@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.events.lines import RULES
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model import events
 from colonnade.model.component import Component
@@ -22,20 +25,22 @@ UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 
 def settings(layout: Layout, server: Server) -> str:
     return json_settings(
-        server=server.name,
-        names={cache.address: cache.name for cache in layout.with_role(Role.CACHE) if server.has(Role.CACHE)},
-        file=path_of("journal-events"),
-        metric=events.METRIC,
-        help=events.HELP,
-        days=events.DAYS,
-        most=events.MOST,
-        rules=RULES,
+        {
+            "server": server.name,
+            "names": {cache.address: cache.name for cache in layout.with_role(Role.CACHE) if server.has(Role.CACHE)},
+            "file": path_of("journal-events"),
+            "metric": events.METRIC,
+            "help": events.HELP,
+            "days": events.DAYS,
+            "most": events.MOST,
+            "rules": RULES,
+        }
     )
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
-    yield File(PROGRAM, program("events", "record.py"), mode=0o755)
+    yield from python_program(PROGRAM, "events.record")
     yield File(SETTINGS, settings(layout, server))
     yield File(UNIT_FILE, render("events", UNIT_FILE, program=PROGRAM, folder=FOLDER))
     yield Unit(UNIT, restart_on=(PROGRAM, SETTINGS, UNIT_FILE), interrupts=False)

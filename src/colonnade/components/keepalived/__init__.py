@@ -21,7 +21,10 @@ from colonnade.components.shared.haproxy_admin import (
     NOT_CHECKS,
     nothing_in_flight_anywhere,
 )
-from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, shell_programs
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.timeouts import HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER
 from colonnade.model import recovery
@@ -146,7 +149,7 @@ def announcement(site: Site, interface: str) -> Iterable[Resource]:
     of IPv6 it asks again by itself, within a minute."""
     addresses = " ".join(vip.address for vip in site.vips if not is_ipv6(vip.address))
     if addresses:
-        yield File(ANNOUNCE, program("keepalived", "announce.py"), mode=0o755)
+        yield from python_program(ANNOUNCE, "keepalived.announce")
         yield Task("announce addresses", f"{ANNOUNCE} {interface} {addresses}", on=(CONFIG,))
 
 

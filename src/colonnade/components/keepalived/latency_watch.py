@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.haproxy.api import ALIVE_PORT
 from colonnade.components.keepalived.haproxy_watch import LOST
 from colonnade.components.keepalived.mover import is_moved_by_provider
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Listener
 from colonnade.model.resources import File, Resource, Unit
@@ -33,15 +33,17 @@ def listener(server: Server) -> Listener:
 
 def resources(site: Site, server: Server) -> Iterable[Resource]:
     settings = json_settings(
-        address=server.address,
-        port=PORT,
-        peers=[peer.address for peer in site.with_role(Role.LB) if peer != server],
-        virtual_addresses=[vip.address for vip in site.vips],
-        alive_port=ALIVE_PORT,
-        lost_file=LOST,
-        slow_file=SLOW,
+        {
+            "address": server.address,
+            "port": PORT,
+            "peers": [peer.address for peer in site.with_role(Role.LB) if peer != server],
+            "virtual_addresses": [vip.address for vip in site.vips],
+            "alive_port": ALIVE_PORT,
+            "lost_file": LOST,
+            "slow_file": SLOW,
+        }
     )
     yield File(f"{PROGRAM}.json", settings)
-    yield File(PROGRAM, program("keepalived", "watch_latency.py"), mode=0o755)
+    yield from python_program(PROGRAM, "keepalived.watch_latency")
     yield File(UNIT, render("keepalived", UNIT, program=PROGRAM, slow=SLOW))
     yield Unit(SERVICE, restart_on=(UNIT, PROGRAM, f"{PROGRAM}.json"), interrupts=False)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.keepalived.options import MoverOptions
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
@@ -39,19 +39,21 @@ def resources(layout: Layout, server: Server, before: dict[VirtualAddress, list[
         for vip, others in before.items()
     }
     settings = json_settings(
-        provider=options.provider,
-        api=options.url,
-        metadata=options.metadata,
-        listen=server.address,
-        has_public=bool(server.public),
-        port=PORT,
-        addresses=addresses,
+        {
+            "provider": options.provider,
+            "api": options.url,
+            "metadata": options.metadata,
+            "listen": server.address,
+            "has_public": bool(server.public),
+            "port": PORT,
+            "addresses": addresses,
+        }
     )
     yield File(SETTINGS, settings)
     yield File(TOKEN, layout.vault.value(options.secret or "") or "", mode=0o600, secret=True)
-    claim = "claim_aws.py" if options.provider == "aws" else "claim.py"
-    yield File(f"{FOLDER}/mover", program("keepalived", "mover.py"), mode=0o755)
-    yield File(f"{FOLDER}/claim", program("keepalived", claim), mode=0o755)
+    claim = "claim_aws" if options.provider == "aws" else "claim"
+    yield from python_program(f"{FOLDER}/mover", "keepalived.mover")
+    yield from python_program(f"{FOLDER}/claim", f"keepalived.{claim}")
     unit = render("keepalived", UNIT, folder=FOLDER, token=TOKEN, metrics=METRICS, aws=options.provider == "aws")
     yield File(UNIT, unit)
     files = (UNIT, SETTINGS, TOKEN, f"{FOLDER}/mover", f"{FOLDER}/claim")

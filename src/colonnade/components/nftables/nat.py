@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import ip_network
 
 from colonnade.components.nftables.options import NftablesOptions
-from colonnade.components.shared.programs import json_settings, program, shell_programs
+from colonnade.components.shared.programs import json_settings, python_program, script, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File, Package, Resource, Unit
@@ -84,7 +84,7 @@ def _gateway(server: Server) -> Iterable[Resource]:
     server_values = {"ADDRESS": server.address, "INSIDE": inside(server)}
     (addresses,) = shell_programs("nftables", FOLDER, LINK=LINK, PORT=PORT, NETWORK=INSIDE, **server_values)
     yield File(f"{FOLDER}/addresses", addresses.content, early=True)
-    yield File(f"{FOLDER}/gateway", program("nftables", "nat-gateway.sh"), mode=0o755, early=True, prepare="sh {path}")
+    yield File(f"{FOLDER}/gateway", script("nftables", "nat-gateway.sh"), mode=0o755, early=True, prepare="sh {path}")
 
 
 def lent_name_servers(layout: Layout) -> list[str]:
@@ -97,23 +97,29 @@ def _name_servers(addresses: list[str]) -> Iterable[Resource]:
     """Hetzner sets none on a server without a public address."""
     if not addresses:
         return
-    settings, script, unit = (
+    settings, launcher_path, unit = (
         f"{FOLDER}/addresses.json",
         f"{FOLDER}/name-servers",
         f"/etc/systemd/system/{NAMES_UNIT}",
     )
-    yield File(settings, json_settings(addresses=addresses), early=True)
-    text = program("nftables", "name_servers.py")
-    yield File(script, text, mode=0o755, early=True, prepare="python3 {path} once")
-    yield File(unit, render("nftables", unit, program=script))
-    yield Unit(NAMES_UNIT, restart_on=(unit, settings, script), interrupts=False)
+    yield File(settings, json_settings({"addresses": addresses}), early=True)
+    archive, launcher = python_program(launcher_path, "nftables.name_servers")
+    yield from (archive, replace(launcher, early=True, prepare="python3 {path} once"))
+    yield File(unit, render("nftables", unit, program=launcher_path))
+    yield Unit(NAMES_UNIT, restart_on=(unit, settings, launcher_path), interrupts=False)
 
 
 def _route(site: Site, server: Server) -> Iterable[Resource]:
     balancers = {balancer.address: inside(balancer) for balancer in site.with_role(Role.LB)}
     settings = json_settings(
-        link=LINK, address=server.address, inside=inside(server), balancers=balancers, networks=_networks(site.servers)
+        {
+            "link": LINK,
+            "address": server.address,
+            "inside": inside(server),
+            "balancers": balancers,
+            "networks": _networks(site.servers),
+        }
     )
     yield File(f"{FOLDER}/balancers.json", settings, early=True)
-    text = program("nftables", "nat_route.py")
-    yield File(f"{FOLDER}/route", text, mode=0o755, early=True, prepare=FIRST_ROUTE)
+    archive, launcher = python_program(f"{FOLDER}/route", "nftables.nat_route")
+    yield from (archive, replace(launcher, early=True, prepare=FIRST_ROUTE))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache
 
-from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.programs import python_program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.journal import LogFile
 from colonnade.model.resources import Directory, File, Resource, Unit
@@ -27,14 +27,14 @@ def resources(space: str) -> Iterable[Resource]:
         # nginx's workers open the new file after a rotation. Apps must not read the requests of other apps.
         Directory(FOLDER, group="www-data", mode=0o710),
         Directory(PROGRAMS),
-        File(ACCESS_LOG.reader, program("nginx", "read_access_log.py"), mode=0o755),
+        *python_program(ACCESS_LOG.reader, "nginx.read_access_log"),
         *shell_programs(
             "nginx", PROGRAMS, "is-rotation-due", "rotate-access-log", ACCESS_LOG=ACCESS_LOG.path, SPACE=space
         ),
         File(SERVICE, render("nginx", SERVICE, programs=PROGRAMS, folder=FOLDER)),
         File(TIMER, render("nginx", TIMER)),
         Unit("colonnade-access-log.timer", restart_on=(TIMER,), interrupts=False),
-        File(SYNC_PROGRAM, program("nginx", "sync_access_log.py"), mode=0o755),
+        *python_program(SYNC_PROGRAM, "nginx.sync_access_log"),
         File(SYNC_SERVICE, render("nginx", SYNC_SERVICE, program=SYNC_PROGRAM, access_log=ACCESS_LOG.path)),
         Unit("colonnade-access-log-sync.service", restart_on=(SYNC_PROGRAM, SYNC_SERVICE), interrupts=False),
     )

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from colonnade.components.patroni import drains
 from colonnade.components.patroni.guards import UNITS, cluster_settings
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model import textfile
 from colonnade.model.diagnostic import Answer, Diagnostic, Problem
@@ -32,7 +32,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(
         f"{CORRUPTION}.json", cluster_settings(layout, server, mark=MARK, metrics=textfile.path_of("corruption"))
     )
-    yield File(CORRUPTION, program("patroni", "corruption.py"), mode=0o755)
+    yield from python_program(CORRUPTION, "patroni.corruption")
     yield File(unit, render("patroni", unit, program=CORRUPTION, writes=(drains.FOLDER, textfile.FOLDER)))
     yield Unit(SERVICE, restart_on=(CORRUPTION, f"{CORRUPTION}.json", unit), interrupts=False)
 

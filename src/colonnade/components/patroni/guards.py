@@ -9,7 +9,7 @@ from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG,
 from colonnade.components.pgbackrest.api import STANZA, repositories
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File, Package, Resource, Unit
@@ -50,9 +50,9 @@ def start_command(layout: Layout) -> str:
 
 def hooks(layout: Layout, server: Server) -> Iterable[Resource]:
     """Return the checks before a promotion and before a copy. A single server has them too: it may get replicas."""
-    for path, source in ((BEFORE_PROMOTION, "before_promotion.py"), (COPY_ANEW, "copy_anew.py")):
+    for path, source in ((BEFORE_PROMOTION, "before_promotion"), (COPY_ANEW, "copy_anew")):
         yield File(f"{path}.json", cluster_settings(layout, server))
-        yield File(path, program("patroni", source), mode=0o755)
+        yield from python_program(path, f"patroni.{source}")
 
 
 def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
@@ -61,36 +61,40 @@ def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
     # This server's own member first: the other one may be lost with the primary.
     voters = sorted(layout.with_role(Role.ETCD), key=lambda voter: voter != server)
     return json_settings(
-        server=server.name,
-        site=layout.site.name,
-        url=rest_url(server),
-        etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
-        paths={
-            "data": layout.postgres.data,
-            "sockets": SOCKETS,
-            "psql": f"{layout.postgres.bin}/psql",
-            "config": CONFIG,
-            "dynamic": DYNAMIC,
-            "ca": layout.certificate("postgres", server).ca_path,
-            "etcd_ca": client.ca_path,
-            "certificate": client.certificate_path,
-            "key": client.key_path,
-        },
-        **more,
+        dict(
+            server=server.name,
+            site=layout.site.name,
+            url=rest_url(server),
+            etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
+            paths={
+                "data": layout.postgres.data,
+                "sockets": SOCKETS,
+                "psql": f"{layout.postgres.bin}/psql",
+                "config": CONFIG,
+                "dynamic": DYNAMIC,
+                "ca": layout.certificate("postgres", server).ca_path,
+                "etcd_ca": client.ca_path,
+                "certificate": client.certificate_path,
+                "key": client.key_path,
+            },
+            **more,
+        )
     )
 
 
 def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
     settings = json_settings(
-        server=server.name,
-        site=layout.site.name,
-        data=layout.postgres.data,
-        socket=f"{SOCKETS}/.s.PGSQL.5432",
-        user="postgres",
-        frozen_after=layout.site.option(PatroniOptions).frozen_after,
+        {
+            "server": server.name,
+            "site": layout.site.name,
+            "data": layout.postgres.data,
+            "socket": f"{SOCKETS}/.s.PGSQL.5432",
+            "user": "postgres",
+            "frozen_after": layout.site.option(PatroniOptions).frozen_after,
+        }
     )
     yield File(f"{HANG_DETECTOR}.json", settings)
-    yield File(HANG_DETECTOR, program("patroni", "hang_detector.py"), mode=0o755)
+    yield from python_program(HANG_DETECTOR, "patroni.hang_detector")
     yield from _unit_files(layout, server, HANG_DETECTOR_SERVICE)
     yield Unit(
         HANG_DETECTOR_SERVICE,
@@ -110,7 +114,7 @@ def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
         repositories=[[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
     )
     yield File(f"{HEAL}.json", settings)
-    yield File(HEAL, program("patroni", "heal.py"), mode=0o755)
+    yield from python_program(HEAL, "patroni.heal")
     yield from _unit_files(layout, server, HEAL_SERVICE)
     yield Unit(HEAL_SERVICE, restart_on=(HEAL, f"{HEAL}.json", f"{UNITS}/{HEAL_SERVICE}"), interrupts=False)
 
@@ -119,10 +123,10 @@ def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
     addresses = {member.name: member.address for member in layout.with_role(Role.DB)}
     ca = layout.certificate("postgres", server).ca_path
     settings = json_settings(
-        server=server.name, members=addresses, site=layout.site.name, data=layout.postgres.data, ca=ca
+        {"server": server.name, "members": addresses, "site": layout.site.name, "data": layout.postgres.data, "ca": ca}
     )
     yield File(f"{FAILOVER}.json", settings)
-    yield File(FAILOVER, program("patroni", "failover.py"), mode=0o755)
+    yield from python_program(FAILOVER, "patroni.failover")
     yield from _unit_files(layout, server, FAILOVER_SERVICE, BOOT_SERVICE)
     yield Unit(BOOT_SERVICE)
     files = (FAILOVER, f"{FAILOVER}.json", f"{UNITS}/{FAILOVER_SERVICE}")

@@ -27,7 +27,10 @@ from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloa
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
-from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, shell_programs
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
@@ -106,7 +109,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         **(partner.SETTINGS if layout.site.partner else {}),
     )
     yield from partner.partner_files(layout, server)
-    yield File(f"{ROOT}/choose-backup", program("pgbackrest", "choose_backup.py"), mode=0o755)
+    yield from python_program(f"{ROOT}/choose-backup", "pgbackrest.choose_backup")
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
     certificates = [layout.certificate(name, server) for name in ("postgres", "patroni")]

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.pgbackrest.configuration import BACKUP_CONFIG, REPOSITORY, STATE
 from colonnade.components.pgbackrest.options import STANZA, BackupOptions
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Server
@@ -23,15 +23,17 @@ def keeper_programs(layout: Layout, server: Server, folder: str) -> Iterable[Fil
     others = (member for member in layout.with_role(Role.DB) if member != server)
     hosts = [(server, None), *((member, f"{member.name}.{layout.site.internal}") for member in others)]
     settings = json_settings(
-        config=BACKUP_CONFIG,
-        stanza=STANZA,
-        state=STATE,
-        folder=None if options.bucket else REPOSITORY,
-        data=layout.postgres.data,
-        days=options.days,
-        corruption=CORRUPTION,
-        members=[{"name": member.name, "address": member.address, "host": host} for member, host in hosts],
+        {
+            "config": BACKUP_CONFIG,
+            "stanza": STANZA,
+            "state": STATE,
+            "folder": None if options.bucket else REPOSITORY,
+            "data": layout.postgres.data,
+            "days": options.days,
+            "corruption": CORRUPTION,
+            "members": [{"name": member.name, "address": member.address, "host": host} for member, host in hosts],
+        }
     )
     yield File(f"{folder}/watch.json", settings)
-    yield File(f"{folder}/watch", program("pgbackrest", "watch_and_prune.py"), mode=0o755)
-    yield File(f"{folder}/backup", program("pgbackrest", "backup.py"), mode=0o755)
+    yield from python_program(f"{folder}/watch", "pgbackrest.watch_and_prune")
+    yield from python_program(f"{folder}/backup", "pgbackrest.backup")

@@ -21,7 +21,11 @@ from colonnade.components.shared.postgres.clients import (
 )
 from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import pool_clients
 from colonnade.model.component import Component
@@ -104,7 +108,7 @@ def common_resources(layout: Layout, certificate_paths: tuple[str, ...]) -> Iter
     yield File(CONFIG, config(layout, CONFIG), group=USER, mode=0o640)
     yield File(HBA, config(layout, HBA))
     yield File(USERS, users(layout), group=USER, mode=0o640, secret=True)
-    yield File(END_REVOKED, program("pgbouncer", "end_revoked.py"), mode=0o755)
+    yield from python_program(END_REVOKED, "pgbouncer.end_revoked")
     yield File(DROP_IN, render("pgbouncer", DROP_IN, user=USER))
     yield Unit(
         "pgbouncer.service",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.resources import File, Resource, Unit
 from colonnade.model.site import Site
@@ -19,7 +19,7 @@ RELOAD = "/etc/systemd/system/pgbouncer.service.d/60-reload.conf"
 
 def resources(site: Site) -> Iterable[Resource]:
     service = render("pgbouncer", SERVICE, program=PROGRAM, user=ADMINISTRATOR, host=SOCKETS, port=PORT, apps=site.apps)
-    yield File(PROGRAM, program("pgbouncer", "reconnect.py"), mode=0o755)
+    yield from python_program(PROGRAM, "pgbouncer.reconnect")
     yield File(SERVICE, service)
     yield File(RELOAD, render("pgbouncer", RELOAD, program=PROGRAM, host=SOCKETS, port=PORT))
     yield File(SOCKET, render("pgbouncer", SOCKET, address=RECONNECT_SOCKET, client=ENDPOINTS_USER))

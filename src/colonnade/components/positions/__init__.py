@@ -9,7 +9,10 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres.options import has_read_barrier
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
@@ -35,11 +38,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         return
     tls = layout.certificate("postgres", server)
     settings = json_settings(
-        address=server.address, port=PORT, sockets=SOCKETS, certificate=tls.certificate_path, key=tls.key_path
+        {
+            "address": server.address,
+            "port": PORT,
+            "sockets": SOCKETS,
+            "certificate": tls.certificate_path,
+            "key": tls.key_path,
+        }
     )
     files = (
-        File(PROGRAM, program("positions", "position.py"), mode=0o755),
-        File(f"{PROGRAM}.sql", program("positions", "position.sql")),
+        *python_program(PROGRAM, "positions.position"),
         File(f"{PROGRAM}.json", settings),
         File(SERVICE, render("positions", SERVICE, program=PROGRAM)),
     )

@@ -13,7 +13,10 @@ from colonnade.components.public_certificates.names import FOLDER, ordered_names
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import probes
 from colonnade.components.shared.haproxy_admin import BALANCER
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout, Offer, OutboundPort
@@ -50,7 +53,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if options.dns:
         yield from dns_resources(options.dns, layout.vault, ROOT, DNS)
     for name in ("renew", "metrics"):
-        yield File(f"{ROOT}/{name}", program("public_certificates", f"{name}.py"), mode=0o755)
+        yield from python_program(f"{ROOT}/{name}", f"public_certificates.{name}")
     yield from units(options)
 
 
@@ -86,13 +89,15 @@ def units(options: CertificateOptions) -> Iterable[Resource]:
 def settings(layout: Layout, server: Server, options: CertificateOptions) -> str:
     balancers = layout.with_role(Role.LB)
     return json_settings(
-        names=ordered_names(layout.site),
-        folder=FOLDER,
-        placeholder=layout.certificate("haproxy", server).bundle_path,
-        neighbours=addresses(balancer for balancer in balancers if balancer != server),
-        rank=balancers.index(server),
-        haproxy=BALANCER,
-        **account_settings(options, ROOT),
+        dict(
+            names=ordered_names(layout.site),
+            folder=FOLDER,
+            placeholder=layout.certificate("haproxy", server).bundle_path,
+            neighbours=addresses(balancer for balancer in balancers if balancer != server),
+            rank=balancers.index(server),
+            haproxy=BALANCER,
+            **account_settings(options, ROOT),
+        )
     )
 
 

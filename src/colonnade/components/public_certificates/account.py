@@ -6,7 +6,7 @@ from typing import Any
 
 from colonnade.components.public_certificates.names import account_key
 from colonnade.components.public_certificates.options import CertificateOptions
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 
@@ -26,7 +26,7 @@ def account_files(layout: Layout, root: str) -> list[File]:
     return [
         *(File(f"{root}/{name}", text, mode=0o600, secret=True) for name, text in secrets),
         *([File(f"{root}/ca.pem", options.ca)] if options.ca else []),
-        File(f"{root}/order", program("public_certificates", "order.py"), mode=0o755),
+        *python_program(f"{root}/order", "public_certificates.order"),
     ]
 
 

@@ -25,7 +25,7 @@ def bought_resources(layout: Layout) -> Iterable[Resource]:
     """What `status` and Prometheus read; HAProxy's component has the certificates."""
     if state := {pattern: read_dates(layout, pattern) for pattern in bought_names(layout.site)}:
         yield Directory(BOUGHT)
-        yield File(STATE, json_settings(**state))
+        yield File(STATE, json_settings(dict(**state)))
         yield File(path_of("bought_certificates"), as_metrics(state))
 
 

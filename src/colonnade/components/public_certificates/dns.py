@@ -8,7 +8,7 @@ from typing import Any
 
 from colonnade.components.public_certificates.dns_providers import debian_packages, library_sources
 from colonnade.components.public_certificates.options import DnsTable
-from colonnade.components.shared.programs import json_settings, program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.model.resources import Directory, File, Package, Resource
 from colonnade.model.vault import Vault
 
@@ -23,8 +23,8 @@ def dns_resources(dns: DnsTable, vault: Vault, root: str, settings: str) -> Iter
     files = {f"{root}/{name}": text for name, text in library_sources(dns.provider).items()}
     yield from (Directory(path) for path in sorted({str(PurePosixPath(file).parent) for file in files}))
     yield from (File(path, text) for path, text in files.items())
-    yield File(f"{root}/dns-record", program("public_certificates", "dns_record.py"), mode=0o755)
-    yield File(settings, json_settings(**provider_settings(dns, vault)), mode=0o600, secret=True)
+    yield from python_program(f"{root}/dns-record", "public_certificates.dns_record")
+    yield File(settings, json_settings(dict(**provider_settings(dns, vault))), mode=0o600, secret=True)
 
 
 def provider_settings(dns: DnsTable, vault: Vault) -> dict[str, Any]:

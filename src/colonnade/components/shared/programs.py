@@ -1,55 +1,83 @@
-"""Programs that run on servers: files in a component's `programs/`, and their settings."""
+"""Installs the programs that run on servers by themselves, and writes their settings.
+
+    yield from python_program("/etc/colonnade/patroni/heal", "patroni.heal")
+
+A server gets an archive with the modules that the program imports, named by their digest, and a launcher that names the
+archive. So a program never mixes two versions, and its launcher changes only when its own code does.
+"""
 
 from __future__ import annotations
 
+import hashlib
 import json
 import re
 import shlex
-from collections.abc import Iterable
+import sys
+from collections.abc import Iterable, Mapping
 from functools import cache
-from pathlib import Path
-from typing import Any
 
 from colonnade.components.shared.managed import MANAGED
-from colonnade.model.resources import File
+from colonnade.model.resources import ARCHIVES, Archive, File
+from colonnade.model.sources import ROOT, source_files, source_text
+from colonnade.onhost.lib.archives import pack
 
-SOURCE = Path(__file__).parent.parent.parent
-READS_SQL = re.compile(r'Path\(__file__\)\.with_name\("([\w-]+\.sql)"\)\.read_text\(\)')
-IMPORTS_MODULE = re.compile(
-    r"^from colonnade\.(components\.\w+\.programs\.\w+|onhost\.\w+) import (?:\([^)]*\)|.*)\n", re.MULTILINE
-)
-FUTURE = "from __future__ import annotations\n"
+PACKAGE = "colonnade.onhost.programs"
+IMPORTED_PACKAGE = re.compile(r"^ *(?:import (\w+)|from (\w+)[\w.]* import )", re.MULTILINE)
+LAUNCHER = """#!/usr/bin/python3 {options}
+# {managed}
+import sys
+
+sys.path.insert(0, "{archive}")
+from {module} import main
+
+sys.exit(main({arguments}))
+"""
 
 
 @cache
-def program(component: str, name: str) -> str:
-    """The text of `components/COMPONENT/programs/NAME`, with the SQL that it reads and the modules that it imports.
-
-    A server gets one file, so a program that starts during an apply never has a part of another version.
-    """
-    return _with_modules(SOURCE / "components" / component / "programs" / name, set())
+def python_program(path: str, program: str) -> tuple[Archive, File]:
+    """Returns the archive of a module of `onhost/programs/`, and the launcher that calls its `main`."""
+    module = f"{PACKAGE}.{program}"
+    return launched(path, module, source_files(module))
 
 
-def _with_modules(path: Path, included: set[str]) -> str:
-    """Returns the text with each module in the place of its first import. `included` gets their names."""
+def launched(path: str, module: str, files: Mapping[str, str]) -> tuple[Archive, File]:
+    """Returns the archive of these files, and the module's launcher. A `main` with parameters gets the arguments."""
+    packed = pack(files)
+    name = f"{module.rpartition('.')[2]}-{hashlib.sha256(packed).hexdigest()[:16]}.zip"
+    archive = Archive(f"{ARCHIVES}/{name}", packed.decode(errors="surrogateescape"))
+    # Without Debian's libraries on its path, Python starts in half the time.
+    options = "-I" if _needs_libraries(files) else "-IS"
+    arguments = "" if "\ndef main()" in source_text(module) else "*sys.argv[1:]"
+    text = LAUNCHER.format(options=options, managed=MANAGED, archive=archive.path, module=module, arguments=arguments)
+    return archive, File(path, text, mode=0o755)
 
-    def module(found: re.Match[str]) -> str:
-        if found[1] in included:
-            return ""
-        included.add(found[1])
-        return _with_modules(SOURCE / f"{found[1].replace('.', '/')}.py", included).partition(FUTURE)[2] + "\n"
 
-    text = READS_SQL.sub(lambda found: f'r"""\n{path.with_name(found[1]).read_text()}"""', path.read_text())
-    return IMPORTS_MODULE.sub(module, text)
+def _needs_libraries(files: Mapping[str, str]) -> bool:
+    modules = (text for path, text in files.items() if path.endswith(".py"))
+    imported = {"".join(found) for text in modules for found in IMPORTED_PACKAGE.findall(text)}
+    return bool(imported - sys.stdlib_module_names - {"colonnade", "_sha2"})
+
+
+def single_file(program: str) -> str:
+    """Returns the text of a module that runs inside an app's own Python, where it can import nothing of ours."""
+    return source_text(f"{PACKAGE}.{program}")
+
+
+@cache
+def script(component: str, name: str) -> str:
+    """Returns the text of the shell script or the SQL `components/COMPONENT/programs/NAME`."""
+    return (ROOT / "colonnade/components" / component / "programs" / name).read_text()
 
 
 def shell_programs(component: str, folder: str, *names: str, **settings: str | int) -> Iterable[File]:
-    """`programs/NAME.sh` as `FOLDER/NAME`, and `FOLDER/settings`, which they source."""
+    """Yields `programs/NAME.sh` as `FOLDER/NAME`, and `FOLDER/settings`, which these scripts source."""
     variables = [f"{name}={shlex.quote(str(value))}\n" for name, value in settings.items()]
     yield File(f"{folder}/settings", f"# {MANAGED}\n{''.join(variables)}")
     for name in names:
-        yield File(f"{folder}/{name}", program(component, f"{name}.sh"), mode=0o755)
+        yield File(f"{folder}/{name}", script(component, f"{name}.sh"), mode=0o755)
 
 
-def json_settings(**settings: Any) -> str:
+def json_settings(settings: Mapping[str, object]) -> str:
+    """Returns the text of a program's settings. Pass the TypedDict that the program reads: mypy checks both."""
     return json.dumps(settings, indent=2) + "\n"

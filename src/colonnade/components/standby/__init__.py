@@ -10,7 +10,10 @@ from colonnade.components.patroni.api import pg_hba, pg_ident
 from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.components.shared.haproxy_admin import FOLDER as HAPROXY_STATE
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import program, shell_programs
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program, shell_programs
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.standby.alerts import alerts
 from colonnade.components.standby.diagnostics import LOOK_UP, diagnostics
@@ -22,7 +25,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY, Partner
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.site import Role, Server
-from colonnade.model.sources import source_files
+from colonnade.model.sources import source_files as source_files
 from colonnade.model.textfile import FOLDER
 from colonnade.onhost.lib import standby_paths as state
 
@@ -52,7 +55,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if server.has(Role.DB):
         yield Directory(state.STATE)
         yield Directory(FOLDER)
-        yield File(LOOK_UP, program(STANDBY, "look_up.py"), mode=0o755)
+        yield from python_program(LOOK_UP, "standby.look_up")
         yield from _watch(layout, server, partner)
         yield from _follower(layout)
 
@@ -77,12 +80,8 @@ def _watch(layout: Layout, server: Server, partner: Partner) -> Iterable[Resourc
     files = [
         File(f"{ROOT}/watch.json", json.dumps(settings, indent=1) + "\n", mode=0o600, secret=True),
         File(f"{UNITS}/{WATCH}", render(STANDBY, f"{UNITS}/{WATCH}", root=ROOT, writes=writes)),
-        *(
-            File(f"{ROOT}/{path}", text)
-            for path, text in source_files("colonnade.onhost.programs.standby.standby_watch").items()
-        ),
+        *python_program(f"{ROOT}/watch", "standby.standby_watch"),
     ]
-    yield from (Directory(f"{ROOT}/{path}") for path in ("colonnade", "colonnade/onhost"))
     yield from files
     yield Unit(WATCH, restart_on=tuple(file.path for file in files), interrupts=False)
 

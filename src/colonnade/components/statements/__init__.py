@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program
+from colonnade.components.shared.programs import script as script
+from colonnade.components.shared.programs import shell_programs as shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
@@ -17,7 +21,7 @@ SERVICE, TIMER = (f"/etc/systemd/system/colonnade-statements.{kind}" for kind in
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(SAVED_STATEMENTS, "postgres", "postgres", 0o700)
-    yield File(STATEMENTS, program("statements", "statements.py"), mode=0o755)
+    yield from python_program(STATEMENTS, "statements.statements")
     yield File(SERVICE, render("statements", SERVICE, program=STATEMENTS, folder=SAVED_STATEMENTS))
     yield File(TIMER, render("statements", TIMER))
     yield Unit("colonnade-statements.timer", reload_on=(TIMER,))

@@ -36,7 +36,9 @@ def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterab
     yield Directory(uploads_folder(app), group=f"app-{app.name}", mode=0o750)
     yield from bucket_files
     storage, options = "s3" if uploads.bucket else "postgres", volume_options(layout, app, uploads)
-    text = json_settings(juicefs=executable, metadata=metadata(app), keys=keys, storage=storage, options=options)
+    text = json_settings(
+        {"juicefs": executable, "metadata": metadata(app), "keys": keys, "storage": storage, "options": options}
+    )
     yield File(settings, text)
     yield File(unit, unit_file(app, executable, keys))
     restart_on = (unit, *(file.path for file in bucket_files))

@@ -8,7 +8,11 @@ from dataclasses import replace
 
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, frozen, killed, starved, stopped
 from colonnade.components.shared.journals import RESTARTS
+from colonnade.components.shared.programs import json_settings as json_settings
+from colonnade.components.shared.programs import python_program as python_program
+from colonnade.components.shared.programs import script as script
 from colonnade.components.shared.programs import shell_programs
+from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey import instance, users

@@ -27,7 +27,7 @@ def read_settings(path: str = "") -> Any:
 
 
 def read_sql(module: str, name: str) -> str:
-    """Returns the text of a file beside a module: `read_sql(__name__, "claim-run.sql")`.
+    """Returns the text of a file beside a module. The module passes its `__name__`.
 
     Call it while the module loads: a later `apply` removes the archive of a program that still runs.
     """

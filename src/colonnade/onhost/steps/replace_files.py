@@ -50,7 +50,7 @@ def stage(file: NewFile) -> None:
     discard([staged(file)])
     descriptor = os.open(staged(file), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     with os.fdopen(descriptor, "wb") as target:
-        target.write(file["content"].encode())
+        target.write(file["content"].encode(errors="surrogateescape"))
         give(staged(file), file)
         os.fchmod(target.fileno(), int(file["mode"], 8))
 

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """end-workers stop|restart FOLDER APP SECONDS CLOSING code|no-code NAME…: ends workers that get no new requests.
 
 It waits until their connections have ended. The last of them are closed one by one over CLOSING seconds, so that their
@@ -12,7 +10,6 @@ from __future__ import annotations
 import os
 import random
 import subprocess
-import sys
 import time
 
 PAUSE = 0.25
@@ -89,7 +86,3 @@ def ss(*words: str, ports: list[int], more: str = "") -> str:
     port_filter = " or ".join(f"sport = :{port}" for port in ports)
     command = ["ss", *words, *f"( {port_filter} ) {more}".split()]
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

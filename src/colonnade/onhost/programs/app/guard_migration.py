@@ -1,4 +1,3 @@
-# managed by colonnade: change colonnade.toml and apply, not this file
 """guard_migration APP SOCKET: runs beside one run of a migration, whose connections arrive at the socket.
 
 If the migration waits for a lock while others wait for the migration, the guard cancels it, but only if a second run
@@ -16,11 +15,11 @@ import signal
 import socket
 import sys
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
-from .migration_ledger import SHOWN
-from .migration_relay import Relay
+from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.programs.app.migration_ledger import SHOWN
+from colonnade.onhost.programs.app.migration_relay import Relay
 
 POLL_SECONDS = 0.2
 # A visitor's query waits for so long, and for one poll more.
@@ -31,11 +30,11 @@ SHORT = 0.5
 TIMEOUT_SECONDS = 5
 NAME = "colonnade migration guard"
 
-WAITS = Path(__file__).with_name("lock-waits.sql").read_text()
+WAITS = read_sql(__name__, "lock-waits.sql")
 # Without pg_locks, which briefly stops all who take a lock.
 WAITING = "SELECT pid FROM pg_stat_activity WHERE pid = any(%(pids)s) AND wait_event_type = 'Lock'"
-WRITERS = Path(__file__).with_name("possible-writers.sql").read_text()
-END = Path(__file__).with_name("end-migration.sql").read_text()
+WRITERS = read_sql(__name__, "possible-writers.sql")
+END = read_sql(__name__, "end-migration.sql")
 
 
 class Database:
@@ -146,7 +145,7 @@ def notify_systemd() -> None:
             connection.sendto(b"READY=1", path)
 
 
-async def main(app: str, path: str) -> None:
+async def guard_migration(app: str, path: str) -> None:
     guard, stopping = Guard(app), asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
     await asyncio.start_unix_server(guard.relay.accept, path)
@@ -157,5 +156,5 @@ async def main(app: str, path: str) -> None:
         await guard.end()
 
 
-if __name__ == "__main__":
-    asyncio.run(main(*sys.argv[1:]))
+def main(app: str, path: str) -> None:
+    asyncio.run(guard_migration(app, path))

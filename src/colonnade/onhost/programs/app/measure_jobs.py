@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """measure-jobs APP: writes for node-exporter when each job of the app last succeeded and failed, and when it is due.
 
 It reads the runs of all servers from the database. While the database does not answer the old numbers stay, so a job
@@ -13,11 +11,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
 
 UNITS, METRICS, APPS = Path("/etc/systemd/system"), Path("/var/lib/colonnade-metrics"), Path("/srv/colonnade")
 HAS_RUNS = "SELECT to_regclass('colonnade.runs') IS NOT NULL"
-LAST_RUNS = Path(__file__).with_name("last-runs.sql").read_text()
+LAST_RUNS = read_sql(__name__, "last-runs.sql")
 
 
 def main(app: str) -> None:
@@ -48,7 +47,3 @@ def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[st
             moments["due"] = times[0]
         for kind, moment in moments.items():
             yield f'colonnade_job_{kind}_timestamp_seconds{{app="{app}",name="{timer.stem}"}} {moment:.3f}\n'
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

@@ -1,4 +1,3 @@
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Follows a migration's connections, and knows what a second run of the migration could repeat.
 
 Every doubt counts as a write. So a mistake in reading a statement makes a migration wait, and never run twice.

@@ -1,4 +1,3 @@
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Passes a migration's connections on to the primary. It changes no byte, and shows each message to the ledger."""
 
 from __future__ import annotations
@@ -9,7 +8,7 @@ import ssl
 import sys
 from collections.abc import Callable, Iterator
 
-from .migration_ledger import Changes, Session
+from colonnade.onhost.programs.app.migration_ledger import Changes, Session
 
 CHUNK = 1 << 16
 HEAD = 5

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """run-in-unit UNIT COMMAND…: runs a command that starts this systemd unit and waits for it. Its end is the unit's end.
 
 `systemd-run --wait` alone would leave the unit running when it is stopped.
@@ -9,7 +7,6 @@ from __future__ import annotations
 
 import signal
 import subprocess
-import sys
 
 from colonnade.onhost.steps.transient import with_sizes_in_bytes
 
@@ -27,7 +24,3 @@ def main(unit: str, *command: str) -> int:
         # systemd-run can also end before its unit, which must not go on beside the job's next run.
         subprocess.run(["systemctl", "stop", unit], stderr=subprocess.DEVNULL, check=False)
     return status if status >= 0 else 128 - status
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

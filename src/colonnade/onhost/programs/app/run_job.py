@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """run-job NAME CALENDAR COMMAND…: runs a scheduled job on one server only.
 
 The timers of all app servers start this program at the same time. The first that inserts a row for this time into the
@@ -19,9 +17,9 @@ import threading
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime
-from pathlib import Path
 from zoneinfo import ZoneInfo
 
+from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.programs.app.stopping import LOOK_EVERY, Members, own_unit, stop_unit
@@ -37,13 +35,13 @@ DAY = 86400
 # Exit status of a run by hand while another run is active (EX_TEMPFAIL).
 ALREADY_RUNS = 75
 
-SCHEMA = Path(__file__).with_name("create-runs.sql").read_text()
+SCHEMA = read_sql(__name__, "create-runs.sql")
 # One server at a time.
 LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
-CLAIM = Path(__file__).with_name("claim-run.sql").read_text()
-LATEST = Path(__file__).with_name("latest-run.sql").read_text()
-DELETE_OLD = Path(__file__).with_name("delete-old-runs.sql").read_text()
-ALIVE = Path(__file__).with_name("renew-run.sql").read_text()
+CLAIM = read_sql(__name__, "claim-run.sql")
+LATEST = read_sql(__name__, "latest-run.sql")
+DELETE_OLD = read_sql(__name__, "delete-old-runs.sql")
+ALIVE = read_sql(__name__, "renew-run.sql")
 ENDED = "UPDATE colonnade.runs SET alive = now(), ended = now(), status = %(status)s WHERE token = %(token)s"
 
 
@@ -173,7 +171,3 @@ def retry_transaction(timeout: float, *statements: str, **values: object) -> lis
                 print(str(error).strip(), file=sys.stderr)
                 return None
             time.sleep(2)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """run-with-lease PROCESS SERVER UNIT ARGUMENT…: runs a process on one server of the site at a time.
 
 It waits for the process's lease, a row in the app's database, and then starts UNIT with these arguments of systemd-run.
@@ -13,13 +11,12 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import NamedTuple
 
+from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.programs.app.job_runs import run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.steps.transient import with_sizes_in_bytes
@@ -33,9 +30,9 @@ HANDOVER = 2 * INTERVAL + 1
 # Of `systemctl stop`: the unit has stopped, or is gone already.
 STOPPED = (0, 5)
 
-CREATE = Path(__file__).with_name("create-leases.sql").read_text()
-READ = Path(__file__).with_name("read-lease.sql").read_text()
-TAKE = Path(__file__).with_name("take-lease.sql").read_text()
+CREATE = read_sql(__name__, "create-leases.sql")
+READ = read_sql(__name__, "read-lease.sql")
+TAKE = read_sql(__name__, "take-lease.sql")
 OWN = "WHERE process = %(process)s AND holder = %(token)s"
 RENEW = f"UPDATE colonnade.leases SET renewals = renewals + 1 {OWN}"  # noqa: S608 - no value is in the text
 RELEASE = f"UPDATE colonnade.leases SET released_in = %(era)s {OWN}"  # noqa: S608
@@ -154,7 +151,3 @@ def stop(unit: str) -> bool:
 def notify(message: str) -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.sendto(message.encode(), os.environ["NOTIFY_SOCKET"])
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

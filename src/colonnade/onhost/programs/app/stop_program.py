@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """stop-program: the ExecStop of an app's units. It asks the unit's program to stop, and waits until it has ended.
 
 systemd runs it as the app's user, and outside of the app's image.
@@ -17,7 +15,3 @@ def main() -> None:
     # After the program has ended by itself or was killed, its restart must not wait for what it has left behind.
     if program in members():
         stop_unit(program, members)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """translate-port PORT: programs of this control group that listen on PORT get $PORT instead.
 
 Workers of one server would otherwise want the same port. The kernel asks a small program (BPF) for each bind(2).
@@ -74,7 +72,3 @@ def control_group() -> str:
         root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
         match = re.search(r"^0::(.*?)(?:/\.control)?$", groups.read(), re.MULTILINE)
     return f"{root}{match[1] if match else ''}"
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -Iu
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Makes HAProxy serve the custom domains that apps list. It runs on each load balancer.
 
 The first load balancer of the spec that is able to is the leader: it reads the lists and orders the certificates. In
@@ -13,11 +11,13 @@ import os
 import shutil
 import socket
 import ssl
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
+from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.custom_domains.dangers import as_metrics, dangers_of
 from colonnade.onhost.programs.custom_domains.leader import Leader
 from colonnade.onhost.programs.custom_domains.neighbours import ask_neighbour, serve_neighbours
@@ -137,7 +137,8 @@ def notify_systemd() -> None:
 
 
 def main() -> None:
-    daemon = Daemon(Account(os.path.dirname(os.path.abspath(__file__))))
+    sys.stdout.reconfigure(line_buffering=True)  # type: ignore[union-attr]
+    daemon = Daemon(Account(os.path.dirname(launcher())))
     settings = daemon.settings
     serve_neighbours(settings["address"], settings["port"], settings["bundle"], daemon.answer)
     # HAProxy waits for this, so a load balancer that is new or was off has all certificates for its first visitor.
@@ -147,7 +148,3 @@ def main() -> None:
         time.sleep(ROUND)
         daemon.store.delete_expired(daemon.files_in_use, time.time())
         daemon.run_round()
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Reads a dump as SQL from standard input.
 
 `read-dump head` prints its extensions and its locale as JSON, and stops at the first row.
@@ -261,7 +259,3 @@ def main() -> None:
     except Refused as error:
         sys.exit(f"{REFUSED}{error}")
     sys.stderr.writelines(f"{LEFT_OUT}{kind}\n" for kind in sorted(missed))
-
-
-if __name__ == "__main__":
-    main()

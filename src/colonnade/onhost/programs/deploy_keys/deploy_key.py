@@ -3,18 +3,27 @@
 from __future__ import annotations
 
 import json
+import os
 import sys
 from collections.abc import Callable
 from typing import Any
 
 from colonnade.onhost.lib.answers import Failed, answer, reply
 from colonnade.onhost.lib.files import exclusive
+from colonnade.onhost.lib.own_files import beside_launcher
 from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
 from colonnade.onhost.steps.release_state import loaded
 
 LOCK = "/run/colonnade.deploy-key.{app}.lock"
 # Bytes of a request. The list of 200,000 files takes 35 MB.
 LONGEST = 128 << 20
+
+
+def main(app: str) -> int:
+    grant_file = beside_launcher(f"accounts/{app}/grant.json")
+    os.chdir("/")
+    os.umask(0o022)
+    return serve(grant_file)
 
 
 def serve(grant_file: str) -> int:

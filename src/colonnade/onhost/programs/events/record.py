@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Follows the journal, and writes its events as metrics. record.json says which lines are events.
 
 It keeps no state: at each start it finds the same events again, with the same labels.
@@ -59,7 +57,3 @@ def write(settings: dict, lines: Iterable[str]) -> None:
     part = Path(f"{settings['file']}.part")
     part.write_text(head + "".join(dict.fromkeys(lines)))
     os.replace(part, settings["file"])
-
-
-if __name__ == "__main__":
-    main()

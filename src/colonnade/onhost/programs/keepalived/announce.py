@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """announce INTERFACE ADDRESS…: gratuitous ARP (RFC 5227), so that the router sends here what is for the addresses."""
 
 import socket
@@ -18,7 +16,3 @@ def main() -> None:
         for address in map(socket.inet_aton, addresses):
             header = EVERYBODY + card + struct.pack("!HHHBBH", ARP, ETHERNET, IPV4, 6, 4, REQUEST)
             link.send(header + card + address + EVERYBODY + address)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """claim ADDRESS: asks Hetzner or DigitalOcean to send the address's packets to this server.
 
 Prints `here` if they come here already, and `moving` once the provider has accepted the request.
@@ -17,6 +15,8 @@ from abc import ABC, abstractmethod
 from ipaddress import ip_address, ip_network
 from typing import Any
 
+from colonnade.onhost.lib.own_files import launcher
+
 HERE, MOVING = "here", "moving"
 SECONDS = 3
 # Hetzner: another action on the address has not ended.
@@ -24,7 +24,7 @@ LOCKED = 423
 
 
 def main() -> None:
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "settings.json")) as file:
+    with open(os.path.join(os.path.dirname(launcher()), "settings.json")) as file:
         settings = json.load(file)
     with open(os.path.join(os.environ["CREDENTIALS_DIRECTORY"], "token")) as file:
         provider = PROVIDERS[settings["provider"]](settings["api"], settings["metadata"], file.read().strip())
@@ -108,7 +108,3 @@ def reason(error: urllib.error.HTTPError) -> str:
         return str(answer.get("error", answer)["message"])
     except (ValueError, LookupError, AttributeError, TypeError, OSError):
         return str(error.reason)
-
-
-if __name__ == "__main__":
-    main()

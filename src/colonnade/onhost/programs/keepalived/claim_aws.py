@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """claim ADDRESS: asks AWS to send the packets of an elastic IP to this instance.
 
 Prints `here` if they come here already, and `moving` once AWS has accepted the request. The rights are those of the
@@ -22,13 +20,15 @@ from datetime import UTC, datetime
 from typing import Any, Protocol
 from xml.etree import ElementTree
 
+from colonnade.onhost.lib.own_files import launcher
+
 HERE, MOVING = "here", "moving"
 SECONDS = 3
 VERSION = "2016-11-15"
 
 
 def main() -> None:
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "settings.json")) as file:
+    with open(os.path.join(os.path.dirname(launcher()), "settings.json")) as file:
         settings = json.load(file)
     try:
         print(claim(sys.argv[1], settings))
@@ -137,7 +137,3 @@ def signed(host: str, region: str, credentials: dict, body: bytes, now: datetime
     signature = hmac.digest(key, text.encode(), "sha256").hex()
     access = f"Credential={credentials['AccessKeyId']}/{scope}"
     return {**headers, "authorization": f"AWS4-HMAC-SHA256 {access}, SignedHeaders={names}, Signature={signature}"}
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Makes the provider agree with keepalived: it sends what is for a virtual address to the balancer that holds it.
 
 keepalived decides who that is. This balancer asks for the addresses that it holds, and every ten seconds whether they
@@ -17,6 +15,8 @@ import threading
 import time
 from dataclasses import dataclass
 
+from colonnade.onhost.lib.own_files import launcher
+
 HERE, MOVING, YIELDED = "here", "moving", "yielded"
 # Seconds until the next question, by what became of the last one. Providers allow one or more in a second.
 PAUSES = {HERE: 10.0, MOVING: 1.0, YIELDED: 1.0}
@@ -25,7 +25,7 @@ LONGEST_RETRY = 5.0
 CLAIM_SECONDS = 15
 YES, NO, SILENT = "yes", "no", "silent"
 ANSWER_SECONDS = 0.3
-FOLDER = os.path.dirname(os.path.abspath(__file__))
+FOLDER = os.path.dirname(launcher())
 STATE = "/run/colonnade-mover/state.json"
 METRICS = "/var/lib/colonnade-metrics/mover.prom"
 METRIC = "colonnade_address_sent_here"
@@ -164,7 +164,3 @@ def as_metrics(texts: dict) -> str:
         f'{METRIC}{{address="{address}"}} {int(text in (HERE, YIELDED))}' for address, text in texts.items() if text
     ]
     return "\n".join(lines) + "\n"
-
-
-if __name__ == "__main__":
-    main()

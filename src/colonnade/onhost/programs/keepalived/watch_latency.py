@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Makes a load balancer give up its virtual addresses while its HAProxy answers slowly and another one does not.
 
 Each load balancer that could take over accepts connections at a port. A slow one closes its own port before it tries
@@ -15,7 +13,9 @@ import time
 from contextlib import suppress
 from dataclasses import dataclass
 
-SETTINGS = f"{__file__}.json"
+from colonnade.onhost.lib.own_files import launcher
+
+SETTINGS = f"{launcher()}.json"
 
 # All in seconds. Between two requests to HAProxy; after a late answer the next one comes sooner.
 INTERVAL, RETRY = 0.5, 0.1
@@ -148,7 +148,3 @@ def main() -> None:
     while True:
         watcher.check()
         time.sleep(RETRY if watcher.latency.late_answers and not watcher.has_given_up else INTERVAL)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,15 +1,14 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """name-servers [once]: while this server has no name server with an IPv4 address, it uses the load balancers' ones.
 
 It looks again and again, because DHCP clients write /etc/resolv.conf anew.
 """
 
-import json
 import re
 import sys
 import time
 from pathlib import Path
+
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
 RESOLV = Path("/etc/resolv.conf")
 # What systemd-resolved asks, whose stub is in the other file.
@@ -19,7 +18,7 @@ MARK = "# colonnade: a name server of the load balancers\n"
 
 
 def main() -> None:
-    addresses = json.loads(Path(__file__).with_name("addresses.json").read_text())["addresses"]
+    addresses = read_settings(beside_launcher("addresses.json"))["addresses"]
     lend(addresses, RESOLV, RESOLVED)
     while "once" not in sys.argv:
         time.sleep(5)
@@ -40,7 +39,3 @@ def lend(addresses: list[str], resolv: Path, resolved: Path) -> None:
 
 def read(path: Path) -> str:
     return path.read_text(errors="replace") if path.exists() else ""
-
-
-if __name__ == "__main__":
-    main()

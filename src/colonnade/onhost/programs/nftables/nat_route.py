@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """nat-route [once]: reaches the internet through a load balancer, and through another one when that does not answer.
 
 `once` ends when the first one answers.
@@ -11,6 +9,8 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
 # The default route of the server itself stays: these two are more specific.
 HALVES = ("0.0.0.0/1", "128.0.0.0/1")
@@ -24,7 +24,7 @@ ECHO = bytes.fromhex("0800f7ff00000000")
 
 
 def main() -> None:
-    settings = json.loads(Path(__file__).with_name("balancers.json").read_text())
+    settings = read_settings(beside_launcher("balancers.json"))
     link, balancers = settings["link"], settings["balancers"]
     join(link, settings["address"], settings["inside"], list(balancers))
     used = ""
@@ -88,7 +88,3 @@ def answers(gateway: str) -> bool:
 
 def run(*command: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-if __name__ == "__main__":
-    main()

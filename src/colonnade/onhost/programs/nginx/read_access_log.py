@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Prints nginx's access log as `journalctl --output=json` prints a journal, with the options of the same names.
 
 The log is two files: FILE, and the older FILE.1. A cursor is the inode of a file and a position in it, so it stays
@@ -124,7 +122,3 @@ def output_closes() -> bool:
     poll = select.poll()
     poll.register(sys.stdout, select.POLLERR | select.POLLHUP)
     return bool(poll.poll(POLL_MILLISECONDS))
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Writes new lines of nginx's access log to the disk. nginx cannot, and the kernel waits up to 35 s."""
 
 from __future__ import annotations
@@ -30,7 +28,3 @@ def main() -> None:
 def sync(path: str) -> None:
     with open(path, "rb") as file:
         os.fdatasync(file)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Compares this replica with the others once more. Patroni runs this after it has taken the leader key (pre_promote).
 
 Patroni compares first, and then takes the key if it is free. If Patroni stands still between the two steps, another
@@ -13,9 +11,10 @@ import json
 import sys
 import time
 
+from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster, Key, warn
 
-SETTINGS = f"{__file__}.json"
+SETTINGS = f"{launcher()}.json"
 # Seconds for one answer, as in Patroni's own election, and for all attempts. A refusal can cost 20 s without a primary.
 ANSWER, PATIENCE = 2, 10
 
@@ -144,7 +143,3 @@ def replica_position(status: dict) -> Position | None:
     wal = status.get("xlog", {})
     received = max(wal.get("received_location") or 0, wal.get("replayed_location") or 0)
     return (status["timeline"], received) if received and status.get("timeline") else None
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Replaces the data of this replica by a copy of the primary, if the primary has no bad page.
 
     copy-anew [--force]         asks first, unless forced
@@ -19,9 +17,10 @@ import time
 from contextlib import suppress
 from urllib.parse import urlsplit
 
+from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster
 
-SETTINGS = f"{__file__}.json"
+SETTINGS = f"{launcher()}.json"
 NO_PRIMARY = 2
 # The primary reads all its files as for a copy, verifies them, and sends nothing.
 VERIFY = "BASE_BACKUP (TARGET 'blackhole', CHECKPOINT 'fast', WAIT false)"
@@ -107,7 +106,3 @@ def await_streaming(cluster: Cluster) -> None:
                 deadline, position = time.monotonic() + START, current
         time.sleep(1)
     raise OSError(f"{cluster.server} has a new copy, but does not stream yet; try: colonnade status")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Knows which members have pages with a wrong checksum. Runs on each database server.
 
     corruption watch                  marks this member while it has such a page
@@ -20,10 +18,11 @@ import sys
 import time
 from contextlib import suppress
 
+from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster, encode, run, warn
 from colonnade.onhost.programs.patroni.pages import PAGES_PER_FILE, RELATION_FILE, first_bad_page, relation_files
 
-SETTINGS = f"{__file__}.json"
+SETTINGS = f"{launcher()}.json"
 # Seconds between two checks.
 INTERVAL = 10
 # A failing disk can spoil thousands of files. Each one in the mark is a metric and an alert.
@@ -239,7 +238,3 @@ def replace_file(path: str, text: str) -> None:
         os.fsync(file.fileno())
     os.replace(f"{path}.new", path)
     run("sync", os.path.dirname(path))
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Replaces a primary within seconds when its server is lost. Runs on each database server.
 
 Patroni promotes a replica when the primary's lease in etcd ends, up to 20 s after the loss. This program deletes the
@@ -28,7 +26,9 @@ import time
 from binascii import a2b_base64
 from contextlib import ExitStack
 
-SETTINGS = f"{__file__}.json"
+from colonnade.onhost.lib.own_files import launcher
+
+SETTINGS = f"{launcher()}.json"
 # Exists while there is a fence, and contains the name of the fenced server.
 FENCE = "/run/colonnade-failover"
 FENCE_TABLE = "table inet colonnade_failover"
@@ -348,7 +348,3 @@ def warn(message: str) -> None:
 
 def notice(message: str) -> None:
     print(f"<5>{message}", flush=True)
-
-
-if __name__ == "__main__":
-    main()

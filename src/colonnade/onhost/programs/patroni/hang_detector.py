@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Kills a frozen primary. Runs on each database server.
 
 Patroni renews the lease while PostgreSQL has processes, even if they are stopped or wait for a disk that hangs. So this
@@ -20,7 +18,9 @@ import time
 from contextlib import suppress
 from itertools import count
 
-SETTINGS = f"{__file__}.json"
+from colonnade.onhost.lib.own_files import launcher
+
+SETTINGS = f"{launcher()}.json"
 # Seconds between two checks.
 INTERVAL = 2
 # Every 5 min a check commits in any case: ArchiveBehind expects that. On an idle site each such commit ends a WAL
@@ -132,7 +132,3 @@ def kill_primary(server: str, site: str) -> None:
 def run_as_root(*command: str, text: str = "") -> str:
     """Root is still the real user of this process."""
     return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, user=os.getuid()).stdout
-
-
-if __name__ == "__main__":
-    main()

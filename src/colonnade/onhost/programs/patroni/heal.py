@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Repairs replication where Patroni does not. Runs on each database server, and keeps nothing between two checks.
 
 - A replica asks for WAL that the primary has removed: fetch it from the archive, or else copy the database anew,
@@ -19,11 +17,11 @@ import re
 import subprocess
 import time
 from contextlib import suppress
-from pathlib import Path
 
+from colonnade.onhost.lib.own_files import launcher, read_sql
 from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster, run, warn
 
-SETTINGS = f"{__file__}.json"
+SETTINGS = f"{launcher()}.json"
 # Seconds between two checks.
 INTERVAL = 10
 # Segments that are fetched at a time, 512 MB. The next ones follow when the replica asks for them.
@@ -36,7 +34,7 @@ COPYING = ("stopping", "stopped", "creating replica")
 FAILED = ("crashed", "start failed", "restart failed")
 WITHOUT_REPLICA = "colonnade_without_replica"
 # One statement: a replica connects to its slot again after 100 ms.
-DROP_LOST_SLOTS = Path(__file__).with_name("drop-lost-slots.sql").read_text()
+DROP_LOST_SLOTS = read_sql(__name__, "drop-lost-slots.sql")
 # A copy that is being made streams WAL too, under another name.
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'"
 
@@ -254,7 +252,3 @@ class Member(Cluster):
 
     def patronictl(self, *words: str) -> None:
         run("patronictl", "-c", self.paths["config"], *words)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Backs the database up into this server's repository: `backup [first|full|diff]`.
 
 Without a word it makes a full backup on Sundays, and on other days copies what has changed since then.
@@ -21,7 +19,9 @@ import sys
 import time
 from collections.abc import Iterator
 
-WATCH = f"{os.path.dirname(__file__)}/watch"
+from colonnade.onhost.lib.own_files import launcher
+
+WATCH = f"{os.path.dirname(launcher())}/watch"
 # Files in the state folder. `watch` reads the first; `colonnade backup now --full` writes the second.
 FAILED, FULL_DUE = "backup-failed", "full-due"
 # Exit statuses of pgBackRest. While the other keeper makes a backup, members are locked: 50, or 56 when the primary is
@@ -259,7 +259,3 @@ def command(settings: dict, *words: str) -> list[str]:
 
 def log(line: str) -> None:
     print(line, flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Chooses the backup and the timeline for a restore. pgBackRest would take the newest backup, whatever it is worth.
 
 `choose-backup STANZA` chooses for the end of the archive. With `--whole` it fails if a part of the archive is out of
@@ -316,7 +314,3 @@ def main() -> None:
     print(*choice)
     for warning in (*repositories.warnings, *warnings):
         print(f"warning: {warning}")
-
-
-if __name__ == "__main__":
-    main()

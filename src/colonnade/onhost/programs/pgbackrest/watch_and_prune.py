@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Watches over the backups that this server keeps. A timer runs this every five minutes.
 
 `watch gap FIRST [LAST]` fails if WAL is missing between these two segments, or after the first.
@@ -25,9 +23,11 @@ import sys
 import time
 from collections.abc import Callable
 
+from colonnade.onhost.lib.own_files import launcher
+
 # Files in the state folder. `backup` writes FAILED.
 DUE, FAILED, PRUNED, GAP = "backup-due", "backup-failed", "pruned", "gap"
-SETTINGS = f"{__file__}.json"
+SETTINGS = f"{launcher()}.json"
 # Of the disk; below the first the oldest backups go, below the second also the WAL before the newest one.
 LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 # Seconds; they are made each day, within 20 minutes of their hour.
@@ -327,7 +327,3 @@ def report(folder: str, values: dict) -> None:
     with open(f"{folder}/watch.prom", "w") as file:
         for name, value in values.items():
             file.write(f"# HELP {name} {HELP[name]}\n# TYPE {name} gauge\n{name} {value}\n")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Closes connections whose login is no longer in the list of users: PgBouncer checks only new connections."""
 
 from __future__ import annotations
@@ -31,7 +29,3 @@ def main() -> None:
 
 def users(text: str) -> set[str]:
     return set(re.findall(r'^"([^"]+)"', text, re.MULTILINE))
-
-
-if __name__ == "__main__":
-    main()

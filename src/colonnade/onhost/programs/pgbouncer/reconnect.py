@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Has PgBouncer replace its server connections, each when its transaction has ended, and interrupts no login.
 
 reconnect DATABASE...   these pools, which lead to replicas; also all others if standard input has the line `all`
@@ -131,7 +129,3 @@ class Console:
                 self.ask("SET max_db_connections = 0")
         finally:
             os.close(folder)
-
-
-if __name__ == "__main__":
-    main()

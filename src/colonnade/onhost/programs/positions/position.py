@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Tells app servers how far this server's PostgreSQL is, for consistent reads.
 
 Each byte from a client is a question. The answer is a line: `primary TIMELINE FLUSHED_LSN`,
@@ -15,7 +13,10 @@ import threading
 from contextlib import suppress
 from typing import Any
 
-SETTINGS, QUERY = f"{__file__}.json", f"{__file__}.sql"
+from colonnade.onhost.lib.own_files import launcher, read_sql
+
+SETTINGS = f"{launcher()}.json"
+QUERY = read_sql(__name__, "position.sql")
 UNKNOWN = b"unknown\n"
 # A PostgreSQL that hangs holds one thread, not one for each client that comes back.
 BUSY_SECONDS = 1
@@ -30,8 +31,7 @@ FLUSH = "SELECT pg_logical_emit_message(false, 'colonnade', '', flush => true)"
 def main() -> None:
     with open(SETTINGS) as file:
         settings = json.load(file)
-    with open(QUERY) as file:
-        database = Database(settings["sockets"], file.read())
+    database = Database(settings["sockets"], QUERY)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.minimum_version = ssl.TLSVersion.TLSv1_3
     tls.load_cert_chain(settings["certificate"], settings["key"])
@@ -103,7 +103,3 @@ class Database:
         if role == "primary" and may_end_inside_record(int(lsn), int(inserted)):
             self._cursor.execute(FLUSH)
         return f"{role} {timeline} {lsn}\n".encode()
-
-
-if __name__ == "__main__":
-    main()

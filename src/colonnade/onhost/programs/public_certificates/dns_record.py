@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Adds or removes a TXT record at the site's DNS provider: `dns-record add|remove NAME VALUE`.
 
 A CA asks for such a record before it signs a wildcard. `add` returns once every name server of the zone has it.
@@ -17,6 +15,8 @@ from urllib.parse import quote
 import dns.exception
 import dns.resolver
 
+from colonnade.onhost.lib.own_files import launcher
+
 if TYPE_CHECKING:
     from lexicon.client import Client
 
@@ -25,6 +25,7 @@ PATIENCE = 900
 
 
 def main() -> int:
+    sys.path.append(os.path.dirname(launcher()))  # where the library is
     command, name, value = sys.argv[1:]
     with open(f"{os.environ['CREDENTIALS_DIRECTORY']}/dns") as file:
         settings = json.load(file)
@@ -84,8 +85,3 @@ def reason(error: Exception, settings: dict[str, Any]) -> str:
     for secret in settings["secrets"].values():
         text = text.replace(secret, "…").replace(quote(secret, safe=""), "…")
     return text
-
-
-if __name__ == "__main__":
-    sys.path.append(os.path.dirname(os.path.abspath(__file__)))  # where the library is
-    sys.exit(main())

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Writes what `renew` knows of each certificate into a file for node-exporter, whose folder belongs to root."""
 
 from __future__ import annotations
@@ -38,7 +36,3 @@ def as_text(state: dict[str, dict[str, Any]]) -> str:
 def label(text: str) -> str:
     """In quotes. Whitespace other than a space has no place in the format."""
     return json.dumps(" ".join(text.split()), ensure_ascii=False)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Orders a certificate by ACME (RFC 8555): `order NAME MEMORY` reads its signing request, and prints the chain.
 
 HAProxy answers the HTTP-01 challenges of this account on every load balancer, so nothing has to be prepared for them.
@@ -28,7 +26,9 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from josepy.jwa import ES256
 from josepy.jwk import JWKEC
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+from colonnade.onhost.lib.own_files import launcher
+
+HERE = os.path.dirname(launcher())
 HOUR, DAY = 3600, 86400
 # A CA checks the name from several places, and may wait for each.
 PATIENCE = timedelta(minutes=3)
@@ -180,7 +180,3 @@ def reason(error: Exception) -> str:
 def read_credential(name: str) -> bytes:
     with open(f"{os.environ['CREDENTIALS_DIRECTORY']}/{name}", "rb") as file:
         return file.read()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

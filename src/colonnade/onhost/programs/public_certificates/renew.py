@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Renews the certificates that browsers trust, and gives them to HAProxy without a reload.
 
 All load balancers derive the same private key for a name. So a certificate that one of them has ordered is good on
@@ -20,10 +18,11 @@ from typing import Any
 
 from cryptography import x509
 
+from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.public_certificates.account import Account
 from colonnade.onhost.programs.public_certificates.certificate import Certificate, parse, set_certificate, write
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+HERE = os.path.dirname(launcher())
 # Seconds that each load balancer leaves to the one before it, before it orders a certificate of its own.
 TURN = 20
 # For a wildcard: a new DNS record has to reach all name servers first.
@@ -129,7 +128,3 @@ def served_chain(address: str, name: str) -> list[x509.Certificate]:
         return x509.load_pem_x509_certificates(output)
     except (subprocess.TimeoutExpired, ValueError):
         return []
-
-
-if __name__ == "__main__":
-    main()

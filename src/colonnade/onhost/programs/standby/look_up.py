@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -I
-# managed by colonnade: change colonnade.toml and apply, not this file
 """`look-up ttl NAME…` prints each name with the TTL of its record. `look-up reverse ADDRESS…` prints their names."""
 
 from __future__ import annotations
@@ -36,7 +34,3 @@ def main(question: str, *subjects: str) -> None:
             print(subject, time_to_live(subject))
         except dns.exception.DNSException as error:
             sys.exit(f"{subject} cannot be looked up: {type(error).__name__}")
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

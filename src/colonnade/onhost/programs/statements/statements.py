@@ -1,5 +1,3 @@
-#!/usr/bin/python3 -IS
-# managed by colonnade: change colonnade.toml and apply, not this file
 """statements FOLDER [SINCE]: what the apps' queries have cost since a moment, in seconds since 1970, as JSON.
 
 pg_stat_statements has only sums. So a timer runs this without SINCE each minute, which saves them in FOLDER.
@@ -14,10 +12,12 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
+from colonnade.onhost.lib.own_files import read_sql
+
 HOUR, WEEK = 3600, 7 * 86400
 MOST = 100
 # An entry that was reset or evicted begins anew, with another stats_since.
-COUNTERS = Path(__file__).with_name("counters.sql").read_text()
+COUNTERS = read_sql(__name__, "counters.sql")
 
 
 def main(folder: str, since: str = "") -> None:
@@ -61,7 +61,3 @@ def costliest(before: dict[str, list], now: dict[str, list]) -> list[list]:
         if calls > earlier_calls:
             queries.append([milliseconds - earlier_milliseconds, calls - earlier_calls, database, text or ""])
     return sorted(queries, reverse=True)[:MOST]
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

@@ -1,5 +1,3 @@
-#!/usr/bin/python3
-# managed by colonnade: change colonnade.toml and apply, not this file
 """Makes the file system of an app's uploads, once for the site, and gives it its size."""
 
 from __future__ import annotations
@@ -48,7 +46,3 @@ def environment(keys: str | None) -> dict:
         return dict(os.environ)
     with open(keys) as file:
         return os.environ | dict(word.split("=", 1) for word in shlex.split(file.read(), comments=True))
-
-
-if __name__ == "__main__":
-    main(sys.argv[1])
