@@ -20,6 +20,11 @@ def shell_lines(package: str, name: str, /, **constants: str) -> str:
     return Template(_read(package, f"{name}.sh")).safe_substitute(constants)
 
 
+def durable_write(path: str, source: str = "cat") -> str:
+    """Returns a command that replaces a file by the output of `source`. After it, a power cut keeps the new file."""
+    return f"{source} >{path}.new && sync {path}.new && mv {path}.new {path} && sync {path.rpartition('/')[0]}"
+
+
 def sql_script(package: str, name: str) -> str:
     """`PACKAGE/scripts/NAME.sql`."""
     return _read(package, f"{name}.sql")

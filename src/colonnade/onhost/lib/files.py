@@ -8,20 +8,29 @@ import time
 from typing import IO
 
 LOCK = "/run/colonnade.act.lock"
+NEW = ".colonnade-new"
+"""Ends the name of a file while it is written."""
 
 
-def write_atomically(path: str, data: bytes, mode: int) -> None:
-    """After a power cut the file has its old content or the new one; once this returns, the new one."""
-    beside = path + ".colonnade-new"
-    descriptor = os.open(beside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
-    with os.fdopen(descriptor, "wb") as file:
-        file.write(data)
-    flush(beside)
-    rename(beside, path)
+def write_atomically(path: str, content: str | bytes, mode: int = 0o644, *, durable: bool = True) -> None:
+    """Replaces a file, so that readers see its old content or the new content. The umask does not change `mode`.
+
+    Once this returns, the new content survives a power cut. `durable=False` does not wait for the disk: it suits a
+    file that is soon written again, and that may be empty after a power cut.
+    """
+    beside = path + NEW
+    with open(os.open(beside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as file:
+        os.fchmod(file.fileno(), mode)
+        file.write(content.encode() if isinstance(content, str) else content)
+    if durable:
+        flush(beside)
+        rename(beside, path)
+    else:
+        os.replace(beside, path)
 
 
 def rename(source: str, target: str) -> None:
-    """The new name is on the disk when this returns."""
+    """Renames a file or folder. The new name is on the disk when this returns."""
     os.replace(source, target)
     flush(os.path.dirname(target))
 
@@ -36,7 +45,7 @@ def flush(path: str) -> None:
 
 
 def exclusive(path: str, wait: float) -> IO[str]:
-    """An open, locked file; the lock ends with the process. BlockingIOError after `wait` seconds."""
+    """Returns the file, open and locked until it is closed. Raises BlockingIOError after `wait` seconds."""
     file = open(path, "a+")  # noqa: SIM115 - the caller holds it
     # Who may read a file may lock it too, and keep every operator out.
     os.fchmod(file.fileno(), 0o600)
