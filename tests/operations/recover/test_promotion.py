@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from colonnade.components.etcd.api import compare_hashes
+from colonnade.onhost.lib.wal import Lineage
 from colonnade.operations.recover.promotion import (
     SKIPPED_TIMELINES,
     Archive,
@@ -19,7 +20,7 @@ from colonnade.operations.recover.promotion import (
     describe_loss,
     plan_promotion,
 )
-from colonnade.operations.recover.wal import Commit, Lineage, WalEnd
+from colonnade.operations.recover.wal_end import Commit, WalEnd
 
 MB16 = 1 << 24
 NOON = datetime(2026, 3, 1, 12, tzinfo=UTC)

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-import re
 import subprocess
 from typing import TypedDict
 
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
+from colonnade.onhost.lib.wal import parse_history, parse_position, timeline_of
 from colonnade.onhost.steps.release_state import text
 
 AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups")
@@ -50,7 +50,7 @@ def read_follower(programs: str, data: str, wake: bool = False) -> Follower | No
     answers = {row[0]: row[1:] for row in rows}
     if not system or "pause" not in answers:
         return None
-    timeline, position = int(system[0][1]), position_of(system[0][2])
+    timeline, position = int(system[0][1]), parse_position(system[0][2])
     written, site, spec = answers.get("heartbeat", ("0", "", ""))
     return {
         "system": system[0][0],
@@ -68,19 +68,14 @@ def read_follower(programs: str, data: str, wake: bool = False) -> Follower | No
 
 def has_diverged(timeline: int, position: int, history: str) -> bool:
     """Returns whether the history file of a later timeline leaves out WAL that is replayed."""
-    forks = {int(number): position_of(at) for number, at in re.findall(r"(?m)^(\d+)\t(\S+)", history)}
+    forks = parse_history(history)
     return bool(forks) and forks.get(timeline, 0) < position
 
 
 def _later_history(data: str, timeline: int) -> str:
-    """PostgreSQL keeps the history file of each timeline that it has found in the archive."""
+    """Returns the history of the newest later timeline. PostgreSQL keeps each history that it finds in the archive."""
     newest = max((name for name in os.listdir(f"{data}/pg_wal") if name.endswith(".history")), default="")
-    return text(f"{data}/pg_wal/{newest}") if newest and int(newest[:8], 16) > timeline else ""
-
-
-def position_of(lsn: str) -> int:
-    high, low = lsn.split("/")
-    return int(high, 16) << 32 | int(low, 16)
+    return text(f"{data}/pg_wal/{newest}") if newest and timeline_of(newest) > timeline else ""
 
 
 def psql(programs: str, sockets: str, connection: str, *statements: str) -> list[list[str]]:

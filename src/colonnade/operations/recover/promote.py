@@ -18,11 +18,11 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, apps_with_uploads
+from colonnade.onhost.lib.wal import format_position
 from colonnade.operations.recover.decide import STARTING
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
-from colonnade.operations.recover.wal import format_position
 from colonnade.operations.uploads.mounts import SKIP_NUMBERS
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from colonnade.operations.recover.wal import SEGMENT_BITS, Lineage, WalEnd, number_of, timeline_of
+from colonnade.onhost.lib.wal import Lineage, number_of, segment_at, segment_name, start_of, timeline_of
+from colonnade.operations.recover.wal_end import WalEnd
 
 # A lost primary may have begun timelines that neither a survivor nor the archive knows. If the survivor used such a
 # number, Patroni would not rewind that server when it returns, and pgBackRest would refuse the survivor's segments.
@@ -96,13 +97,13 @@ def best_route(survivor: Survivor, archive: Archive, lineage: Lineage) -> Route 
 
 def _routes(survivor: Survivor, archive: Archive, lineage: Lineage) -> Iterator[Route]:
     # A former primary may have written on after the next one began. PostgreSQL cannot take that back.
-    written = max(survivor.end.position, number_of(survivor.newest_segment) << SEGMENT_BITS)
+    written = max(survivor.end.position, start_of(number_of(survivor.newest_segment)))
     if lineage.timeline_at(written) == survivor.end.timeline:
         yield Route(lineage.unbroken(survivor.end.next_segment, archive.segments))
     for backup in archive.backups:
         segments = lineage.unbroken(number_of(backup.first_segment), archive.segments)
         last = backup.end - 1
-        if lineage.timeline_at(last) == timeline_of(backup.first_segment) and last >> SEGMENT_BITS in segments:
+        if lineage.timeline_at(last) == timeline_of(backup.first_segment) and segment_at(last) in segments:
             yield Route(segments, backup)
 
 
@@ -114,7 +115,7 @@ def plan_promotion(
     new_timeline = max(known) + SKIPPED_TIMELINES + 1
     reached = [chosen.newest_segment]
     if route and reach:
-        reached.append(Lineage(((reach.timeline, 0),)).segment(route.segments[-1]))
+        reached.append(segment_name(reach.timeline, route.segments[-1]))
     has_gap = archive.newest_segment > max(reached)
     if reach and reach.is_ahead_of(chosen.end):
         return Promotion(chosen, archive, reach, new_timeline, route, has_gap)
@@ -141,8 +142,8 @@ def describe_loss(promotion: Promotion, now: datetime, reported: int = 0) -> str
         text += " Any later commit is lost."
     else:
         text = "Commits can be lost, and the time is unknown: the newest WAL that is left has no commit."
-    if reported >> SEGMENT_BITS > promotion.end.next_segment:
-        missing = reported - max(promotion.end.position, promotion.end.next_segment << SEGMENT_BITS)
+    if segment_at(reported) > promotion.end.next_segment:
+        missing = reported - max(promotion.end.position, start_of(promotion.end.next_segment))
         text += (
             f" {promotion.survivor.name} then lacks {missing:,} bytes of the WAL that the last primary has reported."
         )

@@ -16,6 +16,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.lib.wal import Lineage, history_name, number_of, parse_position, timeline_of
 from colonnade.operations.recover.promotion import (
     Archive,
     Backup,
@@ -25,7 +26,7 @@ from colonnade.operations.recover.promotion import (
     best_survivor,
     plan_promotion,
 )
-from colonnade.operations.recover.wal import Lineage, WalEnd, history_name, number_of, parse_position, timeline_of
+from colonnade.operations.recover.wal_end import WalEnd
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 

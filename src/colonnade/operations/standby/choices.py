@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from colonnade.onhost.lib.wal import number_of, start_of, timeline_of
 from colonnade.onhost.steps.follower import Follower
 from colonnade.operations.standby.following import lacks_wal
 
-SEGMENT_BITS = 24
 # Seconds. A bucket gives whole seconds, and has a clock of its own.
 CLOCK_MARGIN = 2
 
 
 def lacks_segment(segment: str, follower: Follower) -> str:
     """Says what the follower lacks until it has begun the WAL segment with this file name, or nothing."""
-    timeline, high, low = (int(segment[start : start + 8], 16) for start in (0, 8, 16))
-    return lacks_wal(timeline, (high << 32) + (low << SEGMENT_BITS) + 1, follower)
+    return lacks_wal(timeline_of(segment), start_of(number_of(segment)) + 1, follower)
 
 
 def most_advanced(followers: Mapping[str, Follower]) -> str:

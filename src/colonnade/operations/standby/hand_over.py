@@ -14,7 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, apps_with_uploads
 from colonnade.onhost.lib.standby_paths import DISPENSABLE
-from colonnade.onhost.steps.follower import position_of
+from colonnade.onhost.lib.wal import parse_position, timeline_of
 from colonnade.operations.database_servers import find_primary, primary_by_files
 from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.detached import require_no_detached
@@ -65,7 +65,7 @@ async def catch_up(old: SiteServers, new: SiteServers) -> None:
         primary, problem = await find_primary(old.session, old.fleet), "the last commits cannot be archived"
         await primary.require(psql("postgres"), "cannot write a checkpoint", b"CHECKPOINT")
         timeline, position = (await primary.require(f"{ROOT}/archive", problem, hint="colonnade status")).split()
-    lacks = partial(lacks_wal, int(timeline, 16), position_of(position.decode()))
+    lacks = partial(lacks_wal, timeline_of(timeline.decode()), parse_position(position.decode()))
     await await_followers(new, old.site.name, lacks, pace=Pace(f"the database to catch up with {old.site.name}"))
     with new.waiting("the database to write to its disk"):
         await new.databases.require(f"{FOLLOW} checkpoint", "cannot write a restart point")
