@@ -1,6 +1,7 @@
 """Runs a command that waits for a systemd unit, for as long as the client reads its output.
 
-Sent as an argument of `python3 -c`, not as the agent is: its standard input belongs to the command.
+This file is sent as an argument of `python3 -c`, so it imports nothing of ours. The agent cannot run it: the agent's
+standard input and output carry requests and answers, but here both belong to the command, and may be a terminal.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ PAUSE = 20
 
 
 def main(unit: str, words: list[str]) -> int:
+    """Runs the command and returns its exit status. Stops the unit when the client has gone."""
     reader = select.poll()
     # No event is asked for: a closed end is always reported.
     reader.register(STANDARD_OUTPUT, 0)

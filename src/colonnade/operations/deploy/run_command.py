@@ -5,7 +5,6 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from importlib import resources
 
 from colonnade.components.app.api import release_probe_name, root, unit_properties
 from colonnade.errors import Exit, UserError
@@ -13,6 +12,7 @@ from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
+from colonnade.model.sources import source_text
 from colonnade.onhost.steps.app_settings import pinned
 from colonnade.remote.connection import Remote
 
@@ -61,7 +61,7 @@ def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
     flags = [f"--property={unit_property}" for unit_property in invocation.properties]
     wait = ("--pty",) if terminal else ("--pipe",)
     start = ["systemd-run", "--quiet", "--wait", "--collect", *wait, f"--unit={unit}", "--expand-environment=no"]
-    source = resources.files("colonnade.onhost").joinpath("run_attached.py").read_text()
+    source = source_text("colonnade.onhost.steps.run_attached")
     return shlex.join(["/usr/bin/python3", "-I", "-S", "-c", source, unit, *start, *flags, "--", *invocation.command])
 
 
