@@ -16,9 +16,9 @@ from pathlib import Path
 
 import asyncpg
 
-from colonnade.components.app.migration_guard import MODULES
+from colonnade.components.app.migration_guard import PROGRAM
 from colonnade.components.shared.postgres.clients import GUARD
-from colonnade.components.shared.programs import program
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.lab.host import environment
 from tests.golden.test_accepted import CONTAINER
@@ -109,7 +109,7 @@ class Database:
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir()
         inside = ["nsenter", f"--target={self.container_pid}", "--mount", "--net", "--root", "--wdns=/shared"]
-        guard_command = ["/usr/bin/python3", "-Es", "-m", "migration_guard.guard_migration", app, f"{app}/{SOCKET}"]
+        guard_command = ["/usr/bin/python3", "-I", "guard-migration", app, f"{app}/{SOCKET}"]
         login = {"PGHOST": str(folder), "PGUSER": app, "PGDATABASE": app}
         variables = {"PATH": os.defpath, "PYTHONPATH": str(tools), "PYTHONPYCACHEPREFIX": str(tools / "cache"), **login}
         with (
@@ -133,9 +133,9 @@ def _killed_at_end(command: list[str], **options) -> Iterator[subprocess.Popen]:
 @contextmanager
 def running_database(root: Path, folder: Path) -> Iterator[Database]:
     folder.chmod(0o755)
-    (folder / "migration_guard").mkdir()
-    for module in MODULES:
-        (folder / "migration_guard" / module).write_text(program("app", module))
+    archive, launcher = python_program(PROGRAM, "app.guard_migration")
+    (folder / "guard.zip").write_bytes(archive.data)
+    (folder / "guard-migration").write_text(launcher.content.replace(archive.path, "/shared/guard.zip"))
     roles = render("databases", "/etc/colonnade/databases/connections.sql", guard=GUARD, budgets={}, names=[], apps=[])
     (folder / "roles.sql").write_text(roles + "".join(f"CREATE ROLE {app} LOGIN;\n" for app in APPS))
     script = Path(__file__).with_name("start-postgres.sh").read_text()
