@@ -17,6 +17,7 @@ from colonnade.model.plan import Change
 from colonnade.model.resources import Unit
 from colonnade.model.site import Server
 from colonnade.onhost.steps.app_settings import name_from, paths_of
+from colonnade.onhost.steps.replace_files import data_of
 from tests.sites import FACTS
 
 KINDS = ("files", "directories", "programs", "units", "tasks", "packages", "users")
@@ -159,7 +160,7 @@ class Machine:
 
     def _files(self, step: Mapping[str, Any]) -> None:
         for file in step["files"]:
-            digest = hashlib.sha256(file["content"].encode()).hexdigest()
+            digest = hashlib.sha256(data_of(file)).hexdigest()
             self.files[file["path"]] = (digest, file["owner"], file["group"], file["mode"])
             self._note("files", file["path"], step)
             if file["path"].endswith(".json"):

@@ -171,6 +171,7 @@ def _wire(file: File) -> NewFile:
     return {
         "path": file.path,
         "content": file.content,
+        "base64": isinstance(file, Archive),
         "owner": owner,
         "group": group,
         "mode": mode,

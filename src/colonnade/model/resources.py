@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -55,7 +56,7 @@ class File:
 
     @property
     def data(self) -> bytes:
-        return self.content.encode(errors="surrogateescape")
+        return self.content.encode()
 
     @cached_property
     def sha256(self) -> str:
@@ -64,12 +65,16 @@ class File:
 
 @dataclass(frozen=True)
 class Archive(File):
-    """The modules of a program, as a zip file in ARCHIVES. `content` has its bytes as surrogate escapes.
+    """The modules of a program, as a zip file in ARCHIVES. `content` has its bytes in Base64.
 
     Its name has its digest. It is written before any launcher names it, and removed after the last one is replaced.
     """
 
     early: bool = True
+
+    @property
+    def data(self) -> bytes:
+        return base64.b64decode(self.content)
 
 
 @dataclass(frozen=True, slots=True)

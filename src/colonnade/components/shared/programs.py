@@ -8,6 +8,7 @@ archive. So a program never mixes two versions, and its launcher changes only wh
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
 import re
@@ -45,7 +46,7 @@ def launched(path: str, module: str, files: Mapping[str, str]) -> tuple[Archive,
     """Returns the archive of these files, and the module's launcher. A `main` with parameters gets the arguments."""
     packed = pack(files)
     name = f"{module.rpartition('.')[2]}-{hashlib.sha256(packed).hexdigest()[:16]}.zip"
-    archive = Archive(f"{ARCHIVES}/{name}", packed.decode(errors="surrogateescape"))
+    archive = Archive(f"{ARCHIVES}/{name}", base64.b64encode(packed).decode())
     # Without Debian's libraries on its path, Python starts in half the time.
     options = "-I" if _needs_libraries(files) else "-IS"
     arguments = "" if "\ndef main()" in source_text(module) else "*sys.argv[1:]"

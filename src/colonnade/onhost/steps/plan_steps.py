@@ -18,6 +18,7 @@ class Ownership(TypedDict):
 class NewFile(Ownership):
     path: str
     content: str
+    base64: NotRequired[bool]
     prepare: NotRequired[str | None]
     check: str | None
     secret: bool

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import binascii
 import os
 import shutil
 
@@ -50,9 +51,13 @@ def stage(file: NewFile) -> None:
     discard([staged(file)])
     descriptor = os.open(staged(file), os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     with os.fdopen(descriptor, "wb") as target:
-        target.write(file["content"].encode(errors="surrogateescape"))
+        target.write(data_of(file))
         give(staged(file), file)
         os.fchmod(target.fileno(), int(file["mode"], 8))
+
+
+def data_of(file: NewFile) -> bytes:
+    return binascii.a2b_base64(file["content"]) if file.get("base64") else file["content"].encode()
 
 
 def give(path: str, file: Ownership) -> None:
