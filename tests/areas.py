@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatch
@@ -27,7 +28,10 @@ class Area:
         return any(path == own or path.startswith(f"{own}/") for own in self.paths)
 
     def covers(self, path: str) -> bool:
-        return self.has(path) or any(fnmatch(path, f"src/colonnade/{source}*") for source in self.sources.split())
+        """A component's programs count as files of the component too."""
+        names = (path, re.sub(r"onhost/programs/(\w+)/", r"components/\1/programs/", path))
+        patterns = (f"src/colonnade/{source}*" for source in self.sources.split())
+        return self.has(path) or any(fnmatch(name, pattern) for pattern in patterns for name in names)
 
 
 def _in(folder: str, names: str) -> str:

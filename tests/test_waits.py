@@ -45,7 +45,7 @@ WITHOUT_DEADLINE = {
     "onhost/steps/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/steps/relay.py:run": "ends after SILENCE",
     "onhost/steps/run_attached.py:main": "ends with the operator's command or connection",
-    "onhost/programs/standby/standby_watch.py:main": DAEMON,
+    "standby/standby_watch.py:main": DAEMON,
     "onhost/steps/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
     "patroni/apply-dynamic.sh": "its task has a time limit",
     "patroni/hang_detector.py:main": DAEMON,
@@ -115,10 +115,10 @@ def shell_waits(source: str) -> Iterator[str]:
 
 
 def test_each_wait_on_a_server_has_a_deadline_or_a_reason() -> None:
-    folders = [SOURCE / "onhost", *SOURCE.rglob("programs"), *SOURCE.rglob("scripts")]
+    folders = {*(SOURCE / "onhost").glob("**/"), *SOURCE.rglob("programs"), *SOURCE.rglob("scripts")}
     waits = Counter[str]()
     for path in (path for folder in folders for path in folder.glob("*.*") if path.suffix in (".py", ".sh", ".sql")):
-        name = re.sub(r"^components/|^operations/|(programs|scripts)/", "", str(path.relative_to(SOURCE)))
+        name = re.sub(r"^components/|^operations/|(onhost/)?(programs|scripts)/", "", str(path.relative_to(SOURCE)))
         if path.suffix == ".py":
             waits.update(f"{name}:{function}" for function in python_waits(path.read_text()))
         else:

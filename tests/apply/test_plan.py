@@ -58,8 +58,8 @@ def test_what_prepares_comes_before_everything_else() -> None:
     assert plan.phases[0] == (PREPARE,)
     assert plan.phases[1:] == ((PROGRAMS,), (RELEASE,), *designed("trio").order, (GENERATION,), (RETIRE,))
     prepared = [change.step["op"] for change in plan.of((PREPARE,))["a"]]
-    # An early file first, so that the package finds it; groups before the users that join them.
-    assert prepared[:3] == ["remember", "files", "install"]
+    # The archives and an early file first, so that the package finds it; groups before the users that join them.
+    assert prepared[:4] == ["remember", "files", "files", "install"]
     users = [change.step for change in plan.of((PREPARE,))["a"] if change.step["op"] == "user"]
     assert [bool(step["groups"]) for step in users] == sorted(bool(step["groups"]) for step in users)
 

@@ -65,7 +65,7 @@ def test_early_files_keep_the_order_in_which_they_are_stated() -> None:
 def test_resources_come_by_kind_and_then_by_name(name: str) -> None:
     for server in designed(name).servers.values():
         for component, resources in server.components:
-            kinds = [KINDS.index(type(resource)) for resource in resources]
+            kinds = [[isinstance(resource, kind) for kind in KINDS].index(True) for resource in resources]
             assert kinds == sorted(kinds), component
             for kind in (Directory, File):
                 paths = [r.path for r in resources if isinstance(r, kind) and not getattr(r, "early", False)]
