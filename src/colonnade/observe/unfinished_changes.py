@@ -15,6 +15,7 @@ from colonnade.model.site import Role, Site
 from colonnade.model.unfinished_change import UnfinishedChange
 from colonnade.onhost.steps.release_state import LOCK
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.texts import read_texts
 
 READ = shell_script("observe", "unfinished-changes", APPS=RELEASES, LOCK=LOCK)
 
@@ -34,9 +35,16 @@ class Marks:
 
 async def read_unfinished_changes(site: Site, fleet: Fleet) -> tuple[UnfinishedChange, ...]:
     """Takes one round trip to each app server and web server that answers."""
-    names = dict.fromkeys(fleet.reached((*site.with_role(Role.APP), *site.with_role(Role.WEB))))
-    results, _ = await fleet.run_on(lambda remote: remote.run(READ), names)
-    texts = {name: result.text for name, result in results.items()}
+    return parse_unfinished_changes(site, await read_texts(fleet, mark_scripts(site)))
+
+
+def mark_scripts(site: Site) -> dict[str, str]:
+    """Returns the script that prints the marks of changes, for each server that can have any."""
+    return {server.name: READ for server in (*site.with_role(Role.APP), *site.with_role(Role.WEB))}
+
+
+def parse_unfinished_changes(site: Site, texts: Mapping[str, str]) -> tuple[UnfinishedChange, ...]:
+    """Reads what that script has printed on each server."""
     marks = ((app, {name: parse_marks(app.name, text) for name, text in texts.items()}) for app in site.apps)
     return tuple(change for app, by_server in marks for change in unfinished_changes(app, by_server))
 

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import asyncio
 
-from colonnade.apply.drain.status import read_planned_outage
+from colonnade.apply.drain.status import outage_scripts, parse_planned_outage
 from colonnade.components.haproxy.api import own_headers
 from colonnade.observe.external_check import check_from_outside
 from colonnade.observe.run_probes import run_probes, run_probes_in_batches
 from colonnade.observe.status import SiteStatus, judge, with_unfinished
-from colonnade.observe.unfinished_changes import read_unfinished_changes
+from colonnade.observe.unfinished_changes import mark_scripts, parse_unfinished_changes
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.texts import read_together
 
 # Lab machines share one computer. With thirty at once on two cores, probes timed out and a healthy site looked down.
 LARGE_LAB, LAB_BATCH = 16, 2
@@ -21,10 +22,11 @@ async def read_site_status(session: Session, fleet: Fleet) -> SiteStatus:
     """One look at every server and, as a user would, at every virtual address."""
     layout = session.layout()
     is_large_lab = session.loaded.is_lab and len(session.site.servers) >= LARGE_LAB
-    readings, outside, planned, unfinished = await asyncio.gather(
+    readings, outside, (outage, marks) = await asyncio.gather(
         run_probes_in_batches(layout, fleet, LAB_BATCH) if is_large_lab else run_probes(layout, fleet),
         check_from_outside(session.site, session.visitor_cas, own_headers(session.site, session.vault)),
-        read_planned_outage(layout, fleet),
-        read_unfinished_changes(session.site, fleet),
+        read_together(fleet, outage_scripts(layout), mark_scripts(session.site)),
     )
+    planned = parse_planned_outage(session.site, outage.values())
+    unfinished = parse_unfinished_changes(session.site, marks)
     return with_unfinished(judge(session.site, readings, outside, planned), unfinished)

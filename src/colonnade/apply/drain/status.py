@@ -10,9 +10,9 @@ from colonnade.components.haproxy.api import FILE
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.probe import PlannedOutage
-from colonnade.model.site import Role
-from colonnade.remote.connection import Remote
+from colonnade.model.site import Role, Site
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.texts import read_texts
 
 MAINTENANCE = "maintenance"
 READ_MAINTENANCE = f"[ ! -s {FILE} ] || for app in $(cat {FILE}); do echo {MAINTENANCE} $app; done"
@@ -20,28 +20,32 @@ Out = frozenset[tuple[str, str]]
 """(component, server): kept away from at least one place that would send it work."""
 
 
-async def read_planned_outage(layout: Layout, fleet: Fleet) -> PlannedOutage:
-    """Runs one command on each server that sends work to others. Maintenance counts if any load balancer has it."""
-    drains_on: dict[str, dict[tuple[str, str], list[Drain]]] = {server.name: {} for server in layout.with_role(Role.LB)}
+def outage_scripts(layout: Layout) -> dict[str, str]:
+    """Returns the script that prints the planned outage, for each server that sends work to others."""
+    drains_on: dict[str, dict[tuple[str, str], list[Drain]]] = {}
     for server in layout.site.servers:
         for drain in drains_of(layout, server):
             drains_on.setdefault(drain.run_on, {}).setdefault((drain.component, drain.server), []).append(drain)
+    scripts = {name: status_script(drains.items()) for name, drains in drains_on.items()}
+    for server in layout.with_role(Role.LB):
+        scripts[server.name] = f"{scripts.get(server.name, '')}\n{READ_MAINTENANCE}"
+    return scripts
 
-    async def read_server(remote: Remote) -> list[tuple[str, str]]:
-        script = status_script(drains_on[remote.server.name].items())
-        if remote.server.has(Role.LB):
-            script += f"\n{READ_MAINTENANCE}"
-        words = (line.split() for line in (await remote.run(script)).text.splitlines())
-        return [(kind, name) for kind, name in words]
 
-    answers, _ = await fleet.run_on(read_server, [name for name in drains_on if name in fleet.remotes])
-    pairs = frozenset(pair for answer in answers.values() for pair in answer)
-    apps = tuple(app.name for app in layout.site.apps if (MAINTENANCE, app.name) in pairs)
+def parse_planned_outage(site: Site, texts: Iterable[str]) -> PlannedOutage:
+    """Reads what those scripts have printed. Maintenance counts if any load balancer has it."""
+    pairs = {(kind, name) for text in texts for kind, name in map(str.split, text.splitlines())}
+    apps = tuple(app.name for app in site.apps if (MAINTENANCE, app.name) in pairs)
     return PlannedOutage(frozenset(pair for pair in pairs if pair[0] != MAINTENANCE), apps)
 
 
+async def read_planned_outage(layout: Layout, fleet: Fleet) -> PlannedOutage:
+    return parse_planned_outage(layout.site, (await read_texts(fleet, outage_scripts(layout))).values())
+
+
 async def apps_in_maintenance(layout: Layout, fleet: Fleet) -> tuple[str, ...]:
-    return (await read_planned_outage(layout, fleet)).maintenance
+    texts = await read_texts(fleet, {server.name: READ_MAINTENANCE for server in layout.with_role(Role.LB)})
+    return parse_planned_outage(layout.site, texts.values()).maintenance
 
 
 async def read_drained(layout: Layout, fleet: Fleet) -> Out:
