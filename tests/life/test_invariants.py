@@ -46,6 +46,7 @@ def broken(world):
         "workers": invariants.programs(SITE, seen, "worker", ENDED),
         "processes": invariants.programs(SITE, seen, "process", ENDED),
         "detached": invariants.detached(SITE, seen, ENDED),
+        "old": invariants.old_copies(SITE, seen, ENDED),
         "restarts": invariants.restarts(seen, {("shop", "worker"): False, ("shop", "process"): True}, 80),
         "keys": invariants.secret_keys(SITE, seen, {"web": (0, "web")}),
         "jobs": invariants.jobs(SITE, seen, ENDED),
@@ -75,6 +76,7 @@ def test_a_healthy_site_breaks_no_invariant():
         ("b programs 3 started", 70, "restarts"),
         ("b programs 3 app", "blog", "processes"),
         ("b programs 3 kind", "detached", "processes detached"),
+        ("b programs 3 kind", "busy", "processes old"),
         ("c programs 0 key", "other", "keys"),
         ("a programs 0 database", "empty", "jobs migrations data"),
         ("a database apps web runs 0 started", ENDED - 1, "jobs"),
@@ -109,6 +111,14 @@ def test_no_process_or_job_of_a_paused_app_runs():
     assert not [*invariants.programs(site, seen, "process", ENDED), *invariants.jobs(site, seen, ENDED)]
     seen["a"]["at"] = ENDED + 15
     assert list(invariants.jobs(site, seen, ENDED)), "the job was not due yet"
+
+
+def test_a_replaced_process_works_until_it_is_killed():
+    site, seen = model_after("1 replace-busy app=web"), {"a": server(is_primary=True)}
+    assert list(invariants.old_copies(site, seen, ENDED))
+    seen["a"]["programs"].append(program("web", "busy"))
+    assert not list(invariants.old_copies(site, seen, ENDED)) and list(invariants.old_copies(site, seen, NOW + 1))
+    assert list(invariants.old_copies(model_after("1 replace-busy app=web", "2 kill-old app=web"), seen, ENDED))
 
 
 def test_the_loss_of_a_server_must_raise_an_alert():

@@ -8,6 +8,7 @@ from random import Random
 from tests.lab.life.model import Site
 from tests.lab.life.step import Step
 from tests.lab.life.steps import STEPS
+from tests.lab.life.steps.old_copies import KillOld
 from tests.lab.life.steps.releases import BESIDE_DETACHED
 from tests.lab.life.steps.spec import Create
 from tests.lab.life.steps.team import SHARED
@@ -22,6 +23,8 @@ def choices(entry: type[Step], site: Site, number: int) -> list[dict]:
     if (site.down and not entry.while_down) or not (site.apps or entry is Create):
         return []
     if site.detached and entry.name not in BESIDE_DETACHED:
+        return []
+    if bool(site.old_copies) != (entry is KillOld):
         return []
     return [] if site.is_single and entry.needs_three else list(entry.choices(site, number))
 

@@ -79,6 +79,17 @@ def detached(site: Site, seen: Seen, since: float) -> Iterator[str]:
     yield from (f"the detached command cannot work: {item['error']}" for item in own if item["served"] < since)
 
 
+def old_copies(site: Site, seen: Seen, since: float) -> Iterator[str]:
+    """Yield the replaced processes that have not got their time to finish, or have survived `restart --kill-old`."""
+    app = site.apps.get(site.old_copies)
+    for server, look in seen.items():
+        own = [item for item in look["programs"] if item["kind"] == "busy"]
+        expected = [app.name] * count(site, app, "process", server) if app else []
+        if (actual := [item["app"] for item in own]) != expected:
+            yield f"{server} has old copies of {actual} instead of {expected}"
+        yield from (f"an old copy on {server} cannot work: {item['error']}" for item in own if item["served"] < since)
+
+
 def disk(site: Site, seen: Seen) -> Iterator[str]:
     for server, look in seen.items():
         expected = {"steps": [*map(str, site.disks[server])], "runs": True} if server == site.disk_server else None

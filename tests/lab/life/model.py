@@ -143,6 +143,8 @@ class Site:
     """By server: the steps that have written to its disk."""
     detached: tuple[str, int] | None = None
     """The app and the version of the detached command that runs."""
+    old_copies: str = ""
+    """The app whose replaced processes still finish their work."""
     behind: set[str] = field(default_factory=set)
     """The apps that were deployed while a server was down."""
     moments: dict[int, Moment] = field(default_factory=dict)

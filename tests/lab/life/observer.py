@@ -94,6 +94,7 @@ class Observer:
             "processes": invariants.programs(self.site, seen, "process", self.ended),
             "once": invariants.once(self.site, seen),
             "detached": invariants.detached(self.site, seen, self.ended),
+            "old copies": invariants.old_copies(self.site, seen, self.ended),
             "disk": invariants.disk(self.site, seen),
             "restarts": invariants.restarts(seen, restarts, self.began),
             "keys": invariants.secret_keys(self.site, seen, keys),

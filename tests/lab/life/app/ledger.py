@@ -6,6 +6,7 @@
 import ctypes
 import json
 import os
+import signal
 import socket
 import sys
 import threading
@@ -138,6 +139,12 @@ def process():
     threading.Thread(target=show, args=("process",), daemon=True).start()
     time.sleep(GOOD_START if RELEASE["flaw"] == "process" else 1e9)
     sys.exit("this release's process ends")
+
+
+def busy():
+    """Work on a task that never ends."""
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    show("busy")
 
 
 def once():
