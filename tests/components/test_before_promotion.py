@@ -7,8 +7,8 @@ import json
 import pytest
 
 from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG
+from colonnade.onhost.lib.etcd import Key
 from colonnade.onhost.programs.patroni import before_promotion
-from colonnade.onhost.programs.patroni.cluster import Key
 from tests.sites import design_of, designed, example, file_of, without
 
 BOTH = {"leader": "a", "sync_standby": "b,c", "quorum": 1}

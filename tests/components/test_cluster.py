@@ -5,7 +5,7 @@ from time import sleep
 
 import pytest
 
-from colonnade.onhost.programs.patroni.cluster import fetch, trusting
+from colonnade.onhost.lib.https import fetch, trusting
 from tests.lab.backups.storage import write_certificate
 from tests.lua.members import serve, server_tls
 

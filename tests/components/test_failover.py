@@ -20,6 +20,7 @@ from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
+from colonnade.onhost.programs.patroni import failover
 from colonnade.onhost.programs.patroni.failover import accepts, can_commit_nothing, voters_for
 from tests.failover_model.etcd import Etcd
 from tests.sites import design_of, designed, example, install_program, with_options, without
@@ -40,7 +41,8 @@ class Member:
         self.folder.mkdir()
         self.ran: list[str] = []
         self.sees = sees
-        self.program = load(install(name, self.folder))
+        self.program = load(failover.__file__)
+        install(name, self.folder)
         self.cluster = self.program.Cluster(**json.loads((self.folder / "failover.json").read_text()))
         self.cluster.data = str(self.folder)
         self.cluster.answers = lambda *names: bool(self.sees & set(names))
@@ -83,9 +85,9 @@ class Member:
         self.program.review_fence(self.cluster)
 
 
-def load(path: Path) -> ModuleType:
+def load(path: str) -> ModuleType:
     """A module of its own for each server, since they differ in their constants here."""
-    module = ModuleType(path.parent.name)
+    module = ModuleType("failover")
     module.__file__ = str(path)
     SourceFileLoader(module.__name__, str(path)).exec_module(module)
     return module

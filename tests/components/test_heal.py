@@ -8,8 +8,8 @@ from unittest.mock import create_autospec
 import pytest
 
 from colonnade.components.patroni.guards import HEAL
+from colonnade.onhost.lib.etcd import Key
 from colonnade.onhost.programs.patroni import heal
-from colonnade.onhost.programs.patroni.cluster import Key
 from colonnade.onhost.programs.patroni.heal import BATCH, Member, completed_sync, reason_to_wait, segment_names
 from tests.sites import designed, file_of
 
@@ -54,12 +54,12 @@ def test_no_data_is_given_up_without_a_primary_or_while_patroni_is_paused():
 def test_segments_are_those_of_the_primarys_history(tmp_path):
     settings = json.loads(file_of(designed("trio"), "b", f"{HEAL}.json"))
     member = Member({**settings, "paths": {**settings["paths"], "data": str(tmp_path)}})
-    assert member.timeline_history() == [(1, 0)]
+    assert member.lineage().begins == ((1, 0),)
     (tmp_path / "pg_wal").mkdir()
     # Timeline 2 was left behind by a restore.
     (tmp_path / "pg_wal/00000002.history").write_text("1\t1/5000000\tno recovery target specified\n")
     (tmp_path / "pg_wal/0000000A.history").write_text("1\t0/FF0000A0\tbefore\n\n3\t1/1000000\tno recovery target\n")
-    names = segment_names("0000000100000000000000FE", member.timeline_history())
+    names = segment_names("0000000100000000000000FE", member.lineage())
     assert len(names) == BATCH
     assert names[:4] == [
         "0000000100000000000000FE",
@@ -90,7 +90,7 @@ def member():
 def test_a_replica_is_erased_only_for_a_checked_primary_that_still_leads(member, before, problem, after, is_copied):
     member.reason_to_wait.side_effect, member.primary_problem.return_value = [before, after], problem
     heal.copy_anew(member, "segment")
-    assert member.patronictl.called == is_copied
+    assert member.change.called == is_copied
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ def test_a_replica_is_erased_only_while_it_asks_for_wal_that_is_gone(member, mon
     monkeypatch.setattr(heal.time, "sleep", lambda _: None)
     member.reason_to_wait.return_value = member.primary_problem.return_value = ""
     heal.repair_replica(member)
-    assert member.patronictl.called == is_copied
+    assert member.change.called == is_copied
 
 
 @pytest.mark.parametrize(("leader", "is_listed"), [({}, True), ({"leader": Key("a")}, False)])
@@ -119,4 +119,4 @@ def test_replicas_are_listed_only_while_nobody_leads(member, leader, is_listed):
 def test_commits_wait_again_once_a_replica_streams_and_not_for_its_copy(member, streaming, is_strict):
     member.dynamic.return_value, member.sql.return_value = {heal.WITHOUT_REPLICA: True}, streaming
     heal.require_replica_again(member)
-    assert member.patronictl.called == is_strict
+    assert member.change.called == is_strict

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.components.patroni.guards import COPY_ANEW, HEAL
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from colonnade.model.textfile import path_of
+from colonnade.onhost.lib.metrics import path_of
 from tests.daemons.database import Database, database
 from tests.daemons.servers import AS_POSTGRES, Container
 from tests.lab.bad_pages import FROZEN_TABLE, spoil

@@ -6,8 +6,8 @@ import json
 from collections.abc import Iterator
 from functools import cache
 
+from colonnade.onhost.lib.etcd import Key
 from colonnade.onhost.programs.patroni import before_promotion
-from colonnade.onhost.programs.patroni.cluster import Key
 from tests.failover_model.program import Call, Waiting
 
 PROMOTE, REFUSE = Call("promote"), Call("refuse")

@@ -13,9 +13,7 @@ from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program, script, shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, Task

@@ -20,11 +20,7 @@ from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.postgres.replication import as_primary_sees
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program as python_program
-from colonnade.components.shared.programs import script as script
 from colonnade.components.shared.programs import shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority, trusted_path

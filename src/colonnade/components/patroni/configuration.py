@@ -17,7 +17,7 @@ from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, host_port
-from colonnade.onhost.programs.patroni.heal import WITHOUT_REPLICA
+from colonnade.onhost.lib.patroni import WITHOUT_REPLICA
 
 CONFIG = "/etc/patroni/config.yml"
 DYNAMIC = "/etc/colonnade/patroni/dynamic.json"

@@ -8,16 +8,16 @@ from collections.abc import Iterable
 from colonnade.components.patroni import drains
 from colonnade.components.patroni.guards import UNITS, cluster_settings
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from colonnade.components.shared.programs import python_program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
-from colonnade.model import textfile
 from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, Reading, Result, Status
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.rules import AlertRule, Severity
 from colonnade.model.site import Server
-from colonnade.onhost.programs.patroni.corruption import METRIC
+from colonnade.onhost.lib import metrics
+from colonnade.onhost.programs.patroni.corruption import METRIC, Settings
 
 SERVICE = "colonnade-corruption.service"
 MARK = f"{drains.FOLDER}/corrupt.yml"
@@ -28,12 +28,11 @@ RUNBOOK = "docs/runbooks/DatabaseCorrupt.md"
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     unit = f"{UNITS}/{SERVICE}"
-    yield Directory(textfile.FOLDER)
-    yield File(
-        f"{CORRUPTION}.json", cluster_settings(layout, server, mark=MARK, metrics=textfile.path_of("corruption"))
-    )
+    yield Directory(metrics.FOLDER)
+    settings: Settings = {**cluster_settings(layout, server), "mark": MARK, "metrics": metrics.path_of("corruption")}
+    yield File(f"{CORRUPTION}.json", json_settings(settings))
     yield from python_program(CORRUPTION, "patroni.corruption")
-    yield File(unit, render("patroni", unit, program=CORRUPTION, writes=(drains.FOLDER, textfile.FOLDER)))
+    yield File(unit, render("patroni", unit, program=CORRUPTION, writes=(drains.FOLDER, metrics.FOLDER)))
     yield Unit(SERVICE, restart_on=(CORRUPTION, f"{CORRUPTION}.json", unit), interrupts=False)
 
 

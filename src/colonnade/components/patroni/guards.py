@@ -14,6 +14,8 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, host_port
+from colonnade.onhost.lib.patroni import ClusterSettings
+from colonnade.onhost.programs.patroni import heal
 
 FAILOVER = "/etc/colonnade/patroni/failover"
 HANG_DETECTOR = "/etc/colonnade/patroni/canary"
@@ -51,35 +53,31 @@ def start_command(layout: Layout) -> str:
 def hooks(layout: Layout, server: Server) -> Iterable[Resource]:
     """Return the checks before a promotion and before a copy. A single server has them too: it may get replicas."""
     for path, source in ((BEFORE_PROMOTION, "before_promotion"), (COPY_ANEW, "copy_anew")):
-        yield File(f"{path}.json", cluster_settings(layout, server))
+        yield File(f"{path}.json", json_settings(cluster_settings(layout, server)))
         yield from python_program(path, f"patroni.{source}")
 
 
-def cluster_settings(layout: Layout, server: Server, **more: Any) -> str:
-    """Return the settings of a program that uses programs/cluster.py."""
+def cluster_settings(layout: Layout, server: Server) -> ClusterSettings:
     client = layout.certificate("patroni", server)
-    # This server's own member first: the other one may be lost with the primary.
+    # This server's own member first: another member may be lost with the primary.
     voters = sorted(layout.with_role(Role.ETCD), key=lambda voter: voter != server)
-    return json_settings(
-        dict(
-            server=server.name,
-            site=layout.site.name,
-            url=rest_url(server),
-            etcd=[f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
-            paths={
-                "data": layout.postgres.data,
-                "sockets": SOCKETS,
-                "psql": f"{layout.postgres.bin}/psql",
-                "config": CONFIG,
-                "dynamic": DYNAMIC,
-                "ca": layout.certificate("postgres", server).ca_path,
-                "etcd_ca": client.ca_path,
-                "certificate": client.certificate_path,
-                "key": client.key_path,
-            },
-            **more,
-        )
-    )
+    return {
+        "server": server.name,
+        "site": layout.site.name,
+        "url": rest_url(server),
+        "etcd": [f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
+        "paths": {
+            "data": layout.postgres.data,
+            "sockets": SOCKETS,
+            "psql": f"{layout.postgres.bin}/psql",
+            "config": CONFIG,
+            "dynamic": DYNAMIC,
+            "ca": layout.certificate("postgres", server).ca_path,
+            "etcd_ca": client.ca_path,
+            "certificate": client.certificate_path,
+            "key": client.key_path,
+        },
+    }
 
 
 def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -106,14 +104,13 @@ def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
 def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
     # Its own repository first.
     numbered = sorted(enumerate(repositories(layout.site, server), 1), key=lambda pair: pair[1] != server)
-    settings = cluster_settings(
-        layout,
-        server,
-        members=[member.name for member in layout.with_role(Role.DB)],
-        copy_anew=COPY_ANEW,
-        repositories=[[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
-    )
-    yield File(f"{HEAL}.json", settings)
+    settings: heal.Settings = {
+        **cluster_settings(layout, server),
+        "members": [member.name for member in layout.with_role(Role.DB)],
+        "copy_anew": COPY_ANEW,
+        "repositories": [[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
+    }
+    yield File(f"{HEAL}.json", json_settings(settings))
     yield from python_program(HEAL, "patroni.heal")
     yield from _unit_files(layout, server, HEAL_SERVICE)
     yield Unit(HEAL_SERVICE, restart_on=(HEAL, f"{HEAL}.json", f"{UNITS}/{HEAL_SERVICE}"), interrupts=False)

@@ -10,9 +10,6 @@ from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres.options import has_read_barrier
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import json_settings, python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
@@ -20,6 +17,7 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.programs.positions.position import Settings
 
 FOLDER = "/etc/colonnade/wal-position"
 PROGRAM = f"{FOLDER}/position"
@@ -37,18 +35,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if not has_read_barrier(layout.site):
         return
     tls = layout.certificate("postgres", server)
-    settings = json_settings(
-        {
-            "address": server.address,
-            "port": PORT,
-            "sockets": SOCKETS,
-            "certificate": tls.certificate_path,
-            "key": tls.key_path,
-        }
-    )
+    settings: Settings = {
+        "address": server.address,
+        "port": PORT,
+        "sockets": SOCKETS,
+        "certificate": tls.certificate_path,
+        "key": tls.key_path,
+    }
     files = (
         *python_program(PROGRAM, "positions.position"),
-        File(f"{PROGRAM}.json", settings),
+        File(f"{PROGRAM}.json", json_settings(settings)),
         File(SERVICE, render("positions", SERVICE, program=PROGRAM)),
     )
     yield Package("python3-psycopg2")

@@ -22,6 +22,14 @@ def require(command: list[str], **options: Any) -> None:
         raise Failed("{} failed".format(" ".join(command[:3])), done.stdout)
 
 
+def output_of(*command: str, text: str = "", timeout: float | None = 120) -> str:
+    """Returns the standard output of a command that reads `text`. Raises SubprocessError with its errors."""
+    done = subprocess.run(command, input=text, capture_output=True, text=True, errors="replace", timeout=timeout)
+    if done.returncode:
+        raise subprocess.SubprocessError(" ".join((done.stderr or done.stdout or f"{command[0]} failed").split()))
+    return done.stdout
+
+
 def shell(command: str, timeout: float) -> tuple[int, str]:
     """Exit status and output of a shell command; 124 when it takes too long, as timeout(1) has it."""
     try:

@@ -32,3 +32,13 @@ def notify(message: str = "READY=1") -> None:
     if path := os.environ.get("NOTIFY_SOCKET"):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
             systemd.sendto(message.encode(), path.replace("@", "\0", 1) if path.startswith("@") else path)
+
+
+def warn(message: str) -> None:
+    """Writes a line to the journal with the priority `warning`."""
+    print(f"<4>{message}", flush=True)
+
+
+def notice(message: str) -> None:
+    """Writes a line to the journal with the priority `notice`."""
+    print(f"<5>{message}", flush=True)

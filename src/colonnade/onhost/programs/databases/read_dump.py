@@ -192,8 +192,8 @@ class Reader:
             raise Refused(ENDS_EARLY)
 
 
-def head(lines: Iterable[bytes]) -> dict:
-    """`extensions` has the schema of each. `locale` is None if the dump does not say."""
+def head(lines: Iterable[bytes]) -> dict[str, object]:
+    """Returns the dump's `extensions` with their schemas, and its `locale`, or None if it names no locale."""
     extensions, locale = {}, None
     for statement in Reader(lines).statements():
         if ROWS.match(statement.text):
@@ -212,7 +212,7 @@ def unquoted(name: bytes) -> str:
 
 
 def filtered(lines: Iterable[bytes], missed: set[str]) -> Iterator[bytes]:
-    """Adds to `missed`."""
+    """Yields the dump as it is restored, and adds to `missed`."""
     is_empty = True
     for statement in Reader(lines).statements():
         text = statement.text

@@ -7,14 +7,15 @@ primary can begin. If this program fails, Patroni gives the key back, and stays 
 
 from __future__ import annotations
 
-import json
 import sys
 import time
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster, Key, warn
+from colonnade.onhost.lib.etcd import ABSENT, Key
+from colonnade.onhost.lib.https import Json
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings
+from colonnade.onhost.lib.systemd import warn
 
-SETTINGS = f"{launcher()}.json"
 # Seconds for one answer, as in Patroni's own election, and for all attempts. A refusal can cost 20 s without a primary.
 ANSWER, PATIENCE = 2, 10
 
@@ -26,8 +27,8 @@ Position = tuple[int, int]
 
 
 def main() -> None:
-    with open(SETTINGS) as file:
-        cluster = Cluster(json.load(file))
+    settings: ClusterSettings = read_settings()
+    cluster = Cluster(settings)
     if reason := reason_to_refuse(cluster):
         warn(f"{cluster.server} {REFUSED.format(reason=reason)}")
         restore_sync(cluster)
@@ -35,7 +36,7 @@ def main() -> None:
 
 
 def reason_to_refuse(cluster: Cluster) -> str:
-    """Return why this server must not be promoted, or nothing. Asks again while too few members answer."""
+    """Returns why this server must not be promoted, or nothing. Asks again while too few members answer."""
     deadline = time.monotonic() + PATIENCE
     while True:
         try:
@@ -63,8 +64,8 @@ def compare(cluster: Cluster) -> str:
     return missing_votes(cluster, keys, sync)
 
 
-def missing_votes(cluster: Cluster, keys: dict[str, Key], sync: dict) -> str:
-    """Return nothing if `quorum` + 1 members of /sync are not ahead: one of them has each acknowledged commit."""
+def missing_votes(cluster: Cluster, keys: dict[str, Key], sync: Json) -> str:
+    """Returns nothing if `quorum` + 1 members of /sync are not ahead: one of them has each acknowledged commit."""
     members = members_of(sync)
     needed = int(sync.get("quorum") or 0) + 1 - int(cluster.server in members)
     ahead, silent = [], []
@@ -89,7 +90,7 @@ def missing_votes(cluster: Cluster, keys: dict[str, Key], sync: dict) -> str:
 
 
 def newer_timeline(cluster: Cluster, keys: dict[str, Key], members: list[str]) -> str:
-    """Return nothing unless a member has followed a later primary. The last primary needs no vote."""
+    """Returns nothing unless a member has followed a later primary. The last primary needs no vote."""
     for name in members:
         position = None if name == cluster.server else position_of(cluster, keys, name)
         if position and position[0] > own_position(cluster)[0]:
@@ -112,7 +113,7 @@ def own_position(cluster: Cluster) -> Position:
 
 
 def restore_sync(cluster: Cluster) -> None:
-    """Put back the /sync of the election. Outside quorum mode, Patroni has already named this server as its leader."""
+    """Puts back the /sync of the election. Outside quorum mode, Patroni has already named this server as its leader."""
     keys = cluster.patroni_keys()
     leader = keys.get("leader", ABSENT)
     if leader.value == cluster.server and not is_quorum(keys):
@@ -124,8 +125,8 @@ def restore_sync(cluster: Cluster) -> None:
 # Decisions
 
 
-def is_forced(server: str, failover: dict) -> bool:
-    """Whether an operator has chosen this server with `patronictl failover`. A switchover also names the leader."""
+def is_forced(server: str, failover: Json) -> bool:
+    """Returns whether an operator has chosen this server with `patronictl failover`. A switchover names the leader."""
     return failover.get("member") == server and not failover.get("leader")
 
 
@@ -133,13 +134,13 @@ def is_quorum(keys: dict[str, Key]) -> bool:
     return keys.get("config", ABSENT).record.get("synchronous_mode") == "quorum"
 
 
-def members_of(sync: dict) -> list[str]:
-    """Return the synchronous replicas, then the last primary, which is the least likely to answer."""
+def members_of(sync: Json) -> list[str]:
+    """Returns the synchronous replicas, then the last primary, which is the least likely to answer."""
     return [*filter(None, (sync.get("sync_standby") or "").split(",")), sync["leader"]]
 
 
-def replica_position(status: dict) -> Position | None:
-    """Read the answer of a Patroni. None for a primary, and while PostgreSQL does not run."""
+def replica_position(status: Json) -> Position | None:
+    """Returns the position in the answer of a Patroni. None for a primary, and while PostgreSQL does not run."""
     wal = status.get("xlog", {})
     received = max(wal.get("received_location") or 0, wal.get("replayed_location") or 0)
     return (status["timeline"], received) if received and status.get("timeline") else None

@@ -9,7 +9,6 @@ only good version of that page.
 
 from __future__ import annotations
 
-import json
 import os
 import subprocess
 import sys
@@ -17,10 +16,10 @@ import time
 from contextlib import suppress
 from urllib.parse import urlsplit
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster
+from colonnade.onhost.lib.etcd import ABSENT
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings
 
-SETTINGS = f"{launcher()}.json"
 NO_PRIMARY = 2
 # The primary reads all its files as for a copy, verifies them, and sends nothing.
 VERIFY = "BASE_BACKUP (TARGET 'blackhole', CHECKPOINT 'fast', WAIT false)"
@@ -33,8 +32,8 @@ class NoPrimary(OSError):
 
 
 def main() -> None:
-    with open(SETTINGS) as file:
-        cluster = Cluster(json.load(file))
+    settings: ClusterSettings = read_settings()
+    cluster = Cluster(settings)
     try:
         match sys.argv[1:]:
             case ["--check-primary"]:
@@ -52,7 +51,7 @@ def copy_anew(cluster: Cluster, options: list[str]) -> None:
     print("The primary verifies all its pages. That takes as long as reading the database.", flush=True)
     verify_primary(cluster)
     before = identity(cluster)
-    reinit = ("patronictl", "-c", cluster.paths["config"], "reinit", cluster.site, cluster.server, "--wait")
+    reinit = (*cluster.patronictl, "reinit", cluster.site, cluster.server, "--wait")
     subprocess.run([*reinit, *options], check=True)
     # patronictl also ends with 0 when Patroni has refused, or the copy has failed.
     if identity(cluster) in (None, before):
@@ -62,7 +61,7 @@ def copy_anew(cluster: Cluster, options: list[str]) -> None:
 
 
 def verify_primary(cluster: Cluster) -> None:
-    """Raise OSError unless another member is the primary, and has just found all its checksums right."""
+    """Raises OSError unless another member is the primary, and has just found all its checksums right."""
     keys = cluster.patroni_keys()
     name = keys.get("leader", ABSENT).value
     primary = keys.get(f"members/{name}", ABSENT).record
@@ -89,9 +88,9 @@ def verify_primary(cluster: Cluster) -> None:
 
 
 def identity(cluster: Cluster) -> int | None:
-    """Return a value that only a new copy changes, or None if there is no data."""
+    """Returns a value that only a new copy changes, or None if there is no data."""
     with suppress(FileNotFoundError):
-        return os.stat(f"{cluster.paths['data']}/PG_VERSION").st_mtime_ns
+        return os.stat(f"{cluster.data}/PG_VERSION").st_mtime_ns
     return None
 
 

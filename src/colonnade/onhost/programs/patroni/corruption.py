@@ -18,11 +18,16 @@ import sys
 import time
 from contextlib import suppress
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.patroni.cluster import ABSENT, FAILURES, Cluster, encode, run, warn
+from colonnade.onhost.lib.commands import output_of
+from colonnade.onhost.lib.etcd import ABSENT
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.https import Json
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings, exit_on_failure
+from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.patroni.pages import PAGES_PER_FILE, RELATION_FILE, first_bad_page, relation_files
 
-SETTINGS = f"{launcher()}.json"
 # Seconds between two checks.
 INTERVAL = 10
 # A failing disk can spoil thousands of files. Each one in the mark is a metric and an alert.
@@ -39,10 +44,14 @@ METRIC = "colonnade_postgres_corrupt"
 Pages = dict[str, int]
 
 
+class Settings(ClusterSettings):
+    mark: str
+    metrics: str
+
+
 def main() -> None:
-    with open(SETTINGS) as file:
-        member = Member(json.load(file))
-    try:
+    member = Member(read_settings())
+    with exit_on_failure(" ".join(["corruption", *sys.argv[1:2]])):
         match sys.argv[1:]:
             case ["watch"]:
                 watch(member)
@@ -55,8 +64,6 @@ def main() -> None:
                     print(server, name)
             case _:
                 sys.exit(__doc__)
-    except FAILURES as error:
-        sys.exit(f"corruption {sys.argv[1]}: {error}")
 
 
 def watch(member: Member) -> None:
@@ -67,7 +74,7 @@ def watch(member: Member) -> None:
 
 
 def check(member: Member) -> str | None:
-    """Verify all files, and report the bad ones. Returns the error."""
+    """Verifies all files, and reports the bad files. Returns the error."""
     names = list(relation_files(member.data))
     if not names:
         return f"{member.server} has no database in {member.data}"
@@ -86,7 +93,7 @@ def check(member: Member) -> str | None:
 
 
 def corrupt_members(cluster: Cluster) -> list[tuple[str, str]]:
-    members = cluster.keys(f"{cluster.prefix}members/")
+    members = cluster.etcd.keys(f"{cluster.prefix}members/")
     return [(server, name) for server, key in members.items() for name in key.record.get("tags", {}).get("corrupt", ())]
 
 
@@ -108,7 +115,7 @@ class Watcher:
         with suppress(*FAILURES):
             self.follow_postgres(pages)
         with suppress(*FAILURES):
-            reported = self.verify(pages, list(member.keys(member.reports(member.server))), {})
+            reported = self.verify(pages, list(member.etcd.keys(member.reports(member.server))), {})
             if pages:
                 self.leader = member.patroni_keys().get("leader", ABSENT).value
                 self.checks_without_leader = 0 if self.leader else self.checks_without_leader + 1
@@ -121,10 +128,10 @@ class Watcher:
         member.write_mark(tags(pages, is_follower=is_follower, checks_without_leader=self.checks_without_leader))
         with suppress(*FAILURES):
             for name in reported:
-                member.etcd("deleterange", key=encode(member.reports(member.server) + name))
+                member.etcd.delete(member.reports(member.server) + name)
 
     def follow_postgres(self, pages: Pages) -> None:
-        """Verify the files of a checksum failure that PostgreSQL has counted. Only its log names them."""
+        """Verifies the files of a checksum failure that PostgreSQL has counted. Only its log names them."""
         failure = self.member.last_failure()
         if failure in (0, self.last_failure):
             return
@@ -135,7 +142,7 @@ class Watcher:
         self.last_failure = failure
 
     def verify(self, pages: Pages, names: list[str], known: Pages) -> list[str]:
-        """Add the files that have a bad page. Returns the names that need no further look."""
+        """Adds the files that have a bad page. Returns the names that need no further look."""
         for done, name in enumerate(names):
             if len(pages) >= MOST_FILES:
                 return names[:done]
@@ -157,8 +164,8 @@ def files_in_log(log: str) -> list[str]:
     return sorted(names)
 
 
-def tags(pages: Pages, *, is_follower: bool, checks_without_leader: int) -> dict:
-    """Return Patroni's tags for a member with these bad pages.
+def tags(pages: Pages, *, is_follower: bool, checks_without_leader: int) -> Json:
+    """Returns Patroni's tags for a member with these bad pages.
 
     With priority 0 a replica is not promoted, and a healthy replica confirms commits in its place. If Patroni has
     elected nobody for two checks, the corrupt replica may be the only one with all commits. A primary with priority 0
@@ -174,13 +181,10 @@ def tags(pages: Pages, *, is_follower: bool, checks_without_leader: int) -> dict
 
 
 class Member(Cluster):
-    def __init__(self, settings: dict) -> None:
+    def __init__(self, settings: Settings) -> None:
         super().__init__(settings)
-        self.data, self.mark, self.metrics = self.paths["data"], settings["mark"], settings["metrics"]
+        self.mark, self.metrics = settings["mark"], settings["metrics"]
         self.reload_is_due = bool(self.read_mark())
-
-    def is_replica(self) -> bool:
-        return os.path.exists(f"{self.data}/standby.signal")
 
     def reports(self, server: str) -> str:
         return f"/colonnade/{self.site}/suspect/{server}/"
@@ -188,28 +192,29 @@ class Member(Cluster):
     def report(self, server: str, names: list[str]) -> None:
         valid = [name for name in names if re.fullmatch(RELATION_FILE, name)]
         for name in valid[:MOST_FILES]:
-            self.etcd("put", key=encode(self.reports(server) + name))
+            self.etcd.put(self.reports(server) + name)
         if others := [name for name in names if name not in valid]:
             raise ValueError(f"{others[0]} is not the file of a table or an index, such as base/16384/16390")
 
     def last_failure(self) -> int:
-        """Return the Unix time of the last checksum failure that PostgreSQL has counted, or 0."""
+        """Returns the Unix time of the last checksum failure that PostgreSQL has counted, or 0."""
         psql = (self.paths["psql"], "-AtqX", "-h", self.paths["sockets"], "-c", LAST_FAILURE)
-        return int(run("setpriv", "--reuid=postgres", *psql, timeout=5).strip() or 0)
+        return int(output_of("setpriv", "--reuid=postgres", *psql, timeout=5).strip() or 0)
 
     def log_before(self, moment: int) -> str:
         period = (f"--since=@{moment - 60}", f"--until=@{moment + 5}")
-        return run("journalctl", "--quiet", "--unit=patroni", "--output=cat", *period)
+        return output_of("journalctl", "--quiet", "--unit=patroni", "--output=cat", *period)
 
-    def read_mark(self) -> dict:
+    def read_mark(self) -> Json:
         with suppress(FileNotFoundError), open(self.mark) as file:
             return dict(json.load(file)["tags"])
         return {}
 
-    def write_mark(self, new_tags: dict) -> None:
+    def write_mark(self, new_tags: Json) -> None:
         if new_tags != self.read_mark():
             if new_tags:
-                replace_file(self.mark, json.dumps({"tags": new_tags}) + "\n")
+                # Half a file, also after a power cut, would keep Patroni from starting.
+                write_atomically(self.mark, json.dumps({"tags": new_tags}) + "\n")
             else:
                 os.unlink(self.mark)
             self.reload_is_due = True
@@ -217,24 +222,9 @@ class Member(Cluster):
             with suppress(*FAILURES):
                 # The signal would end a Patroni that has just begun to start, and does not answer yet.
                 self.ask(f"{self.url}/patroni")
-                run("systemctl", "reload", "patroni.service", timeout=5)
+                output_of("systemctl", "reload", "patroni.service", timeout=5)
                 self.reload_is_due = False
 
     def write_metrics(self, pages: Pages) -> None:
-        samples = [f'{METRIC}{{file="{name}"}} 1' for name in pages] or [f"{METRIC} 0"]
-        header = f"# HELP {METRIC} 1 for each file of PostgreSQL with a known bad page\n# TYPE {METRIC} gauge"
-        text = "\n".join([header, *samples, ""])
-        with suppress(FileNotFoundError), open(self.metrics) as file:
-            if file.read() == text:
-                return
-        replace_file(self.metrics, text)
-
-
-def replace_file(path: str, text: str) -> None:
-    """Half a file, also after a power cut, would keep Patroni from starting."""
-    with open(f"{path}.new", "w") as file:
-        file.write(text)
-        file.flush()
-        os.fsync(file.fileno())
-    os.replace(f"{path}.new", path)
-    run("sync", os.path.dirname(path))
+        samples = [Sample(METRIC, 1, {"file": name}) for name in pages] or [Sample(METRIC, 0)]
+        write_metrics(self.metrics, samples, {METRIC: "1 for each file of PostgreSQL with a known bad page"})

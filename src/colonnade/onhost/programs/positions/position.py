@@ -6,16 +6,14 @@ Each byte from a client is a question. The answer is a line: `primary TIMELINE F
 
 from __future__ import annotations
 
-import json
 import socket
 import ssl
 import threading
 from contextlib import suppress
-from typing import Any
+from typing import Any, TypedDict
 
-from colonnade.onhost.lib.own_files import launcher, read_sql
+from colonnade.onhost.lib.own_files import read_settings, read_sql
 
-SETTINGS = f"{launcher()}.json"
 QUERY = read_sql(__name__, "position.sql")
 UNKNOWN = b"unknown\n"
 # A PostgreSQL that hangs holds one thread, not one for each client that comes back.
@@ -28,9 +26,16 @@ PAGE, PAGE_HEADER, SEGMENT, SEGMENT_HEADER = 8192, 24, 16 << 20, 40
 FLUSH = "SELECT pg_logical_emit_message(false, 'colonnade', '', flush => true)"
 
 
+class Settings(TypedDict):
+    address: str
+    port: int
+    sockets: str
+    certificate: str
+    key: str
+
+
 def main() -> None:
-    with open(SETTINGS) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings()
     database = Database(settings["sockets"], QUERY)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.minimum_version = ssl.TLSVersion.TLSv1_3
@@ -51,7 +56,8 @@ def serve(client: socket.socket, tls: ssl.SSLContext, database: Database) -> Non
 
 
 def may_end_inside_record(flushed: int, inserted: int) -> bool:
-    """The WAL writer flushes whole pages. A replica cannot replay the last record until its rest is flushed too."""
+    """Returns whether the last record may be flushed only in part, so that no replica can replay it yet."""
+    # The WAL writer flushes whole pages.
     header = PAGE_HEADER if flushed % SEGMENT else SEGMENT_HEADER
     return flushed % PAGE == 0 and inserted - flushed > header
 

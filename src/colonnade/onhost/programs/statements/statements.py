@@ -11,7 +11,9 @@ import sys
 import time
 from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.own_files import read_sql
 
 HOUR, WEEK = 3600, 7 * 86400
@@ -19,14 +21,16 @@ MOST = 100
 # An entry that was reset or evicted begins anew, with another stats_since.
 COUNTERS = read_sql(__name__, "counters.sql")
 
+# For each query: its calls, milliseconds, database and text.
+Counters = dict[str, list[Any]]
+
 
 def main(folder: str, since: str = "") -> None:
     saved = {int(file.stem): file for file in Path(folder).glob("*.json")}
     now, counters = int(time.time()), read_counters(with_texts=bool(since))
     if not since:
-        part = Path(folder, "part")
-        part.write_text(json.dumps({key: values[:2] for key, values in counters.items()}))
-        part.replace(Path(folder, f"{now}.json"))
+        sums = json.dumps({key: values[:2] for key, values in counters.items()})
+        write_atomically(f"{folder}/{now}.json", sums, durable=False)
         for moment in obsolete(saved, now):
             saved[moment].unlink()
         return
@@ -36,7 +40,7 @@ def main(folder: str, since: str = "") -> None:
     print(json.dumps({"since": start, "queries": costliest(before, counters)}))
 
 
-def read_counters(*, with_texts: bool) -> dict[str, list]:
+def read_counters(*, with_texts: bool) -> Counters:
     command = ["psql", "-AtqX", "-d", "postgres", "-v", "ON_ERROR_STOP=1", "-v", f"with_texts={with_texts}"]
     done = subprocess.run(command, input=COUNTERS.encode(), stdout=subprocess.PIPE)
     if done.returncode:
@@ -45,7 +49,7 @@ def read_counters(*, with_texts: bool) -> dict[str, list]:
 
 
 def obsolete(moments: Iterable[int], now: int) -> list[int]:
-    """All of the last two hours stay, and the first of each hour for a week."""
+    """Returns the moments to delete. All of the last two hours stay, and the first of each hour for a week."""
     newest_first = sorted(moments, reverse=True)
     first_of_hour = {moment // HOUR: moment for moment in newest_first if now - moment <= WEEK}
     return [
@@ -53,8 +57,8 @@ def obsolete(moments: Iterable[int], now: int) -> list[int]:
     ]
 
 
-def costliest(before: dict[str, list], now: dict[str, list]) -> list[list]:
-    """[milliseconds, calls, database, text] of each."""
+def costliest(before: Counters, now: Counters) -> list[list[Any]]:
+    """Returns [milliseconds, calls, database, text] of the queries that took longest between the two readings."""
     queries = []
     for key, (calls, milliseconds, database, text) in now.items():
         earlier_calls, earlier_milliseconds = before.get(key, (0, 0))
