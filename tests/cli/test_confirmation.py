@@ -86,18 +86,21 @@ def test_ctrl_c_ends_the_question_at_once() -> None:
 def functions(*folders: str) -> Iterator[tuple[str, str]]:
     """Yields the name and the code of each function."""
     for path in (path for folder in folders for path in sorted((SOURCE / folder).rglob("*.py"))):
-        if re.search(r"confirm\(|operator\.ask\(", source := path.read_text()):
+        if re.search(r"confirm\(|choose\(|operator\.ask\(", source := path.read_text()):
             for node in ast.walk(ast.parse(source)):
                 if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
                     yield f"{path.relative_to(SOURCE)}:{node.name}", ast.unparse(node)
 
 
-def test_no_question_stops_the_event_loop() -> None:
-    blocking = [
-        name for name, code in functions("operations", "trial", "drill", "apply") if "operator.confirm(" in code
+def test_every_question_goes_through_the_operator_who_counts_it_and_keeps_the_event_loop_running() -> None:
+    folders = ("operations", "trial", "drill", "apply", "cli")
+    direct = [name for name, code in functions(*folders) if re.search(r"(operator|typer)\.(confirm|choose)\(", code)]
+    # `init` is an interview, and changes no server.
+    assert direct == [
+        "cli/common/confirmation.py:confirm",
+        "cli/common/confirmation.py:choose",
+        "cli/init.py:_ask_dangerous",
     ]
-    # `scale` asks before it connects.
-    assert blocking == ["operations/scale.py:scale_spec"]
 
 
 def test_yes_answers_each_question_of_an_operation() -> None:

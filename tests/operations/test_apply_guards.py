@@ -101,7 +101,7 @@ def test_a_resumed_rotation_refuses_before_its_question_and_so_does_its_apply(si
 
 
 def test_apply_itself_removes_a_server_after_its_question(site):
-    site.steps.note(apply, "has_other_records", False)
+    site.steps.note(apply_guards, "has_other_records", False)
     asyncio.run(apply.apply(site.session(SPEC.replace(FOURTH, ""))))
     assert site.shown == ["the plan", "Apply?"]
     assert "execute" in site.steps.events

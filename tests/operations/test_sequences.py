@@ -42,9 +42,9 @@ def with_state(steps, module):
 @pytest.fixture
 def applying(steps):
     with_state(steps, apply)
-    for name in ("require_newest", "require_no_restore", "require_same_passphrase"):
+    for name in ("require_newest", "require_no_restore", "require_same_passphrase", "has_other_records"):
         steps.note(apply_guards, name)
-    for name in ("store_vault", "fetch_programs", "has_other_records", "record_beginning", "record_apply"):
+    for name in ("store_vault", "fetch_programs", "record_beginning", "record_apply"):
         steps.note(apply, name)
     steps.note(apply.Execution, "run", {})
     return steps

@@ -25,12 +25,15 @@ from colonnade.cli.common.session import (
 from colonnade.cli.output import rehearsal
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.plan import Plan
 from colonnade.operations import apply as applying
+from colonnade.operations.apply_guards import Allowed
 from colonnade.operations.deploy import deploy as operation
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import Deployer, bundles
-from colonnade.operations.deploy.deploy import Deployed
+from colonnade.operations.deploy.deploy import Deployed, SettingsDiffer
 from colonnade.operations.deploy.deploy_key import take_deploy_key
+from colonnade.operations.deploy.step_back import StepBack, announce
 from colonnade.operations.rehearse import rehearse as rehearsing
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
@@ -81,19 +84,23 @@ def deploy(
     if isinstance(session, Session):
         lower_priority(session)
         if rehearse:
-            return _rehearse(session, selected_apps(session.site, app), reachable, output)
+            _rehearse(session, selected_apps(session.site, app), reachable, output)
+            return
     deployed = list[Deployed]()
     report = deployed.append if output == "json" else show_deployed
     try:
         built = bundles(session, key.apps(app) if key else selected_apps(session.site, app))
         ask = may_ask(session, yes)
         run = partial(operation.deploy, session, built, reachable=reachable, again=again, ask=ask, on_live=report)
-        if not (apply or _deploy_or_offer(run, ask)):
-            return None
-        if isinstance(session, Session):
+        allowed = Allowed(unreachable=reachable)
+        plan = None if apply else _deploy_or_offer(session, run, allowed, ask)
+        if isinstance(session, Session) and (apply or plan):
+            steps_back: list[StepBack] = []
+            if apply and ask:
+                plan, steps_back = asyncio.run(_confirm_both(session, built, allowed))
             names = [chosen.name for chosen, _ in built]
-            asyncio.run(applying.apply(session, yes=yes, reachable=reachable, deployed_next=names))
-            asyncio.run(run(applied=True, on_differences=_refuse_differences))
+            asyncio.run(applying.apply(session, allowed, yes=yes, agreed=plan, deployed_next=names))
+            asyncio.run(run(applied=True, agreed=steps_back, on_differences=_refuse_differences))
     finally:
         # Also of the apps that are live when the next one fails.
         if output == "json":
@@ -105,27 +112,46 @@ def may_ask(deployer: Deployer, yes: bool) -> bool:
     return isinstance(deployer, Session) and sys.stdin.isatty() and not yes
 
 
-class SettingsDiffer(Exception):
-    """The operator is to be asked, without the site's lock."""
+async def _confirm_both(
+    session: Session, built: Sequence[tuple[App, Bundle]], allowed: Allowed
+) -> tuple[Plan, list[StepBack]]:
+    """Asks once for the apply and the deploy, and returns what the operator has agreed to."""
+    plan = await applying.show_apply(session, allowed)
+    if not plan.changes:
+        return plan, []
+    steps_back = await operation.foresee_steps_back(session, built, allowed.unreachable)
+    await announce(session.operator, *steps_back, ask=False)
+    await session.operator.ask("Apply, and deploy without that commit?" if steps_back else "Apply and deploy?")
+    return plan, steps_back
 
 
-def _deploy_or_offer(run: Callable[..., Coroutine[Any, Any, None]], can_ask: bool) -> bool:
-    """Deploys with the live settings. Returns True instead if the operator wants the spec's settings with it."""
-
-    def warn(app: App, names: list[str]) -> None:
-        log(f"warning: a deploy leaves out these changes to {app.spec_name}: {', '.join(names)}")
-        if can_ask:
-            raise SettingsDiffer
-        log("  an operator makes them live with colonnade apply, or together with a release: colonnade deploy --apply")
-
+def _deploy_or_offer(
+    deployer: Deployer, run: Callable[..., Coroutine[Any, Any, None]], allowed: Allowed, ask: bool
+) -> Plan | None:
+    """Deploys with the live settings. If the operator wants the spec's settings instead, returns the agreed plan."""
     try:
-        asyncio.run(run(on_differences=warn))
+        asyncio.run(run(offer=ask, on_differences=_warn_of_differences))
     except SettingsDiffer:
-        if typer.confirm("Apply them together with this release?", default=True, err=True):
-            return True
-        can_ask = False
-        asyncio.run(run(on_differences=warn))
-    return False
+        if isinstance(deployer, Session) and (plan := _offer_apply(deployer, allowed)):
+            return plan
+        asyncio.run(run())
+    return None
+
+
+def _offer_apply(session: Session, allowed: Allowed) -> Plan | None:
+    """Shows the plan, and returns it if the operator accepts it."""
+    try:
+        plan = asyncio.run(applying.show_apply(session, allowed))
+    except UserError as error:
+        log(f"warning: they cannot be applied now: {error}")
+        asyncio.run(session.operator.ask("Deploy without them?"))
+        return None
+    return plan if session.operator.offer("Apply this together with the release?") else None
+
+
+def _warn_of_differences(app: App, names: list[str]) -> None:
+    log(f"warning: a deploy leaves out these changes to {app.spec_name}: {', '.join(names)}")
+    log("  an operator makes them live with colonnade apply, or together with a release: colonnade deploy --apply")
 
 
 def _refuse_differences(app: App, names: list[str]) -> None:

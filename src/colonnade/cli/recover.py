@@ -23,7 +23,7 @@ def recover(
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
-    """Bring back a database that takes no writes. Says what it finds and what may be lost, and asks at each step."""
+    """Bring back a database that takes no writes. Says what it finds and what may be lost, and asks once."""
     session = open_session(file, environment)
     primary, steps = asyncio.run(operation.recover(session, lost or (), yes=yes, without_archive=without_archive))
     print(f"{session.site.name} takes writes on {primary}" + ("" if steps else "; there was nothing to recover"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 from pathlib import Path
 from typing import Annotated
 
@@ -10,9 +11,10 @@ import typer
 
 from colonnade.cli.common.completion import server_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
-from colonnade.cli.common.session import check_addresses, open_session, terminal
+from colonnade.cli.common.session import check_addresses, log, open_session, terminal
 from colonnade.errors import Exit, UserError
-from colonnade.operations.scale import scale_spec, with_fitting_workers
+from colonnade.operations.scale import Draft, draft_edit, with_fitting_workers, write_edit
+from colonnade.operations.session import session_of
 from colonnade.spec import Loaded, load
 from colonnade.spec.scaling import Target, parse_order, parse_target
 
@@ -46,10 +48,29 @@ def scale(
     if any(target.app and target.count is None for target in parsed):
         parsed = with_fitting_workers(open_session(file, environment), parsed)
     order = parse_order(parsed, dict(_pair(word) for word in add or []), remove or [], loaded.listed)
-    path, has_changed = scale_spec(file, loaded, order, terminal(), yes=yes)
-    if not has_changed:
-        print(f"{loaded.site.name}: nothing to change in {path.name}")
+    draft = draft_edit(file, loaded, order, log)
+    if not draft.is_edit:
+        print(f"{loaded.site.name}: nothing to change in {draft.path.name}")
+    elif sys.stdin.isatty() and not (yes or loaded.is_lab):
+        _ask_with_plan(loaded, draft)
+        return
+    else:
+        # A lab has no plan to show until its new machines exist.
+        write_edit(loaded, draft, terminal(), yes=yes)
     _converge(file, loaded, yes)
+
+
+def _ask_with_plan(loaded: Loaded, draft: Draft) -> None:
+    """Shows the plan for the edited spec, which may have more in it than was scaled. Then asks, writes and applies."""
+    # Here, not above: a refusal needs no SSH.
+    from colonnade.cli.apply import show_applied
+    from colonnade.operations.apply import apply, show_apply
+
+    check_addresses(draft.loaded)
+    session = session_of(draft.loaded, terminal())
+    plan = asyncio.run(show_apply(session))
+    write_edit(loaded, draft, session.operator, yes=False)
+    show_applied(asyncio.run(apply(session, agreed=plan)))
 
 
 def _parse_targets(loaded: Loaded, words: list[str], remove: list[str]) -> list[Target]:
@@ -73,5 +94,4 @@ def _converge(file: Path, loaded: Loaded, yes: bool) -> None:
     else:
         from colonnade.cli.apply import converge
 
-        # Asks again: the plan may have more in it than was scaled.
         asyncio.run(converge(open_session(file, loaded.environment), yes))

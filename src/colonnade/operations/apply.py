@@ -1,34 +1,38 @@
-"""Brings the servers to the design."""
+"""Brings the servers to the design: read, plan, confirm, execute. What an apply refuses is in apply_guards.py."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from collections.abc import Collection
+from dataclasses import dataclass, replace
 from functools import partial
 from time import perf_counter
 
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
-from colonnade.apply.stored_data.refusals import Intent
-from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
 from colonnade.model.progress import Progress
 from colonnade.model.revision import PATH as REVISION
-from colonnade.model.site import Site
 from colonnade.model.spec_history import changes_to, only_finished
-from colonnade.operations.apply_guards import Allowed, checked_plan, raise_first
+from colonnade.operations.apply_guards import (
+    NOTHING_ALLOWED,
+    Allowed,
+    CheckedPlan,
+    checked_plan,
+    raise_first,
+    require_no_other_apply,
+    require_same_plan,
+)
 from colonnade.operations.backup.bucket import bucket_error
 from colonnade.operations.deploy.fetch_programs import fetch_programs
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.restart import apply_settings
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.opening.last_apply import has_other_records, record_apply, record_beginning
+from colonnade.operations.opening.last_apply import record_apply, record_beginning
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply
 from colonnade.operations.operator import Preview
 from colonnade.operations.operator_access import admit_operators
-from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState, read_site_state, read_warnings
 from colonnade.remote.connection import Remote
@@ -45,47 +49,37 @@ class Applied(Preview):
 
 async def apply(
     session: Session,
+    allowed: Allowed = NOTHING_ALLOWED,
     *,
     yes: bool = False,
-    reachable: bool = False,
-    overwrite: bool = False,
-    try_bucket: bool = True,
-    keep_data: bool = True,
-    new_apps: Iterable[str] = (),
-    copied_uploads: Iterable[str] = (),
+    agreed: Plan | None = None,
     deployed_next: Collection[str] = (),
 ) -> Applied:
-    """Reads, plans, asks, executes. UserError on any failure, after every server's has been logged.
+    """Reads, plans, confirms, executes. Raises UserError on any failure, after every server's has been logged.
 
-    `new_apps` are not renamed apps, and `copied_uploads` are the apps whose new bucket has their files.
-    `keep_data` is False where a restore replaces all data afterwards.
+    `agreed` is a plan of `show_apply` that the operator has confirmed: this asks nothing, and refuses any other plan.
     The apps in `deployed_next` keep their generation: a deploy follows, and brings their settings along.
     """
-    site, started = session.site, perf_counter()
-    allowed = Allowed(
-        removals=True,
-        unreachable=reachable,
-        overwrite=overwrite,
-        untried_bucket=not try_bucket,
-        lost_data=not keep_data,
-        intent=Intent(_stored_names(site, new_apps), _stored_names(site, copied_uploads)),
-    )
+    started = perf_counter()
     async with read_site_state(session) as state:
-        checked = await checked_plan(session, state, allowed)
-        plan = checked.plan
-        if plan.changes:
-            await _confirm(session, state, Preview(site, plan, perf_counter() - started, len(state.actual)), yes)
-            async with lock_site(session, state.fleet, "apply", record="apply", subject=_subject(session, state, plan)):
-                await _require_no_other_apply(session, state)
-                if not yes:
-                    await _require_same(session, plan)
-                store_vault(session.loaded, session.vault)
-                await execute(session, state, plan, deployed_next)
-            await _try_bucket(session, checked.try_bucket_from)
+        checked = await checked_plan(session, state, replace(allowed, removals=True))
+        if checked.plan.changes:
+            has_asked = await _confirm(session, state, checked.plan, started, yes, agreed)
+            await _lock_and_execute(session, state, checked, deployed_next, read_again=has_asked)
         elif not state.failures:
             await _close_unfinished(session, state)
         await admit_operators(session, state)
-    return Applied(site, plan, perf_counter() - started, len(state.actual), state.stands_by)
+    return Applied(session.site, checked.plan, perf_counter() - started, len(state.actual), state.stands_by)
+
+
+async def show_apply(session: Session, allowed: Allowed = NOTHING_ALLOWED) -> Plan:
+    """Shows and returns the plan of `apply`, for a command whose question covers more than that. Changes nothing."""
+    started = perf_counter()
+    async with read_site_state(session) as state:
+        plan = (await checked_plan(session, state, replace(allowed, removals=True))).plan
+        if plan.changes:
+            await _show(session, state, plan, started)
+    return plan
 
 
 async def preview_apply(session: Session) -> None:
@@ -95,11 +89,10 @@ async def preview_apply(session: Session) -> None:
     """
     started = perf_counter()
     async with read_site_state(session) as state:
-        plan = (await checked_plan(session, state, Allowed())).plan
+        plan = (await checked_plan(session, state, NOTHING_ALLOWED)).plan
         if plan.changes and (keys := _edited_keys(session, state)):
             session.log(f"This also applies the pending edits of the spec to {session.site.name}: {', '.join(keys)}")
-            await _warn(session, state)
-            session.operator.show_plan(Preview(session.site, plan, perf_counter() - started, len(state.actual)))
+            await _show(session, state, plan, started)
         elif plan.changes:
             session.log(f"This also finishes what is pending on {session.site.name}.")
             session.operator.show_summary(plan)
@@ -108,7 +101,7 @@ async def preview_apply(session: Session) -> None:
 async def apply_under_lock(session: Session) -> None:
     """Apply within an operation that has the site's lock and was agreed to. It removes nothing."""
     async with read_site_state(session) as state:
-        checked = await checked_plan(session, state, Allowed())
+        checked = await checked_plan(session, state, NOTHING_ALLOWED)
         if not checked.plan.changes:
             return
         if keys := _edited_keys(session, state):
@@ -117,10 +110,6 @@ async def apply_under_lock(session: Session) -> None:
             session.operator.show_summary(checked.plan)
         await execute(session, state, checked.plan)
         await _try_bucket(session, checked.try_bucket_from)
-
-
-def _stored_names(site: Site, names: Iterable[str]) -> frozenset[str]:
-    return frozenset(selected_app(site, name).name for name in names)
 
 
 def _edited_keys(session: Session, state: SiteState) -> list[str]:
@@ -142,36 +131,44 @@ async def _warn(session: Session, state: SiteState) -> None:
         session.log(f"warning: {warning}")
 
 
-async def _confirm(session: Session, state: SiteState, preview: Preview, yes: bool) -> None:
+async def _show(session: Session, state: SiteState, plan: Plan, started: float) -> None:
     await _warn(session, state)
+    session.operator.show_plan(Preview(session.site, plan, perf_counter() - started, len(state.actual)))
+
+
+async def _confirm(
+    session: Session, state: SiteState, plan: Plan, started: float, yes: bool, agreed: Plan | None
+) -> bool:
+    """Raises UserError unless the operator agrees to the plan. Returns whether that took a question."""
+    if agreed:
+        require_same_plan(session, agreed, plan)
+        return False
     if yes:
-        session.operator.show_summary(preview.plan)
-    else:
-        session.operator.show_plan(preview)
-        await session.operator.ask("Apply?")
+        await _warn(session, state)
+        session.operator.show_summary(plan)
+        return False
+    await _show(session, state, plan, started)
+    await session.operator.ask("Apply?")
+    return True
+
+
+async def _lock_and_execute(
+    session: Session, state: SiteState, checked: CheckedPlan, deployed_next: Collection[str], *, read_again: bool
+) -> None:
+    plan = checked.plan
+    async with lock_site(session, state.fleet, "apply", record="apply", subject=_subject(session, state, plan)):
+        await require_no_other_apply(session, state)
+        if read_again:
+            async with read_site_state(session) as now:
+                require_same_plan(session, plan, now.plan())
+        store_vault(session.loaded, session.vault)
+        await execute(session, state, plan, deployed_next)
+    await _try_bucket(session, checked.try_bucket_from)
 
 
 async def _try_bucket(session: Session, server: Remote | None) -> None:
     if server and (error := await bucket_error(session.site, session.vault, server)):
         session.log(f"warning: the site makes no backups: {error}")
-
-
-async def _require_same(session: Session, plan: Plan) -> None:
-    """UserError if the plan has changed: a colleague may apply or deploy while the operator reads it."""
-    async with read_site_state(session) as state:
-        if state.plan().changes != plan.changes:
-            raise _outdated_plan(session)
-
-
-async def _require_no_other_apply(session: Session, state: SiteState) -> None:
-    """Raise UserError unless the history against which the spec was checked is still the site's. Needs the lock."""
-    if await has_other_records(state.fleet, state.actual):
-        raise _outdated_plan(session)
-
-
-def _outdated_plan(session: Session) -> UserError:
-    text = "the servers have changed since this plan was made; nothing was changed"
-    return UserError(session.site.name, text, "colonnade apply, and read the new plan")
 
 
 async def _close_unfinished(session: Session, state: SiteState) -> None:
@@ -180,7 +177,7 @@ async def _close_unfinished(session: Session, state: SiteState) -> None:
     if history == only_finished(history) or stale_spec_error(session.loaded, history):
         return
     async with lock_site(session, state.fleet, "apply"):
-        await _require_no_other_apply(session, state)
+        await require_no_other_apply(session, state)
         await record_apply(state.fleet, state.design.servers, state.spec, with_this_apply(session.loaded, history))
 
 

@@ -23,6 +23,7 @@ from colonnade.model.plan import Plan
 from colonnade.operations.backup.new_bucket import require_bucket
 from colonnade.operations.backup.passphrase import require_same_passphrase
 from colonnade.operations.detached import require_none_removed
+from colonnade.operations.opening.last_apply import has_other_records
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.stale_spec import stale_spec_error
 from colonnade.operations.opening.unfinished_restore import require_no_restore
@@ -47,6 +48,9 @@ class Allowed:
     lost_data: bool = False
     """To leave the present data behind, because a restore replaces all data afterwards."""
     intent: Intent = field(default_factory=Intent)
+
+
+NOTHING_ALLOWED = Allowed()
 
 
 @dataclass(frozen=True)
@@ -108,6 +112,23 @@ async def _guard_changes(session: Session, state: SiteState, plan: Plan) -> None
     await require_room(session, state, plan)
     await require_app_packages(state.design, state.fleet, state.actual, session.log)
     await require_same_passphrase(state.design, state.fleet, plan)
+
+
+def require_same_plan(session: Session, agreed: Plan, now: Plan) -> None:
+    """Raise UserError if the plan has changed: a colleague may apply or deploy while the operator reads it."""
+    if now.changes != agreed.changes:
+        raise _outdated_plan(session)
+
+
+async def require_no_other_apply(session: Session, state: SiteState) -> None:
+    """Raise UserError unless the history against which the spec was checked is still the site's. Needs the lock."""
+    if await has_other_records(state.fleet, state.actual):
+        raise _outdated_plan(session)
+
+
+def _outdated_plan(session: Session) -> UserError:
+    text = "the servers have changed since this plan was made; nothing was changed"
+    return UserError(session.site.name, text, "colonnade apply, and read the new plan")
 
 
 def raise_first(session: Session, errors: Iterable[UserError]) -> None:

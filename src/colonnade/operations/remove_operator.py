@@ -125,7 +125,7 @@ async def _require_other_operator(site: Site, fleet: Fleet, leaver: OperatorKeys
 
 
 async def _confirm(sites: Sites, leaver: OperatorKeys) -> bool:
-    """Ask once for all steps. Returns False if the apply must ask again, because its plan could not be shown."""
+    """Ask once for all steps. Returns False if a plan could not be shown, which the answer then does not cover."""
     has_shown_plans = [await _show_pending_changes(own) for own, _ in sites]
     session, _ = sites[0]
     session.log(f"This removes the keys of {leaver.name}, ends their logins, and applies the spec without them.")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Iterable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from difflib import unified_diff
 from pathlib import Path
 
@@ -14,6 +14,7 @@ from colonnade.design.memory_budget import fitting_workers
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit, UserError
 from colonnade.model.networks import is_example_address
+from colonnade.model.progress import Log
 from colonnade.model.site import Role, Site
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session
@@ -24,28 +25,42 @@ from colonnade.spec.scaling import Order, Target, edited_text, require_enough, w
 from colonnade.spec.toml.document import read_text
 
 
-def scale_spec(file: Path, loaded: Loaded, order: Order, operator: Operator, *, yes: bool = False) -> tuple[Path, bool]:
-    """The file that says what the order is about, and whether it has changed. UserError before anything has."""
+@dataclass(frozen=True)
+class Draft:
+    """An edit of the spec that is not written yet."""
+
+    path: Path
+    """The file that says what the order is about."""
+    text: str
+    loaded: Loaded
+    """The spec with the edit."""
+    is_edit: bool = True
+
+
+def draft_edit(file: Path, loaded: Loaded, order: Order, log: Log) -> Draft:
+    """Checks, shows and returns the edit that carries out the order. The spec may say that already."""
     order = _addressed(loaded, order)
     path = _file_to_edit(loaded, order)
     before = read_text(path)
     after = without_placements(edited_text(before, order, path.name, loaded.listed), order, loaded.site)
     if after == before:
-        return path, False
+        return Draft(path, after, loaded, is_edit=False)
     scaled = _drafted(file, loaded.environment, {path.name: after})
-    require_enough(loaded.site, scaled)
-    require_distinct_ports(scaled, known_facts(loaded.state, {}))
-    operator.log(
-        "\n".join(unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm=""))
-    )
+    require_enough(loaded.site, scaled.site)
+    require_distinct_ports(scaled.site, known_facts(loaded.state, {}))
+    log("\n".join(unified_diff(before.splitlines(), after.splitlines(), path.name, path.name, n=0, lineterm="")))
     for _, name in order.removes:
-        operator.log(f"{name} is drained, stopped and removed")
+        log(f"{name} is drained, stopped and removed")
+    return Draft(path, after, scaled)
+
+
+def write_edit(loaded: Loaded, draft: Draft, operator: Operator, *, yes: bool) -> None:
+    """Asks, and writes the spec. Raises UserError before anything has changed."""
     if not yes:
-        operator.confirm(f"Write {path.name} and apply it?")
+        asyncio.run(operator.ask(f"Write {draft.path.name} and apply it?"))
     asyncio.run(_require_no_restore(loaded.site))
-    files.rewrite(path, after.encode())
-    operator.log(f"{path.name} is changed; colonnade apply finishes the change if it is interrupted")
-    return path, True
+    files.rewrite(draft.path, draft.text.encode())
+    operator.log(f"{draft.path.name} is changed; colonnade apply finishes the change if it is interrupted")
 
 
 def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Target]:
@@ -101,10 +116,10 @@ def _file_to_edit(loaded: Loaded, order: Order) -> Path:
     return loaded.path.with_name(names.pop())
 
 
-def _drafted(file: Path, environment: str | None, drafts: dict[str, str]) -> Site:
-    """The site as it would be. Positions in what is wrong with it are those of the draft."""
+def _drafted(file: Path, environment: str | None, drafts: dict[str, str]) -> Loaded:
+    """Returns the spec as it would be. Positions in what is wrong with it are those of the draft."""
     try:
-        return load(file, environment, drafts).site
+        return load(file, environment, drafts)
     except UserError as error:
         problem = f"{error.problem}; nothing was changed"
         raise UserError(error.where, problem, error.hint, detail=error.detail, exit_code=Exit.USAGE) from None

@@ -71,8 +71,12 @@ class Session:
 def load_session(
     file: Path, environment: str | None, operator: Operator = NO_OPERATOR, *, needs_code: bool = True
 ) -> Session:
-    """Loads the spec and reads its secrets, never changing their file; leaves the CA's certificate for curl."""
-    loaded = load(file, environment, needs_code=needs_code)
+    """Loads the spec, and returns its session."""
+    return session_of(load(file, environment, needs_code=needs_code), operator)
+
+
+def session_of(loaded: Loaded, operator: Operator) -> Session:
+    """Reads the secrets of a spec, never changing their file; leaves the CA's certificate for curl."""
     if loaded.is_lab:
         # In the order in which they got their addresses.
         for own in (loaded.first, loaded, loaded.partner or loaded):

@@ -170,13 +170,26 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
 
 
 @pytest.mark.parametrize("target", [MARKED, replace(TARGET, archived=datetime.now(UTC) + timedelta(days=1))])
-def test_a_warning_about_the_bucket_needs_a_second_confirmation(from_nothing, target):
-    from_nothing.note(restore_from_bucket, "find_target", target)
-    session = load_session(from_nothing.spec, None, Operator(log=from_nothing.events.append, confirm=print))
-    asyncio.run(restore_from_bucket.restore_from_bucket(session))
-    assert from_nothing.capsys.readouterr().out == "Go on?\n" * 2
-    warning = next(event for event in from_nothing.events if event.startswith("warning: "))
-    assert from_nothing.events.index(warning) < from_nothing.events.index("marked")
+def test_a_warning_about_the_bucket_stops_the_restore_until_the_one_question_has_shown_it(from_nothing, target):
+    events = from_nothing.events
+
+    def find_target(*_):
+        if "apply" not in events:
+            raise UserError("b", "pgbackrest: not found")
+        return target
+
+    def restore():
+        session = load_session(from_nothing.spec, None, Operator(log=events.append, confirm=events.append))
+        asyncio.run(restore_from_bucket.restore_from_bucket(session))
+
+    from_nothing.note(restore_from_bucket, "find_target", find_target)
+    with pytest.raises(UserError, match="asks: colonnade restore --from-nothing"):
+        restore()
+    assert (events.count("Go on?"), events.count("marked")) == (1, 0)
+    first_run = len(events)
+    restore()
+    shown = [event[:8] for event in events[first_run:] if event.startswith(("warning: ", "Go on?", "marked"))]
+    assert shown == ["warning:", "Go on?", "warning:", "marked"]
 
 
 @pytest.fixture

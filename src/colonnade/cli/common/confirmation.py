@@ -19,3 +19,9 @@ def confirm(question: str) -> None:
         agreed = typer.confirm(question, err=True)
     if not agreed:
         raise UserError("", "not confirmed, so this was not done")
+
+
+def choose(question: str) -> bool:
+    """Returns the operator's answer. Both answers change the site, so Enter alone gives none."""
+    with live_area.hidden():
+        return typer.confirm(question, default=None, err=True)

@@ -7,7 +7,7 @@ import os
 from pathlib import Path
 from typing import Any
 
-from colonnade.cli.common.confirmation import confirm
+from colonnade.cli.common.confirmation import choose, confirm
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.output.apply_progress import ApplyProgress
 from colonnade.cli.output.live_area import print_progress
@@ -43,6 +43,7 @@ def terminal() -> Operator:
     return Operator(
         log=log,
         confirm=confirm,
+        choose=choose,
         show_plan=lambda preview: log(as_text(preview.site, preview.plan, preview.seconds, preview.servers)),
         show_summary=lambda plan: log(summary(plan)),
         apply_progress=ApplyProgress,

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Collection, Iterable, Sequence
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, replace
 from time import perf_counter
 
 from colonnade.components.app.api import differences, fingerprints
+from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import TransferProgress, silent
 from colonnade.operations.deploy.build.bundle import Bundle
@@ -18,12 +19,16 @@ from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.release_copies import save_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rollout import Checks
-from colonnade.operations.deploy.step_back import announce, older_checkout
+from colonnade.operations.deploy.step_back import StepBack, announce, older_checkout
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.operations.session import Session
 
 OnDifferences = Callable[[App, list[str]], None]
 """Takes the names of an app's settings that the deploy leaves out, before anything changes. It may raise an error."""
+
+
+class SettingsDiffer(Exception):
+    """Nothing was deployed: the operator is to be offered an apply, without the site's lock."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,25 +52,31 @@ async def deploy(
     again: bool = False,
     applied: bool = False,
     ask: bool = False,
+    offer: bool = False,
+    agreed: Collection[StepBack] = (),
     on_differences: OnDifferences = silent,
     on_live: Callable[[Deployed], None] = silent,
 ) -> None:
     """Deploys one app after the other. A UserError ends the deploy; the apps before it stay live.
 
     A release gets the live settings, or with `applied` those that an `apply` has just left on the servers.
-    With `ask`, the operator has to confirm a deploy from a checkout that lacks the live commit.
+    With `ask`, the operator has to confirm a deploy from a checkout that lacks the live commit, unless that
+    step is `agreed`. With `offer`, changed settings raise SettingsDiffer, unless such a step needs the one question.
     """
     started, site, built = perf_counter(), deployer.site, list(built)
     async with open_apps(deployer, "deploy", [app for app, _ in built], reachable) as all_releases:
-        for releases in all_releases:
-            servers = releases.servers
-            states = await servers.survey_of(servers.apps)
+        surveys = [(own.servers, await own.servers.survey_of(own.servers.apps)) for own in all_releases]
+        differs = False
+        for servers, states in surveys:
             if names := _differences(deployer, servers.app, states, applied):
                 on_differences(servers.app, names)
+                differs = True
+        steps_back = [step for step in await _steps_back(built, all_releases) if step not in agreed]
+        if offer and differs and not steps_back:
+            raise SettingsDiffer
+        for servers, states in surveys:
             servers.require_packages(states)
-        for (app, bundle), releases in zip(built, all_releases, strict=True):
-            step_back = older_checkout(app, await releases.servers.survey(), bundle.release)
-            await announce(deployer.operator, step_back, ask=ask)
+        await announce(deployer.operator, *steps_back, ask=ask)
         for (app, bundle), releases in zip(built, all_releases, strict=True):
             fleet = releases.servers.fleet
             async with recorded_run(site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
@@ -76,6 +87,25 @@ async def deploy(
             # Also a release that was live already: the bucket may be newer, or a deploy was interrupted here.
             await save_in_bucket(deployer, releases, replace(bundle, release=live or bundle.release))
             on_live(Deployed(app.name, live or bundle.release, live is not None, seconds, bundle.private))
+
+
+async def foresee_steps_back(session: Session, built: Sequence[tuple[App, Bundle]], reachable: bool) -> list[StepBack]:
+    """Returns the live commits that a deploy would undo, as far as that can be known before an apply."""
+    steps: list[StepBack] = []
+    for app, bundle in built:
+        # The servers may lack the app so far. The deploy looks again.
+        with suppress(UserError):
+            async with open_apps(session, "deploy", [app], reachable) as all_releases:
+                steps += await _steps_back([(app, bundle)], all_releases)
+    return steps
+
+
+async def _steps_back(built: Sequence[tuple[App, Bundle]], all_releases: Sequence[Releases]) -> list[StepBack]:
+    return [
+        step
+        for (app, bundle), releases in zip(built, all_releases, strict=True)
+        if (step := older_checkout(app, await releases.servers.survey(), bundle.release))
+    ]
 
 
 def _differences(deployer: Deployer, app: App, states: Iterable[ServerAppState], applied: bool) -> list[str]:

@@ -19,14 +19,14 @@ class StepBack:
     question: str
 
 
-async def announce(operator: Operator, step: StepBack | None, *, ask: bool) -> None:
-    """Logs a warning. With `ask`, raises UserError unless the operator agrees."""
-    if step is None:
-        return
-    operator.log(f"warning: {step.problem}")
-    operator.log(f"  {step.hint}")
-    if ask:
-        await operator.ask(step.question)
+async def announce(operator: Operator, *steps: StepBack | None, ask: bool) -> None:
+    """Logs a warning for each step. With `ask`, raises UserError unless the operator agrees to all of them."""
+    real = [step for step in steps if step]
+    for step in real:
+        operator.log(f"warning: {step.problem}")
+        operator.log(f"  {step.hint}")
+    if real and ask:
+        await operator.ask(real[0].question)
 
 
 def return_of_rolled_back(state: AppState, release: str) -> StepBack | None:

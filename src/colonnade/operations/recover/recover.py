@@ -1,4 +1,4 @@
-"""A recovery: look, decide, ask, act, and look again, until the site takes writes."""
+"""A recovery: look, decide, act, and look again, until the site takes writes. It asks before the first step."""
 
 from __future__ import annotations
 
@@ -32,6 +32,8 @@ from colonnade.remote.waiting import Wait, Waiting, waiting_for
 POLL_SECONDS = 1.0
 # Seconds for a step to take effect. A primary's lease of 20 s may have to end first.
 EFFECT_SECONDS = 90.0
+THEN_HARMLESS = "Where it is needed afterwards, etcd and Patroni are started, and Patroni is resumed."
+HARMLESS = (Action.START_ETCD, Action.START_PATRONI, Action.RESUME)
 VOTING = (Role.DB, Role.ETCD, Role.CACHE)
 
 
@@ -47,7 +49,11 @@ async def recover(
 
     async def confirm() -> None:
         if not yes:
-            await session.operator.ask("Go on?")
+            options = [
+                *(f"--lost {name}" for name in sorted(lost)),
+                *(["--without-archive"] if without_archive else []),
+            ]
+            await session.operator.ask("Go on?", again=" ".join(["colonnade recover", *options]))
 
     async with open_fleet(site.servers, site.access) as fleet, recorded_run(site, fleet, "recover"):
         for error in fleet.failures.values():
@@ -63,10 +69,10 @@ class Recovery:
     """As the operator has declared them."""
     log: Log
     confirm: Callable[[], Awaitable[None]]
-    """Raises UserError unless the operator agrees."""
+    """Raises UserError unless the operator agrees, and instead of a second question."""
     without_archive: bool = False
-    _agreed: set[tuple[object, ...]] = field(default_factory=set)
-    """The essence of each step that an earlier question has covered."""
+    _agreed: set[object] = field(default_factory=set)
+    """What the question has covered: the essence of each foreseen step, and the harmless actions."""
 
     async def run(self) -> tuple[str, int]:
         """Take steps until none is needed.
@@ -129,7 +135,8 @@ class Recovery:
             self.log(f"Found: {step.finding}.\nNext: {step.plan}. {step.risk}".rstrip())
             if step.risk:
                 await self._require_lost()
-            await self._confirmed_state(step, state)
+            if step.action not in self._agreed:
+                await self._confirmed_state(step, state)
         with self._waiting("the servers to take this step"):
             await Repair(self.layout, self.fleet, self.lost).carry_out(step)
 
@@ -176,10 +183,10 @@ class Recovery:
         Raises UserError if that state calls for another step.
         """
         foreseen = foreseen_steps(step, before, self.lost)
-        for line in filter(None, (*(f"Then: {later.plan}. {later.risk}" for later in foreseen), loss)):
+        for line in filter(None, (*(f"Then: {later.plan}. {later.risk}" for later in foreseen), THEN_HARMLESS, loss)):
             self.log(line)
         await self.confirm()
-        self._agreed.update(map(_essence, foreseen))
+        self._agreed.update(map(_essence, foreseen), HARMLESS)
         # The operator may have read for minutes.
         with self._waiting("the state of the servers"):
             state = await read_state(self.layout, self.fleet, self.lost)

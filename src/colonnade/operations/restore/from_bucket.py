@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from colonnade.components.pgbackrest.api import BackupOptions
-from colonnade.errors import UserError
+from colonnade.errors import Exit, UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
+from colonnade.model.site import Role
 from colonnade.operations.apply import Applied, apply
+from colonnade.operations.apply_guards import Allowed
 from colonnade.operations.backup.backup import back_up
 from colonnade.operations.backup.listing import read_all_backups
 from colonnade.operations.backup.recovery_target import RecoveryTarget
@@ -28,7 +31,7 @@ from colonnade.operations.session import Session
 from colonnade.operations.unused_data import find_unused_data
 from colonnade.operations.uploads.mounts import await_mounts, unmounted_uploads
 from colonnade.operations.visit import Visit, connect_and_visit
-from colonnade.remote.fleet import open_fleet
+from colonnade.remote.fleet import Fleet, open_fleet
 
 COMMAND = "colonnade restore --from-nothing"
 # A site that runs archives a segment at least every five minutes.
@@ -48,12 +51,14 @@ async def restore_from_bucket(
     session.log(
         f"The servers of {session.site.name} get the newest state that {bucket} has. What they have now is lost."
     )
+    agreed = None
     if not yes:
+        agreed = await _foresee_warnings(session)
         await session.operator.ask("Go on?")
     await _allow_empty_database(session)
     # A key that can only read must not stop a recovery.
-    on_applied(await apply(session, yes=True, try_bucket=False, keep_data=False))
-    primary = await _restore_database(session, bucket, yes)
+    on_applied(await apply(session, Allowed(untried_bucket=True, lost_data=True), yes=True))
+    primary = await _restore_database(session, bucket, agreed)
     await _deploy_saved(session, primary, on_live)
     visit = await connect_and_visit(session)
     await _await_backup(session, visit)
@@ -73,15 +78,21 @@ async def _allow_empty_database(session: Session) -> None:
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
 
 
-async def _restore_database(session: Session, bucket: str, yes: bool) -> str:
-    """Restore the last commit in the archive, and return the primary."""
+async def _restore_database(session: Session, bucket: str, agreed: Collection[str] | None) -> str:
+    """Restore the last commit in the archive, and return the primary.
+
+    Raises UserError for a warning about the archive that is not `agreed`. None agrees to every warning.
+    """
     async with open_operation(session, "restore", record="restore", subject="from the bucket") as fleet:
         layout, databases = session.layout(), database_fleet(session.site, fleet)
         if not await read_all_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
-        primary = await primary_by_files(layout.postgres, databases) or next(iter(databases.remotes))
-        target = await find_target(databases.remotes[primary], None)
-        await _confirm_target(session, target, yes)
+        primary, target = await _newest_target(session, databases)
+        warnings = _show_target(session, target)
+        if agreed is not None and set(warnings) - set(agreed):
+            problem = "the servers are set up, but nothing was restored: your answer did not cover these warnings"
+            hint = f"run the command again, which shows them and asks: {COMMAND}"
+            raise UserError(session.site.name, problem, hint, exit_code=Exit.NEEDS_CONFIRMATION)
         replacement = DatabaseReplacement(layout, databases, primary, session.log, COMMAND)
         async with unmounted_uploads(session.site, fleet):
             await mark_restore(databases, COMMAND)
@@ -100,15 +111,30 @@ async def _restore_database(session: Session, bucket: str, yes: bool) -> str:
     return primary
 
 
-async def _confirm_target(session: Session, target: RecoveryTarget, yes: bool) -> None:
-    """Says from when on commits are lost. Asks again if there is more to say than the first question did."""
+async def _foresee_warnings(session: Session) -> tuple[str, ...]:
+    """Shows what the archive has, and returns its warnings. Only servers that are set up can read the archive."""
+    site = session.site
+    with suppress(UserError):
+        async with open_fleet(site.with_role(Role.DB), site.access) as fleet:
+            if fleet.remotes:
+                return _show_target(session, (await _newest_target(session, database_fleet(site, fleet)))[1])
+    return ()
+
+
+async def _newest_target(session: Session, databases: Fleet) -> tuple[str, RecoveryTarget]:
+    """Returns the server that becomes the primary, and its way to the end of the archive."""
+    primary = await primary_by_files(session.layout().postgres, databases) or next(iter(databases.remotes))
+    return primary, await find_target(databases.remotes[primary], None)
+
+
+def _show_target(session: Session, target: RecoveryTarget) -> tuple[str, ...]:
+    """Says from when on commits are lost, and returns the warnings that it has shown."""
     session.log(f"The archive ends at {describe_moment(target.archived)}. Later commits are lost.")
     is_recent = datetime.now(UTC) - target.archived < STILL_RUNNING
     warnings = (*target.warnings, *((MAY_RUN,) if is_recent else ()))
     for warning in warnings:
         session.log(warning)
-    if warnings and not yes:
-        await session.operator.ask("Go on?")
+    return warnings
 
 
 async def _await_backup(session: Session, visit: Visit) -> None:
