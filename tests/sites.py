@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -16,7 +17,7 @@ from colonnade.model.app import Job, Process, Uploads
 from colonnade.model.design import Design
 from colonnade.model.layout import Facts
 from colonnade.model.partner import Partner
-from colonnade.model.resources import File
+from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
 from colonnade.spec import load
@@ -107,11 +108,17 @@ def with_every_alert() -> Site:
 
 
 def install_program(design: Design, server: str, path: str, folder: Path) -> Path:
-    """Writes one of colonnade's own programs and its settings to a folder, as the server has them."""
-    beside = str(Path(path).parent)
-    for name in (path, f"{path}.json", f"{beside}/settings"):
-        if text := next((file.content for _, file in design.servers[server].all(File) if file.path == name), None):
-            (folder / Path(name).name).write_text(text)
-    program = folder / Path(path).name
+    """Writes one of colonnade's own programs and its settings to a folder, as the server has them.
+
+    A Python program gets its archive there too, and the tests' interpreter.
+    """
+    files = {file.path: file for _, file in design.servers[server].all(File)}
+    archives = [name for name in files if name.startswith(ARCHIVES) and name in files[path].content]
+    for name in files.keys() & {f"{path}.json", f"{Path(path).parent}/settings", *archives}:
+        (folder / Path(name).name).write_bytes(files[name].data)
+    program, text = folder / Path(path).name, files[path].content
+    if archives:
+        text = text.replace(ARCHIVES, str(folder)).replace("/usr/bin/python3", sys.executable)
+    program.write_text(text)
     program.chmod(0o755)
     return program

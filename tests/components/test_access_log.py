@@ -5,17 +5,13 @@ from __future__ import annotations
 import json
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from colonnade.components.nginx.access_log import PROGRAMS
+from colonnade.components.nginx.access_log import ACCESS_LOG, PROGRAMS
 from colonnade.observe.logs import Line, parsed
-from colonnade.onhost.programs.nginx import read_access_log
 from tests.sites import designed, install_program
-
-READER = (sys.executable, "-IS", read_access_log.__file__)
 
 
 def write(path: Path, *times: float) -> None:
@@ -24,7 +20,9 @@ def write(path: Path, *times: float) -> None:
 
 
 def read(path: Path, *options: str) -> list[Line]:
-    output = subprocess.run([*READER, str(path), *options], stdout=subprocess.PIPE, check=True).stdout
+    output = subprocess.run(
+        [path.with_name("read-access-log"), path, *options], stdout=subprocess.PIPE, check=True
+    ).stdout
     return [line for raw in output.splitlines() if (line := parsed("web1", raw))]
 
 
@@ -34,6 +32,7 @@ def times(path: Path, *options: str) -> list[float]:
 
 @pytest.fixture
 def log(tmp_path: Path) -> Path:
+    install_program(designed("guestbook"), "web1", ACCESS_LOG.reader, tmp_path)
     write(tmp_path / "access.log.1", 10, 20)
     write(tmp_path / "access.log", 30.2, 30, 40)
     return tmp_path / "access.log"
@@ -56,9 +55,10 @@ def test_options_select_lines_of_both_files(log: Path, options: str, expected: l
     assert times(log, *options.split()) == expected
 
 
-def test_an_empty_log_has_no_lines(tmp_path: Path) -> None:
-    (tmp_path / "access.log").touch()
-    assert read(tmp_path / "access.log") == []
+def test_an_empty_log_has_no_lines(log: Path) -> None:
+    log.with_suffix(".log.1").unlink()
+    log.write_text("")
+    assert read(log) == []
 
 
 def test_a_cursor_is_valid_after_a_rotation(log: Path) -> None:
@@ -77,7 +77,9 @@ def test_a_line_that_was_cut_short_costs_no_other_line(log: Path) -> None:
 
 
 def test_follows_through_a_rotation_and_ends_with_its_reader(log: Path) -> None:
-    with subprocess.Popen([*READER, str(log), "--lines=1", "--follow"], stdout=subprocess.PIPE) as process:
+    with subprocess.Popen(
+        [log.with_name("read-access-log"), log, "--lines=1", "--follow"], stdout=subprocess.PIPE
+    ) as process:
         assert process.stdout
         assert b"request-40" in process.stdout.readline()
         write(log.rename(f"{log}.1"), 50)

@@ -4,28 +4,30 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 from threading import Thread
 from time import monotonic, sleep
 
 import pytest
 
+from colonnade.components.keepalived.mover import FOLDER
+from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.probes import read_state
 from colonnade.lab.provider_api import Cloud, server
 from colonnade.model.probe import Output, Status
 from colonnade.onhost.programs.keepalived import claim, claim_aws, mover
 from colonnade.onhost.programs.keepalived.claim_aws import interface
 from colonnade.onhost.programs.keepalived.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
+from tests.sites import design_of, example, install_program, with_options
 
 pytestmark = pytest.mark.slow
 
-PROGRAMS = Path(mover.__file__).parent
 VIP = "203.0.113.77"
 PATHS = {"hetzner": "/v1", "digitalocean": "", "aws": ""}
 
@@ -51,17 +53,22 @@ def cloud() -> Iterator[tuple[Cloud, str]]:
 Claim = Callable[[], tuple[int, str]]
 
 
+@cache
+def moved_by(provider):
+    return design_of(with_options(example("guestbook"), MoverOptions(provider=provider)))
+
+
 def claim_program(folder: Path, provider: str, url: str, patience: float = 50) -> Claim:
     """As it is installed: the program beside its settings, the token as a credential."""
-    name = "claim_aws.py" if provider == "aws" else "claim.py"
-    program = re.sub(r"(?m)^SECONDS = .*", f"SECONDS = {patience}", (PROGRAMS / name).read_text())
-    (folder / "claim").write_text(program)
+    program = install_program(moved_by(provider), "lb1", f"{FOLDER}/claim", folder)
+    patient = f"sys.modules[main.__module__].SECONDS = {patience}\nsys.exit("
+    program.write_text(program.read_text().replace("sys.exit(", patient))
     settings = {"provider": provider, "api": url + PATHS[provider], "metadata": url, "listen": "127.0.0.1"}
     (folder / "settings.json").write_text(json.dumps({**settings, "has_public": True, "addresses": {VIP: []}}))
     (folder / "token").write_text("secret")
 
     def run() -> tuple[int, str]:
-        command = [sys.executable, "-IS", str(folder / "claim"), VIP]
+        command = [program, VIP]
         environment = {**os.environ, "CREDENTIALS_DIRECTORY": str(folder)}
         done = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=60)
         return done.returncode, (done.stdout or done.stderr).strip()

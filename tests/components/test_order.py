@@ -6,7 +6,6 @@ import json
 import os
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -18,11 +17,11 @@ import requests
 from acme import errors, messages
 from acme.client import ClientNetwork
 
+from colonnade.components.public_certificates import ROOT
 from colonnade.components.public_certificates.names import account_key
 from colonnade.components.shared.private_keys import as_pem
-from colonnade.onhost.programs.public_certificates import order
 from colonnade.onhost.programs.public_certificates.order import NONCES, reason, retried, was_refused
-from tests.sites import LETSENCRYPT, VAULT
+from tests.sites import LETSENCRYPT, VAULT, design_of, example, install_program, with_options
 
 TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}
 
@@ -82,7 +81,7 @@ class Authority:
     def is_asked(self, **variables: str) -> bool:
         """By one run of the program."""
         before, environment = self.requests, {"CREDENTIALS_DIRECTORY": str(self.folder), **variables}
-        command = [sys.executable, self.folder / "order", "shop.example.com", self.folder / "error"]
+        command = [self.folder / "order", "shop.example.com", self.folder / "error"]
         done = subprocess.run(command, env=environment, input="", capture_output=True, text=True)
         assert done.returncode == 1 and done.stderr.startswith("shop.example.com: no "), done.stderr
         return self.requests > before
@@ -104,7 +103,7 @@ def authority(tmp_path: Path) -> Iterator[Authority]:
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
         Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        (tmp_path / "order").write_text(Path(order.__file__).read_text())
+        install_program(design_of(with_options(example("trio"), LETSENCRYPT)), "a", f"{ROOT}/order", tmp_path)
         (tmp_path / "account.pem").write_text(as_pem(account_key(VAULT, LETSENCRYPT)))
         settings = {"directory": f"http://127.0.0.1:{server.server_port}", "ca": None, "profile": None}
         (tmp_path / "settings.json").write_text(json.dumps(settings))

@@ -3,8 +3,6 @@
 import json
 import re
 import socket
-import subprocess
-import sys
 import threading
 import time
 from dataclasses import dataclass, field, replace
@@ -13,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.custom_domains import PROGRAM, SETTINGS
+from colonnade.components.custom_domains import SETTINGS
 from colonnade.components.custom_domains.paths import FOLDER
 from colonnade.components.custom_domains.probes import read_lists
 from colonnade.model.diagnostic import Answer
@@ -248,12 +246,3 @@ def test_a_refusal_of_the_ca_is_the_reason_in_one_harmless_line(world):
 def test_each_record_must_lead_to_the_site_or_to_what_is_in_front(monkeypatch, records, site, problem):
     monkeypatch.setattr(leader, "resolve", {ADA: records, "shop.example.com": {"198.51.100.1"}}.get)
     assert leader.dns_problem(ADA, "shop.example.com", site) == problem
-
-
-def test_the_program_on_servers_has_each_module_once_and_no_name_twice(design, tmp_path):
-    (tmp_path / "program.py").write_text(text := file_of(design, "a", PROGRAM))
-    assert "colonnade.components" not in text
-    lint = [sys.executable, "-m", "ruff", "check", "--isolated", "--select", "F821", tmp_path / "program.py"]
-    assert subprocess.run(lint).returncode == 0
-    names = [line.split()[1].partition("(")[0] for line in text.splitlines() if line.startswith(("def ", "class "))]
-    assert sorted(names) == sorted(set(names))
