@@ -19,8 +19,9 @@ from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost.lib import manifest, ssh_keys, standby_paths
 from colonnade.onhost.lib.document_versions import MIGRATIONS
+from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.steps import events, lock, release_state, takeover_record
-from colonnade.onhost.steps.workers import SUFFIXES, worker_units
+from colonnade.onhost.steps.workers import worker_units
 from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
@@ -147,7 +148,7 @@ def test_units_keep_their_names() -> None:
 
 def test_workers_keep_their_names() -> None:
     """A deploy starts and ends workers by these names; workers of a release from before would run on."""
-    assert worker_units("web", [f"1{suffix}" for suffix in SUFFIXES]) == [
+    assert worker_units("web", [instance_name(1, slot) for slot in (0, 1)]) == [
         "colonnade-web@1.service",
         "colonnade-web@1b.service",
     ]

@@ -17,7 +17,7 @@ from colonnade.cli.output.status import as_text
 from colonnade.components.app.environment import FILE
 from colonnade.components.app.probes import probes, read_worker
 from colonnade.components.app.workers import instances, port
-from colonnade.components.shared.generations import either, worker_name
+from colonnade.components.shared.generations import worker_name
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.design import ServerDesign
@@ -25,6 +25,7 @@ from colonnade.model.probe import Output
 from colonnade.model.resources import File
 from colonnade.observe.run_probes import as_reading
 from colonnade.observe.status import judge
+from colonnade.onhost.lib.unit_names import in_any_generation
 from tests.sites import VAULT, design_of, designed, example
 
 # systemd takes UTF-8 without the code points that Unicode will never assign (U+FFFE and its like).
@@ -88,13 +89,13 @@ def test_workers_of_all_apps_have_ports_of_their_own() -> None:
 
 def test_the_instances_of_all_generations_are_one_unit_to_monitors() -> None:
     assert {worker_name(name) for name in ("app1-2", "app1-2b")} == {"app1-2"}
-    pattern = either("colonnade-web-queue@2.service")
+    pattern = in_any_generation("colonnade-web-queue@2.service")
     assert [n for n in ("2", "2b", "2z", "21", "1b") if re.fullmatch(pattern, f"colonnade-web-queue@{n}")] == [
         "2",
         "2b",
         "2z",
     ]
-    assert either("valkey-server@web.service") == "valkey-server@web"
+    assert in_any_generation("valkey-server@web.service") == "valkey-server@web"
 
 
 def test_a_health_path_is_one_word_of_the_probes_shell() -> None:

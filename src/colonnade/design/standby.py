@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from colonnade.components.shared.generations import active, either
+from colonnade.components.shared.generations import active
 from colonnade.components.shared.standby_readings import STANDS_BY_METRIC
 from colonnade.components.standby.api import resting_condition
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Resource, Unit
 from colonnade.model.rules import AlertRule, Rule
+from colonnade.onhost.lib.unit_names import in_any_generation
 
 # Of alerts about a site that serves.
 SERVING_TIERS = ("database", "app", "site")
@@ -29,7 +30,7 @@ def quiet_on_standby(layout: Layout, components: Iterable[Component]) -> tuple[R
     """Returns the layout's rules, changed so that what rests on a standby raises no alert there."""
     resting = sorted(component.name for component in components if component.rests_on_standby)
     units = {unit for own in layout.monitored_units.values() for unit, name in own.items() if name in resting}
-    names, stands_by = "|".join(sorted(map(either, units))), f"{STANDS_BY_METRIC} == 1"
+    names, stands_by = "|".join(sorted(map(in_any_generation, units))), f"{STANDS_BY_METRIC} == 1"
     resting_units, resting_targets = active(f',name=~"({names})[.]service"'), f'up{{component=~"{"|".join(resting)}"}}'
     exceptions = {
         "UnitDown": f"on (name) ({resting_units} and on () {stands_by})",

@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from colonnade.components.shared.generations import PROCESSES, active, either
+from colonnade.components.shared.generations import active
 from colonnade.design.monitored_units import units_of
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Recording, Rule, Severity
+from colonnade.onhost.lib.unit_names import ANY_PROCESS, in_any_generation
 
 SPARE = "tier:spare:count"
 """How many more servers each tier may lose; below zero it does not serve."""
@@ -50,8 +51,8 @@ def _alive(layout: Layout, component: Component) -> str:
     units = {unit: None for server in members for unit in units_of(layout, component, server)}
     if component.name == "app":
         # Pages are served without the apps' processes.
-        units = {unit: None for unit in units if not re.fullmatch(PROCESSES, unit)}
-    names, servers = "|".join(map(either, units)), "|".join(server.name for server in members)
+        units = {unit: None for unit in units if not re.fullmatch(ANY_PROCESS, unit)}
+    names, servers = "|".join(map(in_any_generation, units)), "|".join(server.name for server in members)
     state = active(f',name=~"({names})[.]service",server=~"{servers}"')
     return f"(sum(min by (server) ({state})) or vector(0))"
 

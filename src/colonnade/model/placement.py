@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from colonnade.model.site import Server, Site
+from colonnade.onhost.lib.unit_names import AppUnit
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,16 +24,17 @@ class Placement:
 
 def placements(site: Site) -> Iterator[Placement]:
     for app in site.apps:
-        name, unit = app.spec_name, f"colonnade-{app.name}"
+        name = app.spec_name
         if app.disk:
-            yield Placement(f"{name}.disk", "disk", site.servers_of(app), f"{unit}@")
+            yield Placement(f"{name}.disk", "disk", site.servers_of(app), AppUnit(app.name, instance="").stem)
         for process in app.processes:
             if process.servers or process.once:
                 servers = site.servers_of(app, process)
-                yield Placement(f"{name}.{process.name}", "process", servers, f"{unit}-{process.name}@")
+                yield Placement(f"{name}.{process.name}", "process", servers, AppUnit(app.name, process.name, "").stem)
         for job in app.jobs:
             if job.servers:
-                yield Placement(f"{name}.{job.name}", "job", site.servers_of(app, job), f"{unit}-{job.name}.")
+                units = f"{AppUnit(app.name, job.name).stem}."
+                yield Placement(f"{name}.{job.name}", "job", site.servers_of(app, job), units)
 
 
 def disk_warnings(site: Site) -> list[str]:

@@ -14,6 +14,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design, ServerDesign
 from colonnade.model.resources import Unit
 from colonnade.model.site import Role, Server
+from colonnade.onhost.lib.unit_names import AppUnit
 
 FIELDS = "MESSAGE,PRIORITY,UNIT,_SYSTEMD_UNIT,SYSLOG_IDENTIFIER,_PID"
 # Priorities, as syslog has them.
@@ -83,7 +84,7 @@ def _units(server: ServerDesign, selection: Selection) -> tuple[str, ...]:
         return selection.units
     if selection.app:
         # A worker is an instance of the app's own template, what else belongs to it has a name of its own.
-        patterns = (f"colonnade-{selection.app}@*", f"colonnade-{selection.app}-*")
+        patterns = (AppUnit(selection.app, instance="*").stem, AppUnit(selection.app, "*").stem)
         return patterns if server.server.has(Role.APP) else ()
     return tuple(_of_role(server, selection.role))
 
@@ -94,7 +95,7 @@ def _of_role(server: ServerDesign, role: Role | None) -> Iterable[str]:
             yield from (unit.name for unit in resources if isinstance(unit, Unit) and unit.running)
     if role in (None, Role.APP):
         # What runs only now and then: jobs, migrations, commands by hand.
-        yield "colonnade-*-*"
+        yield AppUnit("*", "*").stem
 
 
 def journal_reader(units: Iterable[str]) -> str:

@@ -14,6 +14,7 @@ from colonnade.observe.log_requests import Record, Request, merged_request, work
 from colonnade.observe.logs import FIELDS, WARNING, Line, journal_reader, parsed
 from colonnade.observe.trace import Hop, hops, records
 from colonnade.observe.trace import parsed as documents
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -75,7 +76,7 @@ def failed_attempts(hop_records: Sequence[Record], app_servers: Sequence[str]) -
             # The worker has ended without an answer, and so without its name.
             workers = [f"{server}-*" for server in app_servers]
         for server, _, instance in (worker.rpartition("-") for worker in dict.fromkeys(workers)):
-            unit = f"colonnade-{web.get('app') or '*'}@{instance}"
+            unit = AppUnit(web.get("app") or "*", instance=instance).stem
             yield Period(server, unit, web["time"] - web["seconds"], web["time"])
 
 

@@ -9,6 +9,7 @@ from typing import Any
 from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active
 from colonnade.observe.prometheus import Sample
+from colonnade.onhost.lib.unit_names import ANY_WORKER, AppUnit
 
 ROWS = 10
 # Three scrapes: a rate needs two.
@@ -101,8 +102,8 @@ def load_queries(seconds: float) -> dict[tuple[str, str], str]:
     backends = "(?:app|bodies-app|any)-(.+)"
     sessions = f'haproxy_backend_current_sessions{{proxy=~"{backends}",proxy!="app-servers"}}'
     requests = f'sum by (app) (label_replace({sessions}, "app", "$1", "proxy", "{backends}"))'
-    units = active(',name=~"colonnade-[^-]+@[0-9]+b?[.]service"')
-    workers = f'sum by (app) (label_replace({units}, "app", "$1", "name", "colonnade-(.+)@.+"))'
+    units, app_of_unit = active(f',name=~"{ANY_WORKER}"'), AppUnit("(.+)", instance=".+").stem
+    workers = f'sum by (app) (label_replace({units}, "app", "$1", "name", "{app_of_unit}"))'
     pools = '{database!="pgbouncer"}'
     memory = "max by (server) (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
     return {

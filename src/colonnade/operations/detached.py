@@ -16,7 +16,8 @@ from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.detached import read_detached
 from colonnade.observe.run_probes import run_probes
-from colonnade.onhost.steps.detached import Detached, Start, name_prefix, start_detached, stop_detached
+from colonnade.onhost.lib.unit_names import detached_unit
+from colonnade.onhost.steps.detached import Detached, Start, start_detached, stop_detached
 from colonnade.operations.deploy.run_command import PROBED, app_servers, healthy_server, in_live_generation, in_release
 from colonnade.operations.session import Session
 from colonnade.remote.agent import StepFailed, ask
@@ -38,7 +39,7 @@ async def start(session: Session, app: App, on: str | None, command: Sequence[st
             raise fleet.failures[on]
         server = on or await _choose_server(session, fleet, app)
         invocation = await in_live_generation(fleet.remotes[server], app, in_release(app, command))
-        name = name_prefix(app.name) + secrets.token_hex(3)
+        name = detached_unit(app.name, secrets.token_hex(3)).stem
         record = Start(app=app.name, release=invocation.release, command=public_words(command), who=who)
         note_detail(f"{name} on {server}")
         try:

@@ -14,9 +14,10 @@ import h11
 
 from colonnade.components.haproxy.api import own_headers
 from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
-from colonnade.components.shared.generations import instance, line_name
+from colonnade.components.shared.generations import line_name
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
+from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.trial.facts.pages import Answer, Headers, Request
 from colonnade.trial.site import NAME, WORKERS
 
@@ -115,7 +116,7 @@ def has_text(answer: Answer) -> bool:
 
 
 def worker_name(app: App, number: int) -> str:
-    return line_name(f"{NAME}-{instance(number, 0)}", app.tls)
+    return line_name(f"{NAME}-{instance_name(number, 0)}", app.tls)
 
 
 def answered_by(app: App, answer: Answer) -> int | None:

@@ -18,14 +18,14 @@ from typing import Any
 import asyncssh
 import pytest
 
-from colonnade.components.deploy_keys import ROOT, authorized_keys, resources
+from colonnade.components.deploy_keys import ROOT, SERVE, authorized_keys, resources
 from colonnade.components.deploy_keys.grant import grant
 from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.drain import HOLD_SECONDS
 from colonnade.model.layout import Layout
-from colonnade.model.resources import File
+from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Role
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES, checked
@@ -249,10 +249,11 @@ def test_only_app_servers_have_passwords_and_none_has_that_of_the_edge() -> None
 def test_the_installed_program_runs_by_itself(tmp_path: Path) -> None:
     layout = replace(LAYOUT, site=replace(LAYOUT.site, apps=(APP,)))
     for file in resources(layout, layout.site.by_name["app1"]):
-        if isinstance(file, File) and file.path.startswith(ROOT):
-            path = tmp_path / file.path.removeprefix(f"{ROOT}/")
+        if isinstance(file, File) and file.path.startswith((ROOT, ARCHIVES)):
+            path = tmp_path / file.path.removeprefix(f"{ROOT}/").removeprefix(f"{ARCHIVES}/")
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(file.content)
+            is_launcher = file.path == SERVE
+            path.write_bytes(file.data.replace(ARCHIVES.encode(), bytes(tmp_path)) if is_launcher else file.data)
             path.chmod(file.mode)
     stdin = '{"verb": "hello", "more": true}\nid\n'
     done = subprocess.run([tmp_path / "serve", "web"], input=stdin, capture_output=True, text=True)

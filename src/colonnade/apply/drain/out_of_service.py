@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from colonnade.apply.drain.execute import drain_servers, wait_until_idle
 from colonnade.apply.safety import stop_objection
-from colonnade.components.app.api import ENDING_UNITS, close_connections
+from colonnade.components.app.api import close_connections
 from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -16,6 +16,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.progress import Progress
 from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.lib.unit_names import ANY_ENDING
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 
@@ -29,7 +30,7 @@ DRAIN_SECONDS = 10.0
 # Seconds after which a drained server comes back by itself: longer than one server's restarts and the wait after them.
 LEASE_SECONDS = 300.0
 
-IS_CLOSING = f"systemctl --quiet is-active '{ENDING_UNITS}'"
+IS_CLOSING = f"systemctl --quiet is-active '{ANY_ENDING}'"
 
 
 @dataclass(frozen=True)

@@ -12,10 +12,12 @@ from colonnade.model.actual import Actual
 from colonnade.model.app_disks import DISKS, disk_unit
 from colonnade.model.site import Site
 from colonnade.model.stored_data import StoredData
+from colonnade.onhost.lib.unit_names import AppUnit
 
 UPLOADS = "_uploads"
 """The end of the name of a database with uploads."""
-APP_UNIT = re.compile(r"(?:colonnade-(\w+)@1|valkey-server@(\w+))\.service")
+FIRST_WORKER = AppUnit(r"(\w+)", instance="1").stem
+APP_UNIT = re.compile(rf"(?:{FIRST_WORKER}|valkey-server@(\w+))\.service")
 UPLOADS_UNIT = re.compile(r"colonnade-uploads-(\w+)\.service")
 CACHE_FOLDER = re.compile(rf"{CACHE_DATA}/apps/(\w+)")
 DISK_FOLDER = re.compile(rf"{DISKS}/(\w+)")

@@ -15,6 +15,7 @@ from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.model.app import App
 from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.operations.deploy.run_command import (
     PROBED,
     Invocation,
@@ -59,7 +60,7 @@ async def _attended(remote: Remote, app: App, command: Invocation) -> int:
     """On that server, with the operator's terminal when there is one."""
     terminal = on_terminal()
     # A name of its own, so that exactly this one is stopped when the operator goes.
-    unit = f"colonnade-{app.name}-exec-{secrets.token_hex(4)}"
+    unit = AppUnit(app.name, f"exec-{secrets.token_hex(4)}").stem
     command = await in_live_generation(remote, app, command)
     log(f"on {remote.server.name}")
     return await run_in_terminal(remote, exec_command(unit, command, terminal=terminal), terminal=terminal)

@@ -16,7 +16,6 @@ from colonnade.components.app.unit_file import SERVICES, STOP_PROGRAM, TRANSLATE
 from colonnade.components.app.workers import instances, port, serves, unit
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.generations import SUFFIXES
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
 from colonnade.components.shared.programs import json_settings as json_settings
@@ -32,6 +31,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Certificate, Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Task, User
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
@@ -98,7 +98,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
             worker_path, name = f"{root(app)}/{WORKERS}/{worker}", unit(app, worker)
             # The instance that serves, as the server's shell finds it.
             second = f"$({serves(worker_path)} || echo {SUFFIXES[1]})"
-            serving = f"colonnade-{app.name}@{worker}{second}.service"
+            serving = AppUnit(app.name, instance=f"{worker}{second}").service
             for fault in daemon_faults(Daemon("app", serving, server.name)):
                 yield replace(fault, app=app.name, text=fault.text.replace(serving, name))
         yield from background.faults(app, server)
@@ -117,7 +117,7 @@ COMPONENT = Component(
     probes=probes,
     alerts=alerts,
     faults=faults,
-    journals=(restarts_journal("colonnade-*@*.service"),),
+    journals=(restarts_journal(AppUnit("*", instance="*").service),),
     survives=survives,
     loss_budget=server_lost,
     rests_on_standby=True,

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import starmap
 
-from colonnade.components.app.jobs import job_unit
-from colonnade.components.shared.once_units import program_pattern, supervisor_pattern
-from colonnade.model.app import App, Process
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.onhost.lib.unit_names import SUPERVISED, AppUnit, supervisor_pattern
 
 # Seconds after its time at which a job counts as missed. A failover delays a run, and the numbers are a minute old.
 LATE = 300
@@ -19,7 +16,8 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     apps = layout.site.apps
     # With `settle = 0` a process is meant to exit.
     names = [*(app.name for app in apps), *(f"{app.name}-{p.name}" for app in apps for p in app.processes if p.settle)]
-    restarts = f'node_systemd_service_restart_total{{name=~"colonnade-({"|".join(sorted(names))})@.+"}}'
+    instances = AppUnit(f"({'|'.join(sorted(names))})", instance=".+")
+    restarts = f'node_systemd_service_restart_total{{name=~"{instances.stem}"}}'
     is_wanted = 'node_systemd_unit_state{state=~"active|activating"} == 1'
     # A generation counts from 0. The ranges also have the exits of a withdrawn generation whose unit had this name.
     often = f"increase({restarts}[15m]) > 3 and {restarts} > 3"
@@ -32,24 +30,26 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         'It has exited {{ $value | printf "%.0f" }} times in 15 minutes, and systemd starts it again each time.',
         for_="1m",
     )
-    if once := [(app, process) for app in apps for process in app.processes if process.once and process.settle]:
+    if once := [supervisor_pattern(app.name, p.name) for app in apps for p in app.processes if p.once and p.settle]:
         yield _runs_nowhere(once)
-    if jobs := "|".join(sorted(job_unit(app, job) for app in apps for job in app.jobs)):
+    if jobs := "|".join(sorted(AppUnit(app.name, job.name).stem for app in apps for job in app.jobs)):
         yield from _of_jobs(jobs)
 
 
-def _runs_nowhere(processes: Sequence[tuple[App, Process]]) -> AlertRule:
+def _runs_nowhere(supervisors: Sequence[str]) -> AlertRule:
+    parts = AppUnit("([^-]+)", "(.+)", ".+").stem
+
     def units(patterns: Iterable[str], states: str) -> str:
         return f'node_systemd_unit_state{{name=~"({"|".join(sorted(patterns))})[.]service",state=~"{states}"}}'
 
     def by_process(states: str) -> str:
         for group, label in enumerate(("app", "process"), 1):
-            states = f'label_replace({states}, "{label}", "${group}", "name", "colonnade-([^-]+)-(.+)@.+")'
+            states = f'label_replace({states}, "{label}", "${group}", "name", "{parts}")'
         return f"max by (app, process) ({states}) == 1"
 
     # Before the first deploy there is no supervisor. The range also has the supervisors of servers that are lost.
-    expected = by_process(f"max_over_time({units(starmap(supervisor_pattern, processes), 'active')}[1d])")
-    running = by_process(units(starmap(program_pattern, processes), "active|deactivating"))
+    expected = by_process(f"max_over_time({units(supervisors, 'active')}[1d])")
+    running = by_process(units((pattern + SUPERVISED for pattern in supervisors), "active|deactivating"))
     return AlertRule(
         "ProcessRunsNowhere",
         f"{expected} unless {running} unless on (app) colonnade_app_paused == 1",

@@ -2,7 +2,7 @@
 
 from colonnade.components.app.app_servers import PYTHON, PYTHON_OF_RELEASE, command_line, executed, release_command
 from colonnade.components.app.background import process_units
-from colonnade.components.app.ending import ENDING_UNITS, close_connections, end_command
+from colonnade.components.app.ending import close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
@@ -17,7 +17,6 @@ from colonnade.onhost.programs.app.run_with_lease import EXPIRY as LEASE_EXPIRY
 
 __all__ = [
     "CROWDED",
-    "ENDING_UNITS",
     "LEASE_EXPIRY",
     "PYTHON",
     "PYTHON_OF_RELEASE",

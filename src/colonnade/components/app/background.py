@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from colonnade.components.app.app_servers import start_command
-from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, job_unit, run_job_stop, run_scheduled
+from colonnade.components.app.jobs import RUN_IN_UNIT, RUN_JOB, run_job_stop, run_scheduled
 from colonnade.components.app.once import RUN_WITH_LEASE, supervisor_unit
 from colonnade.components.app.sandbox import environment_path, root
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
@@ -22,6 +22,7 @@ from colonnade.model.app import App, Job, Process
 from colonnade.model.fault import Fault
 from colonnade.model.resources import File, Package, Resource
 from colonnade.model.site import Server
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.steps.schedules import schedule_path
 
 JOB_IN_IMAGE = "/etc/systemd/system/colonnade-app-image-job.service"
@@ -34,7 +35,7 @@ IS_TIMER = (
 
 
 def process_unit(app: App, process: Process, number: int) -> str:
-    return f"colonnade-{app.name}-{process.name}@{number}.service"
+    return AppUnit(app.name, process.name, str(number)).service
 
 
 def process_units(app: App) -> tuple[str, ...]:
@@ -61,9 +62,10 @@ def resources(app: App) -> Iterable[Resource]:
 def templates(app: App, server: Server) -> Iterable[File]:
     """Yields the templates of the units of processes and jobs."""
     for process in app.processes:
-        yield File(f"{templates_of(app)}/colonnade-{app.name}-{process.name}@.service", _process(app, process, server))
+        template = AppUnit(app.name, process.name, "").service
+        yield File(f"{templates_of(app)}/{template}", _process(app, process, server))
     for job in app.jobs:
-        path = f"{templates_of(app)}/{job_unit(app, job)}"
+        path = f"{templates_of(app)}/{AppUnit(app.name, job.name).stem}"
         yield File(f"{path}.service", _job_service(app, job, server))
         yield File(f"{path}.timer", render("app", TIMER, app=app, job=job), check=IS_TIMER)
 

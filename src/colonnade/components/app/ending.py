@@ -5,14 +5,10 @@ from __future__ import annotations
 import shlex
 
 from colonnade.components.app.sandbox import root
-from colonnade.components.shared.generations import instance
 from colonnade.model.app import App
+from colonnade.onhost.lib.unit_names import ending_unit, instance_name
 
 PROGRAM = "/etc/colonnade/apps/end-workers"
-CLOSING_UNITS = "colonnade-end-*-drain.service"
-"""What closes the last connections of a drained server; the star is the app."""
-ENDING_UNITS = "colonnade-end-*.service"
-"""Those, and what ends the workers of the release before a deploy."""
 # Of the time that they have: each client that reconnects costs three TLS handshakes.
 CLOSING = 1 / 2
 # The part of it in which a server that sends close codes closes its WebSockets.
@@ -33,7 +29,7 @@ def end_command(app: App, verb: str = "stop") -> tuple[str, ...]:
 
 def close_connections(app: App) -> str:
     """Shell, on a server that is drained. It goes on by itself, and must have ended before the server is undrained."""
-    unit = CLOSING_UNITS.replace("*", app.name)
-    names = (instance(worker, generation) for generation in (0, 1) for worker in range(1, app.workers + 1))
+    unit = ending_unit(app.name, None)
+    names = (instance_name(worker, generation) for generation in (0, 1) for worker in range(1, app.workers + 1))
     start = ("systemd-run", "--quiet", "--collect", f"--unit={unit}", *end_command(app, "restart"), *names)
     return f"systemctl is-active --quiet {unit} || {shlex.join(start)}"

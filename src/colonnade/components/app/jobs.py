@@ -8,14 +8,11 @@ from colonnade.components.app.app_servers import ESCAPED, executed, in_shell, re
 from colonnade.components.app.sandbox import environment_path, unit_properties
 from colonnade.components.app.unit_file import stop_properties
 from colonnade.model.app import App, Job
+from colonnade.onhost.lib.unit_names import SUPERVISED, AppUnit
 
 PLAIN = re.compile(r"[A-Za-z0-9_./=@:-]+")
 RUN_JOB = "/etc/colonnade/apps/run-job"
 RUN_IN_UNIT = "/etc/colonnade/apps/run-in-unit"
-
-
-def job_unit(app: App, job: Job) -> str:
-    return f"colonnade-{app.name}-{job.name}"
 
 
 def run_now(app: App, job: Job) -> tuple[str, ...]:
@@ -46,7 +43,7 @@ def run_job_stop(app: App, job: Job) -> tuple[str, ...]:
 
 
 def _program_unit(app: App, job: Job) -> str:
-    return f"{job_unit(app, job)}-run"
+    return AppUnit(app.name, job.name).stem + SUPERVISED
 
 
 def in_image(app: App, job: Job) -> tuple[str, ...]:

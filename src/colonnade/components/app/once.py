@@ -20,7 +20,7 @@ from colonnade.model.app_disks import disk_unit
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Server
-from colonnade.onhost.steps.background import supervised_unit
+from colonnade.onhost.lib.unit_names import AppUnit, supervised_unit
 
 RUN_WITH_LEASE = f"{APPLIED}/run-with-lease"
 TEMPLATE = "/etc/systemd/system/colonnade-app-once@.service"
@@ -59,7 +59,7 @@ def supervisor_unit(app: App, process: Process, server: Server) -> str:
         process=process,
         server=server,
         supervisor=RUN_WITH_LEASE,
-        unit=supervised_unit(f"colonnade-{app.name}-{process.name}@%i.service"),
+        unit=supervised_unit(AppUnit(app.name, process.name, "%i").service),
         words=" ".join(map(quoted, words)),
         variables=variables_path(app),
         services=services_of(app),

@@ -10,16 +10,15 @@ from functools import partial
 
 from colonnade.components.app.background import process_unit, running_instance
 from colonnade.components.app.bounds import bounds_probe
-from colonnade.components.app.jobs import job_unit
 from colonnade.components.app.old_copies import old_copies_probe
 from colonnade.components.app.sandbox import RELEASES, WORKERS, root
 from colonnade.components.app.workers import environment_of, serves, unit
-from colonnade.components.shared.generations import SUFFIXES
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server, host_port
-from colonnade.onhost.steps.background import SUPERVISED, pause_mark
+from colonnade.onhost.lib.unit_names import SUFFIXES, SUPERVISED, AppUnit
+from colonnade.onhost.steps.background import pause_mark
 
 PAUSED = "paused until colonnade maintenance off"
 # One question to systemd, which a busy server answers slowly. The values are numbers and single words.
@@ -136,7 +135,7 @@ def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:
         # Of two answers the last counts.
         answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
         current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
-        kill = last_memory_kill(f"colonnade-{app.name}@{worker}$suffix.service")
+        kill = last_memory_kill(AppUnit(app.name, instance=f"{worker}$suffix").service)
         read = partial(read_with_memory_kill, partial(read_worker, app.name))
         yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
 
@@ -152,6 +151,6 @@ def _background_probes(app: App) -> Iterable[Probe]:
             command = f"unit={running_instance(app, name)}; {show}; {paused}; {last_memory_kill(program, '$NRestarts')}"
             yield Probe("app", name, command, partial(read_with_memory_kill, read))
     for job in app.jobs:
-        name = job_unit(app, job)
+        name = AppUnit(app.name, job.name).stem
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"
         yield Probe("app", f"{name}.timer", f"{show}; {paused}", read_job)

@@ -14,13 +14,13 @@ from colonnade.components.app.sandbox import APPLIED, environment_path, override
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.app.workers import environment_of, instances, port
 from colonnade.components.shared.cached_resources import cached_resources
-from colonnade.components.shared.generations import instance
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Job, Process
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
 from colonnade.model.site import Server, part_on
+from colonnade.onhost.lib.unit_names import AppUnit, instance_name
 
 if TYPE_CHECKING:
     from colonnade.onhost.steps.app_settings import Index
@@ -45,7 +45,7 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     files = [
         *(file for file in _variables(layout, app) if isinstance(file, File)),
         *_variables_of_workers(app, server),
-        File(f"{templates_of(app)}/colonnade-{app.name}@.service", unit_file(app, worker)),
+        File(f"{templates_of(app)}/{AppUnit(app.name, instance='').service}", unit_file(app, worker)),
         *background.templates(here, server),
     ]
     index: Index = {
@@ -81,7 +81,7 @@ def _variables_of_workers(app: App, server: Server) -> Iterable[File]:
     for worker, slot in instances(app):
         at = str(port(app, worker, slot))
         pairs = [("PORT", at), ("COLONNADE_WORKER", str(worker)), ("COLONNADE_SERVER", server.name)]
-        yield File(environment_of(app, instance(worker, slot)), render("app", FILE, variables=pairs))
+        yield File(environment_of(app, instance_name(worker, slot)), render("app", FILE, variables=pairs))
 
 
 def fingerprints(app: App, secret: Callable[[str], str | None] | None) -> dict[str, str]:

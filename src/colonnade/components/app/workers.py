@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from colonnade.components.app.sandbox import APPLIED, RETIRED, WORKERS
-from colonnade.components.shared.generations import instance
 from colonnade.model.app import App
+from colonnade.onhost.lib.unit_names import AppUnit, instance_name
 
 FIRST_PORT = 8000
 # Monitors, exporters and others have ports from 9000 on.
@@ -45,7 +45,7 @@ def instances(app: App) -> tuple[tuple[int, int], ...]:
 
 
 def unit(app: App, worker: int, generation: int = 0) -> str:
-    return f"colonnade-{app.name}@{instance(worker, generation)}.service"
+    return AppUnit(app.name, instance=instance_name(worker, generation)).service
 
 
 def serves(instance: str) -> str:

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.app.api import instances, port
-from colonnade.components.shared.generations import instance
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.app import App
@@ -18,6 +17,7 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.unit_names import instance_name
 
 NAME, PORT, PATH = "app_metrics", 9104, "/scrape"
 USER, UNIT = "colonnade-metrics", "colonnade-metrics.service"
@@ -30,7 +30,7 @@ EMPTY_PAGE = "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nCont
 def workers(site: Site, server: Server) -> list[tuple[App, str, int]]:
     """(app, name, port) of both instances of each worker: they run side by side in a deploy, and count apart."""
     return [
-        (app, instance(worker, generation), port(app, worker, generation))
+        (app, instance_name(worker, generation), port(app, worker, generation))
         for app in site.apps_on(server)
         if app.metrics
         for worker, generation in instances(app)

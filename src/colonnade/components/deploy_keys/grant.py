@@ -27,7 +27,6 @@ from colonnade.components.local_proxy.api import GATE_HEADER, drainable_servers,
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.pgbouncer.api import RECONNECT
-from colonnade.components.shared.generations import instance
 from colonnade.components.standby.api import PARTNER
 from colonnade.model import events
 from colonnade.model.app import App
@@ -38,6 +37,7 @@ from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
 from colonnade.onhost.lib.standby_paths import STANDS_BY
+from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.deploy_keys.deploy_requests import ARGUMENT, RELEASE
 
 Steps = dict[str, tuple[str, str]]
@@ -81,7 +81,7 @@ def _release(app: App, runs: bool) -> dict[str, Any]:
     workers, processes = range(1, app.workers + 1), process_units(app) if runs else ()
     generations = [
         {
-            "names": [instance(worker, generation) for worker in workers],
+            "names": [instance_name(worker, generation) for worker in workers],
             "units": [*(unit(app, worker, generation) for worker in workers), *processes],
             "end": end_command(app),
         }

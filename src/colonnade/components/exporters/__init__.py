@@ -14,8 +14,6 @@ from colonnade.components.exporters.etcd import ETCD, etcd_resources
 from colonnade.components.exporters.patched import MARK_FIRST
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
-from colonnade.components.shared.generations import either
-from colonnade.components.shared.once_units import program_pattern
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey.api import METRICS, purpose
@@ -28,6 +26,7 @@ from colonnade.model.resources import Directory, File, Package, Resource, Task, 
 from colonnade.model.site import Role, Server, Site, host_port
 from colonnade.model.textfile import FOLDER
 from colonnade.model.vault import Login
+from colonnade.onhost.lib.unit_names import SUPERVISED, in_any_generation, supervisor_pattern
 
 CLIENTS = trusted_path(Authority.MONITORING)
 DROP_IN = "/etc/systemd/system/exporter.service.d/50-colonnade.conf"
@@ -98,9 +97,11 @@ def web(layout: Layout) -> str:
 
 def _unit_patterns(layout: Layout, server: Server) -> Iterable[str]:
     """Yield the units whose state the server exports."""
-    yield from map(either, layout.monitored_units.get(server.name, ()))
+    yield from map(in_any_generation, layout.monitored_units.get(server.name, ()))
     for app in layout.site.apps_on(server):
-        yield from (program_pattern(app, process) for process in app.processes if process.once)
+        yield from (
+            supervisor_pattern(app.name, process.name) + SUPERVISED for process in app.processes if process.once
+        )
 
 
 def _exporter(layout: Layout, server: Server, exporter: Exporter) -> Iterable[Resource]:

@@ -6,11 +6,11 @@ from collections.abc import Iterable
 
 from colonnade.components.exporters.patched import METRIC, OVERDUE_DAYS
 from colonnade.components.shared.disks import DISKS, FREE, FULL
-from colonnade.components.shared.generations import PROCESSES, active
-from colonnade.components.shared.once_units import ANY_PROGRAM
+from colonnade.components.shared.generations import active
 from colonnade.model import app_disks
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.onhost.lib.unit_names import ANY_PROCESS, ANY_SUPERVISED
 
 LOST = """{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. \
 {{ if query "site:serves:bool == 1" }}The site serves{{ else }}The site does not serve{{ end }}. \
@@ -28,12 +28,12 @@ def alerts(layout: Layout) -> Iterable[Rule]:
 
 
 def _there() -> Iterable[Rule]:
-    processes = f'label_replace({active()}, "app", "$1", "name", "{PROCESSES}")'
+    processes = f'label_replace({active()}, "app", "$1", "name", "{ANY_PROCESS}")'
     paused = f"{processes} and on (server, app) colonnade_app_paused == 1"
     # A process that must not overlap with its predecessor waits for it, up to a day.
-    waiting = active(f',name=~"{PROCESSES}"', "deactivating")
+    waiting = active(f',name=~"{ANY_PROCESS}"', "deactivating")
     # The program of a process with `once` comes and goes with its lease.
-    permanent = active(f',name!~"{ANY_PROGRAM}[.]service"')
+    permanent = active(f',name!~"{ANY_SUPERVISED}"')
     yield AlertRule(
         "ServerDown",
         'up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0',

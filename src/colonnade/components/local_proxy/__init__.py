@@ -25,7 +25,7 @@ from colonnade.components.nginx.api import NginxOptions
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
-from colonnade.components.shared.generations import generation
+from colonnade.components.shared.generations import PLAIN
 from colonnade.components.shared.haproxy_admin import FOLDER, NOTHING, Backend, Member
 from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
@@ -50,6 +50,7 @@ from colonnade.model.layout import Certificate, Layout, Listener, Offer
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
+from colonnade.onhost.lib.unit_names import slot_of
 
 CA = "/etc/colonnade/tls/endpoints/ca.crt"
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
@@ -218,7 +219,7 @@ def worker_drains(layout: Layout, server: Server, app: App, generations: tuple[i
     members = tuple(
         member
         for member, app_server, _ in worker_members(layout, app)
-        if app_server.name == server.name and generation(member.name) in generations
+        if app_server.name == server.name and slot_of(member.name.removesuffix(PLAIN)) in generations
     )
     if members and not app.disk:
         backend = Backend(f"app-{app.name}", members, SOCKET, DRAINED, CONFIG)

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from functools import cache
 
-from colonnade.components.shared.generations import instance, line_name
+from colonnade.components.shared.generations import line_name
 from colonnade.components.shared.haproxy_admin import Member
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server, Site, host_port
+from colonnade.onhost.lib.unit_names import instance_name
 
 
 def drainable_servers(site: Site, app: App) -> tuple[Server, ...]:
@@ -30,7 +31,10 @@ def worker_members(layout: Layout, app: App) -> tuple[tuple[Member, Server, str]
         generation, worker = divmod(counted[listener.server], app.workers)
         counted[listener.server] += 1
         server = layout.site.by_name[listener.server]
-        name, address = f"{server.name}-{instance(worker + 1, generation)}", host_port(server.address, listener.port)
+        name, address = (
+            f"{server.name}-{instance_name(worker + 1, generation)}",
+            host_port(server.address, listener.port),
+        )
         for tls in variants:
             members.append((Member(line_name(name, tls), listener.port, server.weight, tls), server, address))
     return tuple(members)

@@ -28,6 +28,7 @@ from colonnade.model.site import Role, Server
 from colonnade.model.sources import source_files as source_files
 from colonnade.model.textfile import FOLDER
 from colonnade.onhost.lib import standby_paths as state
+from colonnade.onhost.lib.unit_names import AppUnit
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -50,8 +51,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     )
     # The units of a generation are not in the design.
     for app in layout.site.apps if server.has(Role.APP) else ():
-        names = ("@", *(f"-{process.name}@" for process in app.processes), *(f"-{job.name}" for job in app.jobs))
-        yield from (resting_condition(f"colonnade-{app.name}{name}.service") for name in names)
+        yield resting_condition(AppUnit(app.name, instance="").service)
+        yield from (resting_condition(AppUnit(app.name, process.name, "").service) for process in app.processes)
+        yield from (resting_condition(AppUnit(app.name, job.name).service) for job in app.jobs)
     if server.has(Role.DB):
         yield Directory(state.STATE)
         yield Directory(FOLDER)

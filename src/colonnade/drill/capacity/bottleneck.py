@@ -11,6 +11,7 @@ from colonnade.drill.capacity.usage import Usage
 from colonnade.model.app import App
 from colonnade.model.site import Role, Site
 from colonnade.observe.top import Top
+from colonnade.onhost.lib.unit_names import AppUnit, is_worker
 from colonnade.spec.scaling import ALL, MOST_WORKERS
 
 # Of a server's processors, or of the one core that a process can use. Queues grow well before 100 %.
@@ -103,7 +104,7 @@ def _processes(evidence: Evidence) -> Iterator[Bottleneck]:
         for unit, cores in usage.units.items():
             if not SATURATED <= cores <= 2 - SATURATED:
                 continue
-            if unit.startswith(f"colonnade-{evidence.app.name}@"):
+            if is_worker(evidence.app.name, unit):
                 cause = f"its workers on {server}, which use a whole core each"
                 yield _gives_out("workers", Role.APP, server, cause, *_more_workers(evidence, round(usage.cores)))
             elif unit == "pgbouncer":
@@ -165,7 +166,7 @@ def _more_workers(evidence: Evidence, wanted: int) -> tuple[str | None, str]:
 def _heaviest_tier(evidence: Evidence, server: str, usage: Usage) -> Role:
     roles = evidence.site.by_name[server].roles
     own = {"colonnade-endpoints": Role.WEB if Role.WEB in roles else Role.APP, "prometheus": Role.MONITOR}
-    own |= {f"colonnade-{app.name}@": Role.APP for app in evidence.site.apps}
+    own |= {AppUnit(app.name, instance="").stem: Role.APP for app in evidence.site.apps}
     cores = Counter(dict.fromkeys(sorted(roles), 0))
     for unit, used in usage.units.items():
         tier = next((role for beginning, role in (TIERS | own).items() if unit.startswith(beginning)), None)

@@ -10,6 +10,7 @@ from typing import NotRequired, TypedDict
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.systemd import shown_by_systemd
+from colonnade.onhost.lib.unit_names import first_name, is_worker, migration_unit, slot_of, supervised_unit
 from colonnade.onhost.steps import app_settings, background, release_state, workers
 from colonnade.onhost.steps.app_settings import (
     Settings,
@@ -97,7 +98,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "applied": describe_settings(app, applied_name(app), app_settings.APPLIED),
         "intent": loaded(f"{root}/deploy.json"),
         "history": history(root),
-        "migrating": active(f"colonnade-migrate-{app}.service"),
+        "migrating": active(migration_unit(app)),
         "python": release_state.PYTHON,
         "machine": release_state.MACHINE,
     }
@@ -106,7 +107,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
 @one_at_a_time()
 def read_states(app: str, units: Sequence[str]) -> Units:
     """Reads the workers and processes of a slot. `units` has them as the spec names them, a worker first."""
-    slot = workers.slot_of(units[0])
+    slot = slot_of(units[0])
     return _states(app, _units_in(app, units), workers.generation_in(app, slot).release)
 
 
@@ -120,9 +121,7 @@ def read_logs(app: str, units: Sequence[str], since: float, age: float | None = 
     states = _states(app, _units_in(app, units), "")
     ended = [unit for unit, (_, restarts, _) in states.items() if restarts]
     chosen = ended or list(states)
-    matches = [
-        word for unit in (*chosen, *map(background.supervised_unit, chosen)) for word in ("+", f"_SYSTEMD_UNIT={unit}")
-    ][1:]
+    matches = [word for unit in (*chosen, *map(supervised_unit, chosen)) for word in ("+", f"_SYSTEMD_UNIT={unit}")][1:]
     options = ["--namespace=*", "-q", "-o", "cat", "--no-pager", "-n", "20", f"--since=@{since:.0f}"]
     printed = run(["journalctl", *options, *matches]).stdout if chosen else ""
     return "".join(f"{line}\n" for line in unreachable_workers([] if ended else chosen)) + printed
@@ -166,7 +165,7 @@ def _processes(app: str) -> Units:
     own = [unit for unit in recorded if recorded[unit] == generation]
     expected = background.expected_processes(app, generation.settings) if generation else ()
     timers = [unit for unit in background.job_units(app) if unit.endswith(".timer")]
-    stopped = {*expected, *timers} - {*map(background.first_name, own), *at_work(timers)}
+    stopped = {*expected, *timers} - {*map(first_name, own), *at_work(timers)}
     missing: Units = dict.fromkeys(stopped, ("inactive", 0, ""))
     others = _states(app, recorded.keys() - own, "")
     return {**missing, **others, **_states(app, own, generation.release if generation else "")}
@@ -175,7 +174,7 @@ def _processes(app: str) -> Units:
 def _units_in(app: str, units: Sequence[str]) -> list[str]:
     if is_older(app):
         return list(units)
-    slot = workers.slot_of(units[0])
+    slot = slot_of(units[0])
     processes = [unit for unit, own in background.processes_of(app).items() if own.slot == slot]
     if not workers.serves(app, slot):
         return processes
@@ -186,7 +185,7 @@ def _states(app: str, units: Collection[str], release: str) -> Units:
     is_paused, states = os.path.exists(background.pause_mark(app)), {}
     for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts,Job,StatusText").items():
         state = properties.get("ActiveState", "")
-        if is_paused and not unit.startswith(f"colonnade-{app}@"):
+        if is_paused and not is_worker(app, unit):
             state = "paused"
         elif state == "inactive" and properties.get("Job"):
             state = "waiting"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
@@ -11,6 +10,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.systemd import shown_by_systemd
+from colonnade.onhost.lib.unit_names import parse_unit, template_name
 from colonnade.onhost.steps.app_settings import pinned, template_of
 from colonnade.onhost.steps.candidates import mark_of
 from colonnade.onhost.steps.release_state import discard, link, root_of, text
@@ -31,7 +31,7 @@ class Generation(NamedTuple):
 
 def write_unit(app: str, generation: Generation, unit: str, lines: Iterable[str] = (), number: int = 0) -> None:
     """Writes a unit from its template, with more lines for [Unit]. It starts at boot, unless it is a candidate's."""
-    template = template_of(app, generation.settings, re.sub(r"@.*\.", "@.", unit))
+    template = template_of(app, generation.settings, template_name(unit))
     body = pinned(app, template.partition("\n")[2], generation.release, generation.settings)
     body = with_own_python(body, f"{root_of(app)}/releases/{generation.release}")
     body = body.replace("COLONNADE_WORKER=%i", f"COLONNADE_WORKER={number}")
@@ -63,7 +63,8 @@ def boot_link(unit: str) -> str:
 
 
 def written_units(app: str) -> list[str]:
-    names = (name for name in os.listdir(UNITS) if re.fullmatch(rf"colonnade-{app}[@-].*\.(service|timer)", name))
+    units = (name for name in os.listdir(UNITS) if name.endswith((".service", ".timer")))
+    names = (name for name in units if parse_unit(name).app == app)
     return sorted(name for name in names if text(f"{UNITS}/{name}").startswith(FIRST_LINE.format(app=app)))
 
 

@@ -7,21 +7,17 @@ An instance of a process is named like `colonnade-web-queue@1`. While that insta
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterable
-from string import ascii_lowercase
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit, first_name, parse_unit
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, ask_to_stop, remove_ended, write_unit, written_units
 from colonnade.onhost.steps.release_state import discard, root_of, text
 from colonnade.onhost.steps.schedules import record_schedule
-
-SUFFIXES = ("", *ascii_lowercase[1:])
-SUPERVISED = "-run"
 
 
 def pause_mark(app: str) -> str:
@@ -38,22 +34,12 @@ def processes_of(app: str) -> dict[str, Generation]:
 
 
 def instances(app: str, process: str, units: Iterable[str]) -> list[str]:
-    return [unit for unit in units if unit.startswith(f"colonnade-{app}-{process}@")]
-
-
-def first_name(unit: str) -> str:
-    """Returns the name by which the spec and `status` know an instance: `queue@1` for `queue@1c`."""
-    return re.sub(rf"(@\d+)[a-z]?({SUPERVISED})?\.", r"\1.", unit)
-
-
-def supervised_unit(unit: str) -> str:
-    """Returns the unit in which the program of a process with `once` runs. `unit` is that of its supervisor."""
-    return unit.replace(".service", f"{SUPERVISED}.service")
+    return [unit for unit in units if unit.startswith(AppUnit(app, process, "").stem)]
 
 
 def expected_processes(app: str, settings: str) -> list[str]:
     counts = {name: process["count"] for name, process in index_of(app, settings)["processes"].items()}
-    return [f"colonnade-{app}-{name}@{n}.service" for name, count in counts.items() for n in range(1, count + 1)]
+    return [AppUnit(app, name, str(n)).service for name, count in counts.items() for n in range(1, count + 1)]
 
 
 def record_process(app: str, unit: str, generation: Generation) -> None:
@@ -66,7 +52,7 @@ def end_processes(app: str, units: Iterable[str]) -> None:
     for unit in units:
         discard(f"{root_of(app)}/processes/{unit}")
     # Also those that an interrupted step has not asked yet.
-    unwanted = {unit for unit in written_units(app) if re.match(f"colonnade-{app}-.*@", unit)} - set(processes_of(app))
+    unwanted = {unit for unit in written_units(app) if parse_unit(unit).is_process} - set(processes_of(app))
     remove_ended(unwanted)
     ask_to_stop(sorted(unwanted.intersection(written_units(app))))
 
@@ -82,7 +68,7 @@ def write_processes(app: str, generation: Generation, only: str = "") -> list[st
         # systemd lets a unit that stops go before a unit that starts after it.
         before = () if process["overlap"] else sorted(set(instances(app, name, written_units(app))) - set(own))
         for number in range(1, process["count"] + 1):
-            if f"colonnade-{app}-{name}@{number}.service" not in map(first_name, own):
+            if AppUnit(app, name, str(number)).service not in map(first_name, own):
                 write_process(app, generation, _free_name(app, name, number), before)
     return units_of(app, generation)
 
@@ -93,27 +79,26 @@ def units_of(app: str, generation: Generation) -> list[str]:
 
 def write_process(app: str, generation: Generation, unit: str, after: Iterable[str] = ()) -> None:
     conditions = (f"ConditionPathExists={root_of(app)}/processes/{unit}", f"ConditionPathExists=!{pause_mark(app)}")
-    number = int(first_name(unit).partition("@")[2].partition(".")[0])
-    write_unit(app, generation, unit, (*conditions, *(f"After={other}" for other in after)), number)
+    write_unit(app, generation, unit, (*conditions, *(f"After={other}" for other in after)), parse_unit(unit).number)
     record_process(app, unit, generation)
 
 
 def _free_name(app: str, process: str, number: int) -> str:
     taken = written_units(app)
     for suffix in SUFFIXES:
-        if (unit := f"colonnade-{app}-{process}@{number}{suffix}.service") not in taken:
+        if (unit := AppUnit(app, process, f"{number}{suffix}").service) not in taken:
             return unit
     raise Failed(f"{len(SUFFIXES)} earlier generations of {process} are still finishing their work")
 
 
 def job_units(app: str) -> list[str]:
-    return [unit for unit in written_units(app) if "@" not in unit]
+    return [unit for unit in written_units(app) if parse_unit(unit).instance is None]
 
 
 def write_jobs(app: str, generation: Generation) -> None:
     """Makes later runs of jobs those of this generation. A run that has begun goes on as it is."""
     jobs = index_of(app, generation.settings)["jobs"] if generation.release else []
-    services, timers = ([f"colonnade-{app}-{job}.{kind}" for job in jobs] for kind in ("service", "timer"))
+    services, timers = [AppUnit(app, job).service for job in jobs], [AppUnit(app, job).timer for job in jobs]
     removed = [unit for unit in job_units(app) if unit not in (*services, *timers)]
     if stopping := [unit for unit in removed if unit.endswith(".timer")]:
         run(["systemctl", "stop", *stopping])

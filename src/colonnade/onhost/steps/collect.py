@@ -17,6 +17,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.opened_files import OpenedFiles
+from colonnade.onhost.lib.unit_names import collection_unit
 from colonnade.onhost.steps.layers import is_inside
 from colonnade.onhost.steps.release_state import active, root_of, text
 from colonnade.onhost.steps.transient import property_flags
@@ -51,7 +52,7 @@ class Collected(TypedDict):
 
 def collect_static(app: str, release: str, unit: CollectUnit, limit: int, most: float) -> Collected:
     """Runs the command for at most `limit` seconds, and ends it when its files and its log have `most` bytes."""
-    root, name = root_of(app), f"colonnade-collect-{app}.service"
+    root, name = root_of(app), collection_unit(app)
     folder, source = f"{root}/collect", os.path.realpath(f"{root}/releases/{release}/app")
     try:
         run(["systemctl", "stop", name])

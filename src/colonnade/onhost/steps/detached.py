@@ -13,6 +13,7 @@ from typing import Literal, TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.unit_names import detached_unit
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work
 from colonnade.onhost.steps.release_state import loaded, text
 from colonnade.onhost.steps.transient import property_flags
@@ -52,13 +53,9 @@ class Detached(Start):
     """For which it runs, or ran."""
 
 
-def name_prefix(app: str) -> str:
-    return f"colonnade-{app}-detached-"
-
-
 def unit_files(app: str) -> list[str]:
     """Returns the files of the app's detached commands that run. Each file names a release and its settings."""
-    return glob.glob(f"{TRANSIENT}/{name_prefix(app)}*.service")
+    return glob.glob(f"{TRANSIENT}/{detached_unit(app, '*').service}")
 
 
 def start_detached(name: str, start: Start, command: Sequence[str], properties: Sequence[str]) -> Detached:

@@ -16,6 +16,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.generation_phases import Event, Phase, next_phase
+from colonnade.onhost.lib.unit_names import slot_of
 from colonnade.onhost.steps import background, workers
 from colonnade.onhost.steps.app_settings import (
     applied_name,
@@ -57,7 +58,7 @@ def start_release(
     if is_older(app):
         _start_from_templates(app, release, names, processes, fresh)
         return
-    _begin(app, workers.slot_of(names[0]), command)
+    _begin(app, slot_of(names[0]), command)
     generation = _place(app, release, names, fresh, settings)
     if release:
         _start(app, generation, wait=True)
@@ -72,7 +73,7 @@ def start_release(
 def start_workers(app: str, release: str, names: Sequence[str], settings: str = "", command: str = "") -> None:
     """Starts only the workers of a generation, ahead of the server's turn."""
     if not is_older(app):
-        _begin(app, workers.slot_of(names[0]), command)
+        _begin(app, slot_of(names[0]), command)
     generation = _place(app, release, names, True, settings)
     reload_systemd()
     start(_worker_units(app, generation))
@@ -103,7 +104,7 @@ def renew_candidate(app: str, command: str) -> None:
 @one_at_a_time()
 def retire_workers(app: str, names: Sequence[str], end: Sequence[str], kill: bool, command: str = "") -> None:
     """Approves the candidate, which takes over, and ends the generation whose workers get no requests any more."""
-    slot, process = workers.slot_of(names[0]), ""
+    slot, process = slot_of(names[0]), ""
     if command and not is_older(app):
         approved = record_phase(app, next_phase(_phase(app, command), Event.APPROVE))
         _replace_with(app, approved)
@@ -192,7 +193,7 @@ def _place(app: str, release: str, names: Sequence[str], fresh: bool, settings: 
     """Gives the slot the workers of a generation, and ends the processes that the slot has of another generation."""
     has_settings = release and not is_older(app)
     chosen = choose_settings(app, release, settings) if has_settings else ""
-    generation = Generation(workers.slot_of(names[0]), release, chosen)
+    generation = Generation(slot_of(names[0]), release, chosen)
     wanted = workers.expected_workers(app, generation) if chosen else names if release else ()
     if chosen and index_of(app, chosen).get("has_disk"):
         # Its worker cannot start beside another, and one that is killed may leave the disk's data half written.

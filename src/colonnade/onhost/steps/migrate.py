@@ -18,6 +18,7 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import flush
 from colonnade.onhost.lib.systemd import shown_by_systemd
+from colonnade.onhost.lib.unit_names import migration_unit
 from colonnade.onhost.steps.app_settings import choose_settings, is_older, pinned
 from colonnade.onhost.steps.release_state import IRREVERSIBLE, active, root_of, said_irreversible, text
 from colonnade.onhost.steps.transient import property_flags
@@ -77,7 +78,7 @@ def run_migration(
     shown: int | None = None,
 ) -> MigrationState:
     """Starts the migration if asked to. Waits for its end, more than `seen` reports, or more than `shown` bytes."""
-    name, folder = f"colonnade-migrate-{app}.service", f"{root_of(app)}/releases/{release}"
+    name, folder = migration_unit(app), f"{root_of(app)}/releases/{release}"
     if not active(name) and start and not os.path.exists(f"{folder}/migrated"):
         if not is_older(app):
             chosen = choose_settings(app, release, settings)

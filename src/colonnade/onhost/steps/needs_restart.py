@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
 from colonnade.onhost.lib.systemd import shown_by_systemd
+from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.onhost.steps.packages import REBOOT_REQUIRED
 from colonnade.onhost.steps.read import RELEASES, unit_of
 
@@ -91,5 +92,5 @@ def lasting(units: list[str]) -> list[str]:
 
 
 def is_retired(unit: str) -> bool:
-    worker = re.fullmatch(r"colonnade-(\w+)@(\w+)\.service", unit)
-    return bool(worker and os.path.exists(f"{RELEASES}/{worker[1]}/workers/{worker[2]}.retired"))
+    worker = parse_unit(unit)
+    return worker.is_worker and os.path.exists(f"{RELEASES}/{worker.app}/workers/{worker.instance}.retired")

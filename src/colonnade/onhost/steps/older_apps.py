@@ -15,6 +15,7 @@ from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.hashes import digest
+from colonnade.onhost.lib.unit_names import AppUnit, is_worker, parse_unit, slot_of
 from colonnade.onhost.steps import app_settings, app_units, background, workers
 from colonnade.onhost.steps.app_settings import Index, folder_of, keep_copy, live_name, name_from, variable_names
 from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd
@@ -25,13 +26,13 @@ Entries = Mapping[str, Mapping[str, object]]
 
 def older_units(app: str, units: Entries) -> list[str]:
     """Returns the app's workers, processes and timers among the units of a manifest."""
-    pattern = rf"colonnade-{app}(@\d+b?\.service|-\w+@\d+\.service|-\w+\.timer)"
+    pattern = rf"{AppUnit(app).stem}(@\d+b?\.service|-\w+@\d+\.service|-\w+\.timer)"
     return [name for name, entry in units.items() if entry["component"] == "app" and re.fullmatch(pattern, name)]
 
 
 def older_job_files(app: str, files: Entries) -> list[str]:
     """Returns the files of a manifest whose names a generation goes on using."""
-    pattern = rf"/etc/systemd/system/colonnade-{app}-\w+\.(service|timer)"
+    pattern = rf"/etc/systemd/system/{AppUnit(app).stem}-\w+\.(service|timer)"
     return [path for path, entry in files.items() if entry["component"] == "app" and re.fullmatch(pattern, path)]
 
 
@@ -80,12 +81,12 @@ def _make_generation(app: str, release: str, units: list[str]) -> None:
 
 def _settings(app: str, units: list[str]) -> dict[str, bytes]:
     """Returns the files of the older settings, with an index."""
-    counts = Counter(match[1] for unit in units if (match := re.fullmatch(rf"colonnade-{app}-(\w+)@.*", unit)))
-    jobs = [unit.split("-")[2].removesuffix(".timer") for unit in units if unit.endswith(".timer")]
+    counts = Counter(unit.name for unit in map(parse_unit, units) if unit.is_process)
+    jobs = [parse_unit(unit).name for unit in units if unit.endswith(".timer")]
     templates = [
-        f"colonnade-{app}@.service",
-        *(f"colonnade-{app}-{name}@.service" for name in counts),
-        *(f"colonnade-{app}-{job}.{kind}" for job in jobs for kind in ("service", "timer")),
+        AppUnit(app, instance="").service,
+        *(AppUnit(app, name, "").service for name in counts),
+        *(f"{AppUnit(app, job).stem}.{kind}" for job in jobs for kind in ("service", "timer")),
     ]
     variables = (name for name in os.listdir(app_settings.APPLIED) if re.fullmatch(rf"{app}([.-]\w+)?\.env", name))
     files = {name: _read(f"{app_settings.APPLIED}/{name}") for name in sorted(variables)}
@@ -93,7 +94,7 @@ def _settings(app: str, units: list[str]) -> dict[str, bytes]:
     runtime = re.search(rb"/runtime\.(\w+)", files[f"{app}.units/{templates[0]}"])
     index: Index = {
         "runtime": runtime[1].decode() if runtime else "",
-        "workers": sum(bool(re.fullmatch(rf"colonnade-{app}@\d+\.service", unit)) for unit in units),
+        "workers": sum(is_worker(app, unit) and slot_of(unit) == 0 for unit in units),
         "processes": {name: {"count": count, "overlap": False} for name, count in counts.items()},
         "jobs": jobs,
         "files": list(files),

@@ -9,6 +9,7 @@ import time
 from colonnade.onhost.lib.answers import Failed, reply
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import rename, write_atomically
+from colonnade.onhost.lib.unit_names import ending_unit, is_worker, parse_unit
 from colonnade.onhost.steps import app_units, background, detached, workers
 from colonnade.onhost.steps.app_settings import folder_of, is_older
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units
@@ -82,7 +83,7 @@ def measure_pause(app: str) -> None:
 def stop_app(step: StopApp) -> None:
     """Stops the app's processes, and waits until they have finished their work. With `forget`, removes all units."""
     app = step["app"]
-    background_units = [unit for unit in _without_workers(app) if "@" in unit or step.get("jobs")]
+    background_units = [unit for unit in _without_workers(app) if parse_unit(unit).is_process or step.get("jobs")]
     units = written_units(app) if step["forget"] else background_units
     if step["forget"]:
         # `apply` has refused before. A site that begins to stand by must end them.
@@ -95,7 +96,7 @@ def stop_app(step: StopApp) -> None:
         time.sleep(LOOK_EVERY)
     if step["forget"]:
         for slot in (0, 1):
-            run(["systemctl", "stop", workers.ending_unit(app, slot)])
+            run(["systemctl", "stop", ending_unit(app, slot)])
             workers.kill_workers(app, slot)
         background.end_processes(app, background.processes_of(app))
         app_units.remove_ended(written_units(app))
@@ -104,4 +105,4 @@ def stop_app(step: StopApp) -> None:
 
 
 def _without_workers(app: str) -> list[str]:
-    return [unit for unit in written_units(app) if not unit.startswith(f"colonnade-{app}@")]
+    return [unit for unit in written_units(app) if not is_worker(app, unit)]

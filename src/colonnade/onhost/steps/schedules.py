@@ -11,6 +11,7 @@ import re
 import time
 
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import template_of
 from colonnade.onhost.steps.release_state import root_of, text
@@ -26,7 +27,7 @@ def schedule_path(app: str, job: str) -> str:
 
 def record_schedule(app: str, job: str, settings: str) -> None:
     """Records the present moment if these settings give the job a new schedule. Call it before the timer is written."""
-    timer = f"colonnade-{app}-{job}.timer"
+    timer = AppUnit(app, job).timer
     live, wanted = text(f"{app_units.UNITS}/{timer}"), template_of(app, settings, timer)
     if CALENDAR.findall(live)[:1] != CALENDAR.findall(wanted)[:1]:
         os.makedirs(os.path.dirname(schedule_path(app, job)), mode=0o700, exist_ok=True)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Sequence
 
 from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.onhost.steps.release_state import text
 
 LOOPBACK = ("127.", "[::1]")
@@ -23,10 +24,10 @@ def unreachable_workers(units: Sequence[str]) -> list[str]:
 
 
 def expected_port(unit: str) -> str:
-    """Nothing for a process that serves no HTTP."""
-    app, _, instance = unit.removeprefix("colonnade-").removesuffix(".service").partition("@")
+    """Returns a worker's $PORT, or nothing for a process, which serves no HTTP."""
+    app, process, instance = parse_unit(unit)
     port = re.search(r'^PORT="?(\d+)', text(f"/etc/colonnade/apps/{app}-{instance}.env"), re.MULTILINE)
-    return port[1] if port else ""
+    return port[1] if port and not process else ""
 
 
 def addresses_of(unit: str, sockets: str) -> list[tuple[str, str]]:

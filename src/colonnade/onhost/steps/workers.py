@@ -16,18 +16,13 @@ from subprocess import TimeoutExpired
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit, ending_unit, instance_name, is_worker, slot_of
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, at_work, remove_ended, write_unit, written_units
 from colonnade.onhost.steps.release_state import discard, link, pointed, root_of
 
-SUFFIXES = ("", "b")
 # Seconds in which dismissed workers can stop by themselves.
 LAST_REQUESTS = 10
-
-
-def slot_of(name: str) -> int:
-    """Returns the slot of a worker, by its name or the name of its unit."""
-    return int(name.removesuffix(".service").endswith(SUFFIXES[1]))
 
 
 def workers_in(app: str, slot: int) -> list[str]:
@@ -38,11 +33,11 @@ def workers_in(app: str, slot: int) -> list[str]:
 
 def expected_workers(app: str, generation: Generation) -> list[str]:
     count = max(1, index_of(app, generation.settings)["workers"])
-    return [f"{number}{SUFFIXES[generation.slot]}" for number in range(1, count + 1)]
+    return [instance_name(number, generation.slot) for number in range(1, count + 1)]
 
 
 def worker_units(app: str, names: Sequence[str]) -> list[str]:
-    return [f"colonnade-{app}@{name}.service" for name in names]
+    return [AppUnit(app, instance=name).service for name in names]
 
 
 def units_of(app: str, generation: Generation, names: Sequence[str]) -> list[str]:
@@ -53,13 +48,13 @@ def units_of(app: str, generation: Generation, names: Sequence[str]) -> list[str
 
 def generation_in(app: str, slot: int) -> Generation:
     """Returns what a slot has. The release is empty if the slot rests."""
-    first = f"workers/1{SUFFIXES[slot]}"
+    first = f"workers/{instance_name(1, slot)}"
     release = pointed(root_of(app), first)
     return Generation(slot, release, pointed(root_of(app), f"{first}.settings") if release else "")
 
 
 def is_retired(app: str, slot: int) -> bool:
-    return os.path.exists(f"{root_of(app)}/workers/1{SUFFIXES[slot]}.retired")
+    return os.path.exists(f"{root_of(app)}/workers/{instance_name(1, slot)}.retired")
 
 
 def serves(app: str, slot: int) -> bool:
@@ -118,10 +113,6 @@ def end_workers(app: str, slot: int, end: Sequence[str]) -> None:
         raise Failed("the old workers could not be ended", done.stdout)
 
 
-def ending_unit(app: str, slot: int) -> str:
-    return f"colonnade-end-{app}-1{SUFFIXES[slot]}.service"
-
-
 def kill_workers(app: str, slot: int) -> None:
     """Kills the workers of a slot, and removes their links and units."""
     names = workers_in(app, slot)
@@ -134,6 +125,4 @@ def kill_workers(app: str, slot: int) -> None:
     for name in reversed(names):
         for suffix in ("", ".settings", ".retired"):
             discard(f"{root_of(app)}/workers/{name}{suffix}")
-    remove_ended(
-        [unit for unit in written_units(app) if unit.startswith(f"colonnade-{app}@") and slot_of(unit) == slot]
-    )
+    remove_ended([unit for unit in written_units(app) if is_worker(app, unit) and slot_of(unit) == slot])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -14,6 +13,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App, Process
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server, runs_on
+from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.operations.deploy.fleet_state import Worker
 from colonnade.operations.deploy.health_gate import Unhealthy
 from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
@@ -70,9 +70,9 @@ class ProcessWatch:
 
     def _process(self, unit: str) -> Process | None:
         """Returns None for a worker. The live settings may have a process that the spec has no more."""
-        if not (name := re.match(rf"colonnade-{self.app.name}-(\w+)@", unit)):
+        if not (own := parse_unit(unit)).is_process:
             return None
-        return next((process for process in self.app.processes if process.name == name[1]), Process(name[1], ""))
+        return next((process for process in self.app.processes if process.name == own.name), Process(own.name, ""))
 
     def _hint(self, process: Process) -> str:
         if process.once:

@@ -13,6 +13,7 @@ from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.sources import source_text
+from colonnade.onhost.lib.unit_names import is_worker
 from colonnade.onhost.steps.app_settings import pinned
 from colonnade.remote.connection import Remote
 
@@ -81,9 +82,9 @@ def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str
 
     Raises UserError if there is no such server.
     """
-    worker, without_workers = f"colonnade-{app.name}@", release_probe_name(app)
+    without_workers = release_probe_name(app)
     for name, server_readings in readings.items():
-        workers = [r for r in server_readings if r.name.startswith(worker) or r.name == without_workers]
+        workers = [r for r in server_readings if is_worker(app.name, r.name) or r.name == without_workers]
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())

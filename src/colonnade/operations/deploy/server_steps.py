@@ -19,7 +19,6 @@ from colonnade.apply.new_servers.execute import copy_release
 from colonnade.components.app.api import end_command, old_copies_script, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
 from colonnade.components.pgbouncer.api import RECONNECT
-from colonnade.components.shared.generations import instance
 from colonnade.design import lay_out
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
@@ -27,6 +26,7 @@ from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server, runs_on
+from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.steps.app_survey import read_logs, read_states, survey
 from colonnade.onhost.steps.generations import (
     renew_candidate,
@@ -85,7 +85,7 @@ class AppServers:
     def slots(self) -> tuple[tuple[str, ...], ...]:
         """Names of the workers' instances: those of one slot serve, the others rest or end."""
         numbers = range(1, self.app.workers + 1)
-        return tuple(tuple(instance(worker, slot) for worker in numbers) for slot in (0, 1))
+        return tuple(tuple(instance_name(worker, slot) for worker in numbers) for slot in (0, 1))
 
     @property
     def processes(self) -> tuple[str, ...]:

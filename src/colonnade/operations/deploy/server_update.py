@@ -11,6 +11,7 @@ from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server, runs_on
+from colonnade.onhost.lib.unit_names import is_worker
 from colonnade.operations.deploy import rollout
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.health_gate import HealthGate, Unhealthy
@@ -172,14 +173,14 @@ class ServerUpdates:
 
     async def _wait_healthy(self, switch: Switch, checks: Checks) -> tuple[str, ...]:
         """Waits until the slot's workers answer, and returns their names."""
-        server, slot, prefix = switch.server, switch.slot, f"colonnade-{self.servers.app.name}@"
+        server, slot = switch.server, switch.slot
         if not (runs_on(server, self.servers.app) and switch.state.has_workers(switch.generation)):
             return ()
 
         async def look() -> dict[str, int]:
             gate = self.processes[server]
             states = await (gate.look() if checks.judge_processes else self.servers.states(server, slot))
-            return {unit: own.restarts for unit, own in states.items() if unit.startswith(prefix)}
+            return {unit: own.restarts for unit, own in states.items() if is_worker(self.servers.app.name, unit)}
 
         async def broken() -> str:
             return next((f"{unit} keeps exiting" for unit, count in (await look()).items() if count >= RESTARTS), "")

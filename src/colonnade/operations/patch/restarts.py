@@ -12,7 +12,7 @@ from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
 from colonnade.model.resources import File, Unit
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.steps.background import first_name
+from colonnade.onhost.lib.unit_names import first_name, is_worker
 from colonnade.onhost.steps.plan_steps import RestartUnit, StopApp
 
 # What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
@@ -64,7 +64,7 @@ def outdated_apps(site: Site, outdated: Collection[str]) -> list[App]:
     return [
         app
         for app in site.apps
-        if any(name.startswith(f"colonnade-{app.name}@") or first_name(name) in process_units(app) for name in outdated)
+        if any(is_worker(app.name, name) or first_name(name) in process_units(app) for name in outdated)
     ]
 
 

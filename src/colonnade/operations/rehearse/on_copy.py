@@ -19,6 +19,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, host_port
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.operations.deploy.run_command import Invocation, exec_command
 from colonnade.remote.connection import Remote
 
@@ -51,7 +52,7 @@ class Rehearsed:
 
 async def rehearse_migration(layout: Layout, app: App, release: str, server: Remote, copy: Remote) -> Rehearsed:
     """Run a release's migration on `server`, against the copy of the database that runs on `copy`."""
-    unit = f"colonnade-{app.name}-rehearsal"
+    unit = AppUnit(app.name, "rehearsal").stem
     command = exec_command(unit, _migration(app, release), terminal=False)
     async with proxy_to_copy(layout, server, copy), _watched_locks(copy, app) as locks:
         started = perf_counter()

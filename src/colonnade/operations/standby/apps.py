@@ -14,6 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.partner import Partner
 from colonnade.model.site import Role
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.kept_release import ReleaseStore
 from colonnade.operations.deploy.migration import Migration
@@ -24,7 +25,7 @@ from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.standby.choices import first_saved
 from colonnade.operations.standby.site_servers import SiteServers
 
-JOB_STAMPS = "/var/lib/systemd/timers/stamp-colonnade-{app}-{job}.timer"
+JOB_STAMPS = "/var/lib/systemd/timers/stamp-"
 
 
 @dataclass(frozen=True)
@@ -86,7 +87,7 @@ async def ship(servers: SiteServers, saved: Mapping[App, Saved | None]) -> list[
 
 async def skip_missed_jobs(servers: SiteServers) -> None:
     """Keeps timers from making up for a missed time. The lost site may have run the job, and lost that record."""
-    stamps = [JOB_STAMPS.format(app=app.name, job=job.name) for app in servers.site.apps for job in app.jobs]
+    stamps = [JOB_STAMPS + AppUnit(app.name, job.name).timer for app in servers.site.apps for job in app.jobs]
     await servers.fleet.require(f"rm -f {' '.join(stamps)}", "its timers cannot be reset", servers.with_role(Role.APP))
 
 

@@ -14,6 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, apps_with_uploads
 from colonnade.onhost.lib.standby_paths import DISPENSABLE
+from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.lib.wal import parse_position, timeline_of
 from colonnade.operations.database_servers import find_primary, primary_by_files
 from colonnade.operations.deploy.server_steps import wait_for_all
@@ -76,7 +77,7 @@ async def stop_serving(old: SiteServers, new: SiteServers) -> None:
     await new.route("hold")
     await old.switch("mark")
     new.session.log("visitors get the maintenance page")
-    workers = " ".join(f"colonnade-{app.name}@*.service" for app in old.site.apps)
+    workers = " ".join(AppUnit(app.name, instance="*").service for app in old.site.apps)
     await _stop_units(old, workers, IN_FLIGHT)
     # What the apps have written is in the bucket. A mount would wait for each file that nginx still has open.
     if mounts := " ".join(map(uploads_unit, apps_with_uploads(old.site))):

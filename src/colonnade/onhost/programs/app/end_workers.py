@@ -12,6 +12,8 @@ import random
 import subprocess
 import time
 
+from colonnade.onhost.lib.unit_names import AppUnit
+
 PAUSE = 0.25
 STEP = 0.2
 """Seconds between two groups of connections that are closed."""
@@ -23,7 +25,7 @@ def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str
     names = tuple(name for name in names if os.path.exists(f"{folder}/workers/{name}"))
     if not names:
         return
-    units = {name: f"colonnade-{app}@{name}.service" for name in names}
+    units = {name: AppUnit(app, instance=name).service for name in names}
     ports = [port(folder, app, name) for name in names]
     end = time.monotonic() + float(seconds)
     wait_until_closed(ports, end - float(closing))

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.unit_names import AppUnit, parse_unit
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
 
 UNITS, METRICS, APPS = Path("/etc/systemd/system"), Path("/var/lib/colonnade-metrics"), Path("/srv/colonnade")
@@ -36,11 +37,11 @@ def main(app: str) -> None:
 
 def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[str]:
     """Yields the lines of each job that has a timer. A job is due at its first time after its last run or change."""
-    for timer in UNITS.glob(f"colonnade-{app}-*.timer"):
+    for timer in UNITS.glob(AppUnit(app, "*").timer):
         text = timer.read_text()
         if f"for a generation of {app}:" not in text:
             continue
-        last_seen, succeeded, failed = runs.get(timer.stem.removeprefix(f"colonnade-{app}-"), (0, 0, 0))
+        last_seen, succeeded, failed = runs.get(parse_unit(timer.name).name, (0, 0, 0))
         moments = {"success": succeeded, "failure": failed}
         schedule = re.findall("(?m)^OnCalendar=(.*)", text)[0]
         if not is_off and (times := next_times(schedule, max(last_seen, timer.stat().st_mtime))):
