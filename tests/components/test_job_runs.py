@@ -11,7 +11,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.components.shared.programs import program
 from colonnade.onhost.programs.app import job_runs, run_job
 from colonnade.onhost.programs.app.job_runs import SILENCE
 from colonnade.onhost.programs.app.run_job import HEARTBEAT, TERM, claim_run, send_heartbeats
@@ -32,8 +31,11 @@ CREATE TABLE colonnade.runs (
     status integer, PRIMARY KEY (job, point)
 )
 """
-# The installed program, in a session in place of a unit. Its database grants the claim, and notes how the run ends.
+# Patches the module: a session stands for the unit. The database grants the claim, and notes how the run ends.
 IN_SESSION = """
+from contextlib import suppress
+from colonnade.onhost.programs.app.stopping import read_process
+
 def own_unit():
     def is_member(pid):
         with suppress(OSError):
@@ -53,7 +55,7 @@ def due_time(schedule, second):
 
 
 def run_job_words(schedule, command, more=""):
-    text = program("app", "run_job.py").replace("\nif __name__", f"{IN_SESSION}{more}\nif __name__")
+    text = f"import sys, {run_job.__name__} as job; exec({IN_SESSION + more!r}, vars(job)); job.main(*sys.argv[1:])"
     return [sys.executable, "-Ic", text, "mail", schedule, "/bin/sh", "-c", command]
 
 

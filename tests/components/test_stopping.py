@@ -11,7 +11,6 @@ from threading import Thread
 
 import pytest
 
-from colonnade.components.shared.programs import program
 from colonnade.onhost.programs.app import stopping
 from colonnade.onhost.programs.app.stopping import stop_unit
 from tests.operations.deploy.test_stop_signal import run_script
@@ -176,5 +175,6 @@ def test_a_suspended_program_is_woken(tmp_path):
 def test_outside_of_a_unit_of_colonnade_nothing_is_stopped():
     if "/colonnade-" in Path("/proc/self/cgroup").read_text():
         pytest.skip("the tests run in such a unit")
-    done = subprocess.run([sys.executable, "-ISc", program("app", "stop_program.py")], capture_output=True, text=True)
+    code = "from colonnade.onhost.programs.app.stop_program import main; main()"
+    done = subprocess.run([sys.executable, "-Ic", code], capture_output=True, text=True)
     assert done.returncode == 1 and "runs only in a unit of an app" in done.stderr
