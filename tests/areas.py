@@ -49,7 +49,7 @@ GATE = Area(
     "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
     "operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
-    "operations/own_addresses operations/site_state operations/status",
+    "operations/commands operations/own_addresses operations/site_state operations/status",
 )
 
 AREAS = {

@@ -2,17 +2,11 @@
 
 import pytest
 
-from colonnade.cli.common.recorded_commands import NOT_RECORDED, RECORDED, client_name, event_text
+from colonnade.cli.common.recorded_commands import client_name, event_text
 from colonnade.cli.events import as_text
 from colonnade.observe.events import join_copies
-from tests.promises.surface import commands
 
 KEY = "SHA256:" + "k" * 43
-
-
-def test_each_command_has_decided_whether_it_is_recorded():
-    leaves = [name.partition(" ")[2] for name, command in commands().items() if not hasattr(command, "commands")]
-    assert sorted([*RECORDED, *NOT_RECORDED]) == sorted(leaves), "see cli/common/recorded_commands.py"
 
 
 @pytest.mark.parametrize(

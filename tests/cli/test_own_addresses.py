@@ -9,10 +9,10 @@ import pytest
 from colonnade.cli import main
 from colonnade.cli.common import session
 from colonnade.cli.common.given_options import remember
-from colonnade.cli.common.verbs import connects
 from colonnade.errors import Exit, UserError
 from colonnade.model.networks import is_example_address
 from colonnade.operations import scale
+from colonnade.operations.commands import connects
 from colonnade.operations.operator import Operator
 from colonnade.operations.own_addresses import require_own_addresses
 from colonnade.remote import first_login

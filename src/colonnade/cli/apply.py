@@ -7,15 +7,13 @@ from typing import Annotated
 
 import typer
 
-from colonnade.apply.stored_data.refusals import Intent
 from colonnade.cli.common.completion import app_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.output.plan import as_text
 from colonnade.model.plurals import counted
 from colonnade.operations import apply as operation
-from colonnade.operations.apply_guards import Allowed
-from colonnade.operations.selection import selected_app
+from colonnade.operations.apply_guards import Allowed, stated_intent
 from colonnade.spec.checks.unanswered import refuse_unanswered
 
 ReachableOption = Annotated[bool, typer.Option("--reachable", help="skip servers that cannot be reached")]
@@ -52,17 +50,13 @@ def apply(
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
     refuse_unanswered(session.loaded.path)
-    intent = Intent(_stored_names(session, new_app), _stored_names(session, uploads_copied))
+    intent = stated_intent(session.site, new_app or (), uploads_copied or ())
     allowed = Allowed(unreachable=reachable, overwrite=overwrite, intent=intent)
     show_applied(applied := asyncio.run(operation.apply(session, allowed, yes=yes)))
     if applied.stands_by:
         _begin_to_follow(session)
     elif session.site.partner and applied.plan.changes:
         log(f"next: apply {session.site.partner.option} too, so that {session.site.partner.name} has the same spec")
-
-
-def _stored_names(session: Session, names: list[str] | None) -> frozenset[str]:
-    return frozenset(selected_app(session.site, name).name for name in names or ())
 
 
 def _begin_to_follow(session: Session) -> None:

@@ -22,14 +22,11 @@ from typer.core import TyperGroup
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.habits import counterpart_error, follow_as_option, help_as_option
 from colonnade.cli.common.recorded_commands import client_name, event_text
-from colonnade.cli.common.verbs import TOPICS, VERBS, connects
+from colonnade.cli.common.verbs import TOPICS, VERBS
 from colonnade.errors import Exit, UserError
+from colonnade.operations.commands import May, connects, find_command
 from colonnade.version import VERSION
 
-# They change nothing, and show what they understand of documents that a newer colonnade wrote.
-READ_ONLY = ("check", "plan", "status", "trace", "logs", "dashboard", "releases", "events")
-# Their `-y` would be meant for the other program, and must not be dropped.
-RUN_OTHER_PROGRAMS = ("exec", "psql")
 newer_documents: list[UserError] = []
 if TYPE_CHECKING:
     from typer._click import Command, Context, HelpFormatter, Parameter
@@ -42,7 +39,7 @@ class CommandList(TyperGroup):
         super().__init__(**settings)
         for name, command in self.commands.items():
             _hide_python_types(command)
-            if name not in RUN_OTHER_PROGRAMS and not isinstance(command, TyperGroup):
+            if May.PASS_OPTIONS not in find_command([name])[1] and not isinstance(command, TyperGroup):
                 _accept_yes(command)
 
     def format_commands(self, ctx: Context, formatter: HelpFormatter) -> None:
@@ -188,7 +185,7 @@ def _connect_warnings(verb: str) -> None:
     from colonnade.model.progress import server_lines
     from colonnade.remote import waiting
 
-    if verb in READ_ONLY:
+    if May.READ_NEWER in find_command([verb])[1]:
         document_versions.on_newer = warn_about_newer
     waiting.on_slow_login = server_lines(print_progress)
 

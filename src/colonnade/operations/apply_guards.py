@@ -20,6 +20,7 @@ from colonnade.apply.stored_data.refusals import Intent
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.plan import Plan
+from colonnade.model.site import Site
 from colonnade.operations.backup.new_bucket import require_bucket
 from colonnade.operations.backup.passphrase import require_same_passphrase
 from colonnade.operations.detached import require_none_removed
@@ -28,6 +29,7 @@ from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.stale_spec import stale_spec_error
 from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.operations.operator_access import require_safe_access
+from colonnade.operations.selection import selected_app
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState, require_all, require_room, review_data
 from colonnade.remote.connection import Remote
@@ -51,6 +53,11 @@ class Allowed:
 
 
 NOTHING_ALLOWED = Allowed()
+
+
+def stated_intent(site: Site, new_apps: Iterable[str], copied_uploads: Iterable[str]) -> Intent:
+    """Return the intent with the apps' names on the servers. Raises UserError for an app that the spec lacks."""
+    return Intent(*(frozenset(selected_app(site, name).name for name in names) for names in (new_apps, copied_uploads)))
 
 
 @dataclass(frozen=True)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from colonnade.remote.fleet import Fleet
+    from colonnade.remote.connection import Remote
 
-checks: list[Callable[[Fleet], Awaitable[None]]] = []
-"""The first fleet of an operator runs them. Each may raise UserError."""
+checks: list[Callable[[Mapping[str, Remote]], Awaitable[None]]] = []
+"""The first fleet of an operator gives them its connections. Each may raise UserError."""

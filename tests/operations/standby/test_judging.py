@@ -2,8 +2,6 @@
 
 import pytest
 
-from colonnade.cli.common.recorded_commands import NOT_RECORDED, RECORDED
-from colonnade.cli.common.standby_commands import CHANGE_THE_ROLE, WORK
 from colonnade.components import discover
 from colonnade.components.standby.diagnostics import read_disk, read_ttls
 from colonnade.components.standby.providers import common_provider
@@ -106,7 +104,3 @@ def test_the_bucket_keeps_what_a_rollback_needs():
     kept = {"web.json", "web-r2.code2.libs.json", "web-r3.code3.libs.json", "web-code2", "web-code3", "web-libs"}
     old, other = {"web-r1.code1.libs.json", "web-code1"}, {"api.json", "api-code1"}
     assert unneeded("web", kept | old | other, {"r2", "r3"}) == old
-
-
-def test_the_commands_that_work_on_a_standby_exist():
-    assert {*WORK, *CHANGE_THE_ROLE} <= {*RECORDED, *NOT_RECORDED}

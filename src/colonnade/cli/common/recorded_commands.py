@@ -1,4 +1,4 @@
-"""Which commands `colonnade events` lists, and with which words. A test fails for a command that is in neither list."""
+"""With which words `colonnade events` lists a command."""
 
 from __future__ import annotations
 
@@ -10,25 +10,9 @@ import socket
 from collections.abc import Iterator, Sequence
 
 from colonnade.cli.common.given_options import ALONE, WITH_VALUE
-from colonnade.cli.common.verbs import GROUPS
+from colonnade.operations.commands import May, find_command
 
-RECORDED = (
-    *("apply", "scale", "drain", "undrain", "patch", "secrets rotate", "operators remove", "alerts test"),
-    *("deploy", "rollback", "restart", "exec", "run-once", "maintenance", "psql", "restore", "recover", "delete-data"),
-    *("backup now", "backup verify", "backup sheet", "uploads import", "uploads export", "lab up", "drill run"),
-    *("db import", "db follow", "db export", "db copy", "db start-jobs", "db make-room", "stand-by", "take-over"),
-)
-"""They change the site, or open its data."""
-NOT_RECORDED = (
-    *("check", "plan", "releases", "status", "top", "doctor", "logs", "trace", "dashboard", "events", "backup list"),
-    *("init", "try", "explain", "schema", "operators line", "drill list"),
-    *("secrets set", "secrets get", "secrets import", "secrets pull", "secrets list", "secrets unset", "secrets key"),
-    *("secrets share", "secrets unshare", "secrets operators", "secrets merge", "secrets accept-older"),
-    *("lab down", "lab ps", "lab stop", "lab pause", "lab start", "lab cut", "lab heal"),
-)
-"""They only read the state of the site, or change only this computer."""
-FREE_TEXT = ("exec", "psql", "db import", "db follow")
-"""Their arguments can hold passwords, so their events have only these options:"""
+# All that an event shows of a command whose arguments can hold passwords.
 HARMLESS_FLAGS = ("--admin", "--replica", "--beside", "--finish", "--detach")
 HARMLESS_OPTIONS = ("--app", "--on", "--stop")
 CI_ACTORS = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
@@ -36,12 +20,13 @@ CI_ACTORS = ("GITHUB_ACTOR", "GITLAB_USER_LOGIN")
 
 def event_text(words: Sequence[str]) -> str | None:
     """Return the command line as its event shows it, or None if the command is not recorded."""
-    length = 2 if words and words[0] in GROUPS else 1
-    command, arguments = " ".join(words[:length]), words[length:]
-    if command in NOT_RECORDED or (command == "patch" and "--dry-run" in arguments):
+    command, may = find_command(words)
+    length = len(command.split())
+    arguments = words[length:]
+    if May.RECORD not in may or (command == "patch" and "--dry-run" in arguments):
         return None
     options = _without_common_options(arguments[: arguments.index("--")] if "--" in arguments else arguments)
-    if command not in FREE_TEXT:
+    if May.HIDE_ARGUMENTS not in may:
         after_options = arguments[arguments.index("--") + 1 :] if "--" in arguments else ()
         return shlex.join([*words[:length], *options, *after_options])
     harmless, hidden = _split_harmless(options)

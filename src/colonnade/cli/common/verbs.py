@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 # By the headings of --help. Verb: the module under colonnade.cli and the function or sub-app in it.
 TOPICS = {
     "Write the spec": {
@@ -63,17 +61,3 @@ TOPICS = {
 VERBS = {verb: target for verbs in TOPICS.values() for verb, target in verbs.items()}
 GROUPS = tuple(verb for verb, target in VERBS.items() if target.endswith(":app"))
 """Verbs that have verbs of their own."""
-
-
-def connects(words: Sequence[str]) -> bool:
-    """Return whether the command line needs the site's servers. `lab` and `try` have their own."""
-    match words:
-        case ["init" | "try" | "explain" | "schema" | "lab", *_] | ["drill", "list", *_] | ["operators", "line", *_]:
-            return False
-        case ["check", *options]:
-            return "--connect" in options or "--live" in options
-        case ["backup", "sheet", *options]:
-            return "--kept" in options
-        case ["secrets", verb, *_]:
-            return verb in ("rotate", "accept-older")
-    return True

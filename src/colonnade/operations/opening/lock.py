@@ -20,6 +20,7 @@ from colonnade.model.progress import Log, silent
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
 from colonnade.observe.standby import require_serving
+from colonnade.operations.commands import May, find_command
 from colonnade.operations.opening.lock_holders import LockHolders
 from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.unfinished_restore import require_no_restore
@@ -31,10 +32,6 @@ from colonnade.remote.waiting import Wait
 # sooner, and says more exactly what is left to do.
 GRACE_SECONDS = 10.0
 POLL_SECONDS = 0.5
-# They start no database and run no migration.
-DURING_RESTORE = ("restore", "maintenance", "drain", "undrain")
-# They need no primary and no app.
-ON_STANDBY = ("apply", "patch", "stand-by", "take-over", "take-over --rehearse")
 
 
 def holder(verb: str) -> str:
@@ -51,12 +48,13 @@ async def site_lock(
 
     Until now another operator may have rotated the secrets, begun a restore, or let the partner take over.
     """
+    _, may = find_command(verb.split())
     async with majority_lock(site, fleet, verb, wait, log=log, stops=stops):
-        if site.partner and verb not in ON_STANDBY:
+        if site.partner and May.ON_STANDBY not in may:
             await require_serving(fleet)
         await require_newest(site, vault, fleet)
         await require_supported_postgres(fleet)
-        if verb not in DURING_RESTORE:
+        if May.DURING_RESTORE not in may:
             await require_no_restore(site, fleet)
         yield
 
