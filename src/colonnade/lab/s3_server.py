@@ -12,7 +12,6 @@ from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
 from pathlib import Path
-from typing import cast
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -23,7 +22,8 @@ from colonnade.components.shared.private_keys import as_pem
 from colonnade.errors import UserError
 from colonnade.lab import keys
 from colonnade.model.scripts import shell_script
-from colonnade.onhost.lib.bucket import Bucket, signed
+from colonnade.onhost.lib.aws import Access
+from colonnade.onhost.lib.bucket import signed
 
 PACKAGE, VERSION = "seaweedfs", "4.18"
 """Of conda-forge. Debian 13 has no S3 server that runs as one process."""
@@ -96,8 +96,8 @@ def create_buckets(folder: Path, names: Iterable[str], is_running: Callable[[], 
 
 def request(folder: Path, method: str, path: str, query: str = "", body: bytes = b"") -> tuple[int, bytes]:
     """Sends a request with the owner's key. Returns the status and the answer, or 0 and why there is no answer."""
-    key = cast("Bucket", {"region": "us-east-1", "access_key": OWNER, "secret_key": _owner_key(folder)})
-    headers = signed(key, method, "localhost", path, query, body, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+    access = Access(region="us-east-1", access_key=OWNER, secret_key=_owner_key(folder))
+    headers = signed(access, method, "localhost", path, query, body, time.time())
     try:
         with closing(Connection(folder)) as connection:
             connection.request(method, f"{path}?{query}" if query else path, body, headers)

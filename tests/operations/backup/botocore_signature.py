@@ -15,7 +15,7 @@ def authorization(service, method, url, headers, body):
     request.context["timestamp"] = headers["x-amz-date"]
     signature = signer.signature(signer.string_to_sign(request, signer.canonical_request(request)), request)
     names = signer.signed_headers(signer.headers_to_sign(request))
-    return f"AWS4-HMAC-SHA256 Credential={signer.scope(request)},SignedHeaders={names},Signature={signature}"
+    return f"AWS4-HMAC-SHA256 Credential={signer.scope(request)}, SignedHeaders={names}, Signature={signature}"
 
 
 print(json.dumps([authorization(*request) for request in json.load(sys.stdin)]))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -86,6 +87,7 @@ def test_a_bucket_in_use_is_not_tried(require: Any, bucket: Bucket) -> None:
 
 def test_the_signature_is_that_of_the_example_in_s3s_reference() -> None:
     keys = {"access_key": "AKIAIOSFODNN7EXAMPLE", "secret_key": "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}
-    request = ("GET", "examplebucket.s3.amazonaws.com", "/", "max-keys=2&prefix=J", b"", "20130524T000000Z")
+    may_24 = datetime(2013, 5, 24, tzinfo=UTC).timestamp()
+    request = ("GET", "examplebucket.s3.amazonaws.com", "/", "max-keys=2&prefix=J", b"", may_24)
     signature = signed({**keys, "region": "us-east-1"}, *request)["authorization"].rpartition("=")[2]
     assert signature == "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"

@@ -14,12 +14,12 @@ from colonnade.onhost.programs.keepalived import claim_aws
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
 
 REGION = "eu-central-1"
-NOW = datetime(2026, 1, 15, 12, tzinfo=UTC)
+NOW = datetime(2026, 1, 15, 12, tzinfo=UTC).timestamp()
 
 
 def bucket_request(method, path, query="", body=""):
     bucket, host = {"access_key": "id", "secret_key": "key", "region": REGION}, f"backups.s3.{REGION}.amazonaws.com"
-    headers = signed(bucket, method, host, path, query, body.encode(), f"{NOW:%Y%m%dT%H%M%SZ}")
+    headers = signed(bucket, method, host, path, query, body.encode(), NOW)
     return "s3", method, f"https://{host}{path}?{query}", headers, body
 
 
@@ -37,7 +37,7 @@ def test_each_kind_of_request_has_the_signature_that_botocore_gives_it():
         bucket_request("DELETE", "/shop/test"),
         address_request(),
     ]
-    ours = [headers.pop("authorization").replace(", ", ",") for _, _, _, headers, _ in requests]
+    ours = [headers.pop("authorization") for _, _, _, headers, _ in requests]
     uv = [Path(sys.executable).with_name("uv"), "run", "--quiet", "--no-project", "--with", "botocore"]
     program = Path(__file__).with_name("botocore_signature.py")
     printed = subprocess.check_output([*uv, "python", program], input=json.dumps(requests), text=True)

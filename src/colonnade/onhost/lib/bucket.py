@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import hmac
 import http.client
 import socket
 import ssl
 import time
-from typing import TypedDict
 from urllib.parse import quote
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.aws import Access, Request, sign
 
 # Seconds for one request.
 SECONDS = 10
@@ -21,15 +20,12 @@ PATIENCE = 30.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.25, 4.0
 
 
-class Bucket(TypedDict):
+class Bucket(Access):
     name: str
     folder: str
     host: str
     port: int
-    region: str
     style: str
-    access_key: str
-    secret_key: str
     cas: str
 
 
@@ -65,7 +61,7 @@ def _send_once(bucket: Bucket, method: str, key: str, query: str, body: bytes) -
     host = f"{bucket['name']}.{bucket['host']}" if in_host else bucket["host"]
     path = quote(f"/{key}" if in_host else f"/{bucket['name']}/{key}")
     # The Host header has no port, as pgBackRest sends it.
-    headers = signed(bucket, method, host, path, query, body, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()))
+    headers = signed(bucket, method, host, path, query, body, time.time())
     connection = http.client.HTTPSConnection(host, bucket["port"], timeout=SECONDS, context=trust(bucket))
     try:
         connection.request(method, f"{path}?{query}" if query else path, body or None, headers)
@@ -76,28 +72,17 @@ def _send_once(bucket: Bucket, method: str, key: str, query: str, body: bytes) -
 
 
 def trust(bucket: Bucket) -> ssl.SSLContext:
-    """Not the default context, which refuses certificates that pgBackRest accepts."""
+    """Returns a context for TLS. The default context refuses certificates that pgBackRest accepts."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.load_verify_locations(cadata=bucket["cas"].encode("ascii", "ignore").decode())
     context.load_default_certs()
     return context
 
 
-def signed(bucket: Bucket, method: str, host: str, path: str, query: str, body: bytes, now: str) -> dict[str, str]:
-    """Return the request's headers with AWS's signature, version 4."""
-    content, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{bucket['region']}/s3/aws4_request"
-    headers = {"host": host, "x-amz-content-sha256": content, "x-amz-date": now}
+def signed(access: Access, method: str, host: str, path: str, query: str, body: bytes, now: float) -> dict[str, str]:
+    """Returns the headers of a request to S3."""
+    headers = {"host": host, "x-amz-content-sha256": hashlib.sha256(body).hexdigest()}
     if body:
-        # A bucket with object lock demands this header, and AWS demands that it is signed. Names are signed sorted.
-        digest = base64.b64encode(hashlib.md5(body, usedforsecurity=False).digest()).decode()
-        headers = {"content-md5": digest, **headers}
-    names, lines = ";".join(headers), "".join(f"{name}:{value}\n" for name, value in headers.items())
-    request = f"{method}\n{path}\n{query}\n{lines}\n{names}\n{content}"
-    text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
-    key = f"AWS4{bucket['secret_key']}".encode()
-    for part in scope.split("/"):
-        key = hmac.digest(key, part.encode(), "sha256")
-    signature = hmac.digest(key, text.encode(), "sha256").hex()
-    access = f"Credential={bucket['access_key']}/{scope}"
-    headers["authorization"] = f"AWS4-HMAC-SHA256 {access},SignedHeaders={names},Signature={signature}"
-    return headers
+        # A bucket with object lock demands this header, and AWS demands that it is signed.
+        headers["content-md5"] = base64.b64encode(hashlib.md5(body, usedforsecurity=False).digest()).decode()
+    return sign(Request(method, path, query, headers, body), "s3", access, now)

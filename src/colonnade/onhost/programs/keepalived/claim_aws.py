@@ -6,25 +6,26 @@ instance's role.
 
 from __future__ import annotations
 
-import hashlib
-import hmac
 import json
 import os
 import socket
 import subprocess
 import sys
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from datetime import UTC, datetime
+from collections.abc import Mapping
 from typing import Any, Protocol
 from xml.etree import ElementTree
 
+from colonnade.onhost.lib.aws import Access, Request, sign
 from colonnade.onhost.lib.own_files import launcher
 
 HERE, MOVING = "here", "moving"
 SECONDS = 3
 VERSION = "2016-11-15"
+FORM = "application/x-www-form-urlencoded"
 
 
 def main() -> None:
@@ -104,7 +105,7 @@ def ensure_address(private: str, primary: str) -> None:
 def call(api: str, region: str, credentials: dict, parameters: dict) -> dict[str, Any]:
     """The answer's innermost fields by name."""
     body = urllib.parse.urlencode({**parameters, "Version": VERSION}).encode()
-    headers = signed(urllib.parse.urlsplit(api).netloc, region, credentials, body, datetime.now(UTC))
+    headers = signed(urllib.parse.urlsplit(api).netloc, region, credentials, body, time.time())
     request = urllib.request.Request(f"{api}/", body, headers, method="POST")
     with urllib.request.urlopen(request, timeout=SECONDS) as answer:
         tree = ElementTree.fromstring(answer.read())  # noqa: S314  AWS wrote it
@@ -118,22 +119,8 @@ def reason(error: urllib.error.HTTPError) -> str:
         return str(error.reason)
 
 
-def signed(host: str, region: str, credentials: dict, body: bytes, now: datetime) -> dict[str, str]:
-    """Headers with AWS's signature, version 4."""
-    time, scope = f"{now:%Y%m%dT%H%M%SZ}", f"{now:%Y%m%d}/{region}/ec2/aws4_request"
-    headers = {
-        "content-type": "application/x-www-form-urlencoded",
-        "host": host,
-        "x-amz-date": time,
-        "x-amz-security-token": credentials["Token"],
-    }
-    names = ";".join(headers)
-    lines = "".join(f"{name}:{value}\n" for name, value in headers.items())
-    request = f"POST\n/\n\n{lines}\n{names}\n{hashlib.sha256(body).hexdigest()}"
-    text = f"AWS4-HMAC-SHA256\n{time}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"
-    key = f"AWS4{credentials['SecretAccessKey']}".encode()
-    for part in scope.split("/"):
-        key = hmac.digest(key, part.encode(), "sha256")
-    signature = hmac.digest(key, text.encode(), "sha256").hex()
-    access = f"Credential={credentials['AccessKeyId']}/{scope}"
-    return {**headers, "authorization": f"AWS4-HMAC-SHA256 {access}, SignedHeaders={names}, Signature={signature}"}
+def signed(host: str, region: str, credentials: Mapping[str, str], body: bytes, now: float) -> dict[str, str]:
+    """Returns the headers of a request to EC2."""
+    access = Access(region=region, access_key=credentials["AccessKeyId"], secret_key=credentials["SecretAccessKey"])
+    headers = {"content-type": FORM, "host": host, "x-amz-security-token": credentials["Token"]}
+    return sign(Request("POST", "/", "", headers, body), "ec2", access, now)
