@@ -21,6 +21,7 @@ from colonnade.model.design import Design
 from colonnade.model.outline import from_json
 from colonnade.model.passwords import hashed
 from colonnade.model.resources import File, Unit
+from colonnade.model.sources import source_files
 from colonnade.spec import load
 from tests.observe.dashboard.stories import shape
 from tests.sites import VAULT, design_of, example, with_options
@@ -81,7 +82,7 @@ def test_balancers_lead_its_name_to_the_monitors() -> None:
 
 
 def test_what_logs_in_on_servers_stays_with_the_operator() -> None:
-    names = set(sources())
+    names = set(sources()) - set(source_files("colonnade.onhost.lib.metrics"))
     assert "colonnade/observe/dashboard/monitor.py" in names
     assert not [
         name for name in names if "ssh" in name or "remote" in name or "onhost" in name or "__pycache__" in name

@@ -17,8 +17,8 @@ from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File
 from colonnade.model.rules import AlertRule, Recording, Severity
 from colonnade.model.site import Role
-from colonnade.model.textfile import FOLDER
 from colonnade.onhost.lib.manifest import MANIFEST
+from colonnade.onhost.lib.metrics import FOLDER
 from tests.sites import NAMES, ROOT, design_of, designed, example, file_of, with_every_alert, with_options
 
 CONFIG = "/etc/prometheus/prometheus.yml"

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from colonnade.model.diagnostic import DAY
 from colonnade.model.finding import Finding, soonest_first
-from colonnade.model.textfile import Sample
+from colonnade.onhost.lib.metrics import Sample
 
 RUN, BREAKS = "colonnade_doctor_run_timestamp_seconds", "colonnade_doctor_finding_timestamp_seconds"
 HELP = {RUN: "When colonnade doctor last ran.", BREAKS: "When this will break; 0 if no day is known."}
@@ -27,7 +27,7 @@ def as_samples(diagnosis: Diagnosis) -> Iterable[Sample]:
     for finding in {(f.server, f.problem, f.hint): f for f in diagnosis.findings}.values():
         names = ("severity", "server", "problem", "hint")
         at = 0 if finding.days is None else round(diagnosis.at + finding.days * DAY)
-        yield Sample(BREAKS, at, tuple((name, getattr(finding, name)) for name in names))
+        yield Sample(BREAKS, at, {name: getattr(finding, name) for name in names})
 
 
 def from_samples(samples: Sequence[tuple[Mapping[str, str], float]], now: float) -> Diagnosis | None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from colonnade.model.diagnosis import BREAKS, HELP, RUN, Diagnosis, as_samples, from_samples
 from colonnade.model.diagnostic import DAY
 from colonnade.model.finding import Finding
-from colonnade.model.textfile import as_text
+from colonnade.onhost.lib.metrics import as_text
 
 AT = 1_790_000_000.0
 DISK = Finding("error", "db1", 'the disk "/" is full', "a larger disk", days=9)
@@ -18,7 +18,7 @@ def scraped(monitor: str, diagnosis: Diagnosis) -> list[tuple[dict[str, str], fl
     """As Prometheus names the labels of one monitor's file."""
     samples = []
     for sample in as_samples(diagnosis):
-        labels = {("exported_server" if name == "server" else name): value for name, value in sample.labels}
+        labels = {("exported_server" if name == "server" else name): value for name, value in sample.labels.items()}
         samples.append(({**labels, "__name__": sample.name, "server": monitor}, sample.value))
     return samples
 

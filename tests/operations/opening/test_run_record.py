@@ -9,7 +9,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.site import Site
-from colonnade.model.textfile import Sample, as_text
+from colonnade.onhost.lib.metrics import Sample
 from colonnade.operations.opening import run_record as account
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.remote.fleet import Fleet
@@ -41,7 +41,7 @@ def test_a_run_that_succeeds_says_so(left: Left) -> None:
     ((name, samples),) = left
     assert name == "deploy-web"
     assert {sample.name: sample.value for sample in samples}["colonnade_verb_success"] == 1
-    assert all(sample.labels == (("verb", "deploy"), ("app", "web")) for sample in samples)
+    assert all(sample.labels == {"verb": "deploy", "app": "web"} for sample in samples)
 
 
 def test_a_run_that_fails_says_so_and_still_fails(left: Left) -> None:
@@ -49,12 +49,3 @@ def test_a_run_that_fails_says_so_and_still_fails(left: Left) -> None:
         asyncio.run(work("no disk"))
     ((_, samples),) = left
     assert {sample.name: sample.value for sample in samples}["colonnade_verb_success"] == 0
-
-
-def test_numbers_of_one_name_stand_together_and_labels_are_quoted() -> None:
-    samples = [Sample("a", 1.5, (("x", 'say "hi"\\'),)), Sample("b", 2), Sample("a", 1.7e9)]
-    assert as_text(samples, {"a": "First.", "b": "Second."}) == (
-        "# HELP a First.\n# TYPE a gauge\n"
-        'a{x="say \\"hi\\"\\\\"} 1.5\na 1700000000\n'
-        "# HELP b Second.\n# TYPE b gauge\nb 2\n"
-    )

@@ -13,7 +13,7 @@ from typing import cast
 from colonnade.components.exporters.patched import METRIC, PATCHED
 from colonnade.model.resources import Task
 from colonnade.model.site import Server
-from colonnade.model.textfile import FOLDER
+from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.operations.patch import marks
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.remote.connection import Remote, Result

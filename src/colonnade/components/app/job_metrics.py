@@ -12,7 +12,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File, Resource, Unit
-from colonnade.model.textfile import FOLDER
+from colonnade.onhost.lib.metrics import FOLDER
 
 PROGRAM = f"{APPLIED}/measure-jobs"
 NAME = "colonnade-scheduled-job-metrics@"

@@ -30,12 +30,12 @@ from colonnade.components.shared.programs import shell_programs as shell_program
 from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
-from colonnade.model import textfile
 from colonnade.model.component import Component
 from colonnade.model.custom_domains import apps_with_custom_domains, nginx_host
 from colonnade.model.layout import ANYWHERE, Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
 from colonnade.model.site import Role, Server, Site, addresses
+from colonnade.onhost.lib import metrics
 
 ROOT = "/etc/colonnade/domains"
 SETTINGS, PROGRAM = f"{ROOT}/settings.json", f"{ROOT}/serve-domains"
@@ -57,7 +57,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield User(USER, groups=("haproxy",))
     yield Directory(ROOT)
     yield Directory(FOLDER, owner=USER, group="haproxy", mode=0o750)
-    yield Directory(textfile.FOLDER)
+    yield Directory(metrics.FOLDER)
     service = render(
         NAME,
         SERVICE,
@@ -68,7 +68,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         credentials=CREDENTIALS,
         runtime=RUNTIME,
         metrics=METRICS,
-        link=textfile.path_of(NAME),
+        link=metrics.path_of(NAME),
     )
     files = (
         *account_files(layout, ROOT),

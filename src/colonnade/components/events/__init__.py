@@ -16,7 +16,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.rules import Recording, Rule
 from colonnade.model.site import Role, Server
-from colonnade.model.textfile import FOLDER, path_of
+from colonnade.onhost.lib.metrics import FOLDER, path_of
 
 ROOT, UNIT = "/etc/colonnade/events", "colonnade-events.service"
 PROGRAM, SETTINGS = f"{ROOT}/record", f"{ROOT}/record.json"

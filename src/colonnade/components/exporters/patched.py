@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from colonnade.model.textfile import path_of, write_command
+from colonnade.model.textfile import write_command
+from colonnade.onhost.lib.metrics import path_of
 
 METRIC = "colonnade_patched_timestamp_seconds"
 PATCHED = path_of("patched")

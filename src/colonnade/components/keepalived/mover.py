@@ -10,7 +10,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, VirtualAddress
-from colonnade.model.textfile import FOLDER as METRICS
+from colonnade.onhost.lib.metrics import FOLDER as METRICS
 
 FOLDER = "/etc/colonnade/mover"
 TOKEN = f"{FOLDER}/token"

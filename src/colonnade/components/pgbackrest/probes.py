@@ -9,7 +9,7 @@ from colonnade.components.pgbackrest.options import BackupOptions, backup_server
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
-from colonnade.model.textfile import path_of
+from colonnade.onhost.lib.metrics import path_of
 
 WATCH, VERIFICATION = path_of("backups"), path_of("backup_verification")
 END = "end"

@@ -22,7 +22,7 @@ from colonnade.model.component import Component
 from colonnade.model.layout import Layout, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, addresses
-from colonnade.model.textfile import path_of
+from colonnade.onhost.lib.metrics import path_of
 
 ROOT = "/etc/colonnade/certificates"
 SETTINGS = f"{ROOT}/settings.json"

@@ -11,8 +11,8 @@ from colonnade.components.public_certificates.options import PFX, BoughtTable, C
 from colonnade.components.shared.programs import json_settings
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
-from colonnade.model.textfile import path_of
 from colonnade.model.vault import Vault
+from colonnade.onhost.lib.metrics import path_of
 from colonnade.onhost.programs.public_certificates.metrics import as_text as as_metrics
 
 if TYPE_CHECKING:

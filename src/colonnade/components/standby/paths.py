@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.shared.rendering import render
 from colonnade.model.resources import File
-from colonnade.model.textfile import path_of
+from colonnade.onhost.lib.metrics import path_of
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 
 ROOT = "/etc/colonnade/standby"

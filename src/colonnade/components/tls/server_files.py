@@ -12,8 +12,8 @@ from colonnade.model.authority import FOLDER, Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.resources import Directory, File, Package, Resource
 from colonnade.model.site import Server
-from colonnade.model.textfile import FOLDER as METRICS
-from colonnade.model.textfile import Sample, as_text, path_of
+from colonnade.onhost.lib.metrics import FOLDER as METRICS
+from colonnade.onhost.lib.metrics import Sample, as_text, path_of
 
 ROOT = "/etc/colonnade/tls"
 CA = f"{ROOT}/ca.crt"
@@ -50,7 +50,7 @@ def metrics(layout: Layout, server: Server) -> Iterable[Resource]:
 @lru_cache(maxsize=64)
 def ends(daemons: tuple[str, ...], last: float) -> str:
     """The same on all servers with the same daemons."""
-    samples = [Sample(METRIC, last, (("daemon", name),)) for name in daemons]
+    samples = [Sample(METRIC, last, {"daemon": name}) for name in daemons]
     return as_text(samples, {METRIC: "When the daemon's certificate ends."})
 
 

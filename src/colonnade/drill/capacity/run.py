@@ -35,9 +35,9 @@ from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.model.progress import Progress, server_lines
 from colonnade.model.site import Role, Server, Site
-from colonnade.model.textfile import Sample
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import SiteStatus
+from colonnade.onhost.lib.metrics import Sample
 from colonnade.operations.database_servers import server_with_role
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.top import read_top
@@ -190,7 +190,7 @@ async def _record_figures(target: DrillTarget, capacity: Capacity) -> None:
     last = capacity.ramps[-1]
     if last.is_exact and (capacity.reduced or capacity.no_loss):
         ramps = [(lost, ramp) for lost, ramp in enumerate(capacity.ramps) if ramp.is_exact]
-        await _write(target, NAME, [Sample(CAPACITY, round(ramp.rate), (("lost", str(lost)),)) for lost, ramp in ramps])
+        await _write(target, NAME, [Sample(CAPACITY, round(ramp.rate), {"lost": str(lost)}) for lost, ramp in ramps])
 
 
 async def _write(target: DrillTarget, name: str, samples: Sequence[Sample]) -> None:

@@ -10,8 +10,9 @@ from time import perf_counter, time
 from colonnade.errors import UserError
 from colonnade.model import events
 from colonnade.model.site import Role, Site
-from colonnade.model.textfile import Sample, as_text, prepend_command, write_command
+from colonnade.model.textfile import prepend_command, write_command
 from colonnade.observe.html.text import clean
+from colonnade.onhost.lib.metrics import Sample, as_text
 from colonnade.remote.command_event import note_detail
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.operator_key import own_name
@@ -36,7 +37,7 @@ def run_samples(
     verb: str, success: bool, seconds: float, labels: Mapping[str, str] | None = None
 ) -> tuple[Sample, ...]:
     """Return the metrics of a run that has just ended."""
-    pairs = (("verb", verb), *(labels or {}).items())
+    pairs = {"verb": verb, **(labels or {})}
     names = tuple(HELP)
     values = (round(time(), 3), float(success), round(seconds, 3))
     return tuple(Sample(name, value, pairs) for name, value in zip(names, values, strict=True))
@@ -65,8 +66,8 @@ async def write_event(site: Site, fleet: Fleet, kind: str, text: str, problem: s
     """Adds a run that has just ended to the timeline on every monitor that is reached."""
     at, cause = round(time(), 3), f"by {own_name()}" + (f"; failed: {problem}" if problem else "")
     # node-exporter refuses a whole file for one label that is not UTF-8.
-    texts = (("text", clean(text)[:LONGEST_TEXT]), ("cause", clean(cause)[:LONGEST_TEXT]))
-    sample = Sample(events.METRIC, at, (("kind", kind), ("subject", ""), *texts, ("at", f"{at:.3f}")))
+    texts = {"text": clean(text)[:LONGEST_TEXT], "cause": clean(cause)[:LONGEST_TEXT]}
+    sample = Sample(events.METRIC, at, {"kind": kind, "subject": "", **texts, "at": f"{at:.3f}"})
     content = as_text([sample], {events.METRIC: events.HELP})
     await _write_on_monitors(site, fleet, prepend_command("run-events", events.MOST), "event", content)
 

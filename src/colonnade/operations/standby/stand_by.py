@@ -13,7 +13,7 @@ from colonnade.model.plan import RETIRE
 from colonnade.model.progress import Progress
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role
-from colonnade.model.textfile import path_of
+from colonnade.onhost.lib.metrics import path_of
 from colonnade.onhost.lib.standby_paths import DISPENSABLE, EXPORTS, FOLLOWS
 from colonnade.operations.database_servers import RESTORE_UNIT
 from colonnade.operations.maintenance import switch_maintenance
