@@ -11,6 +11,7 @@ import typer
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.common.typed_time import parse_time
+from colonnade.cli.output.live_area import columns
 from colonnade.errors import Exit, UserError
 from colonnade.observe.events import Command, read_commands
 from colonnade.remote.fleet import open_fleet
@@ -74,9 +75,7 @@ def as_document(command: Command) -> dict[str, Any]:
 
 
 def as_text(commands: list[Command]) -> str:
-    rows = [("TIME", "WHO", "FROM", "RESULT", "COMMAND"), *map(_row, commands)]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+    return "\n".join(columns([("TIME", "WHO", "FROM", "RESULT", "COMMAND"), *map(_row, commands)]))
 
 
 def _row(command: Command) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ from typing import Annotated
 
 import typer
 
-from colonnade.cli.common.options import OutputOption, YesOption
+from colonnade.cli.common.options import DEFAULT_FILE, OutputOption, YesOption
 from colonnade.cli.common.session import log, print_json
 from colonnade.cli.output.init import as_document, report
 from colonnade.errors import UserError
@@ -27,7 +27,6 @@ from colonnade.spec.server_list import read_server_list
 from colonnade.spec.suggested_roles import suggest
 from colonnade.spec.template import with_dockerfile, with_servers, without_vip
 
-SPEC = Path("colonnade.toml")
 NO_APP = (
     "no Django, Flask, FastAPI or other web app was found in {folder}, and no Dockerfile\n"
     "  try: run init in the app's folder, or edit [apps.web]: path, and wsgi, asgi, command or dockerfile"
@@ -50,7 +49,7 @@ ServersOption = Annotated[
 
 
 def init(
-    path: Annotated[Path, typer.Argument(help="Where to write it.")] = SPEC,
+    path: Annotated[Path, typer.Argument(help="Where to write it.")] = DEFAULT_FILE,
     servers: ServersOption = None,
     output: OutputOption = "text",
     yes: YesOption = False,

@@ -13,7 +13,7 @@ import typer
 
 from colonnade.cli.common.confirmation import confirm
 from colonnade.cli.common.given_options import with_given_options
-from colonnade.cli.common.options import EnvironmentOption, FileOption, YesOption
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.rotate import rotate
 from colonnade.errors import Exit, UserError
 from colonnade.spec import load
@@ -25,7 +25,6 @@ from colonnade.spec.secrets.commands import pull_secrets
 from colonnade.spec.secrets.importing import left_out, lines_for_spec, secret_names
 from colonnade.spec.user_text import STDIN, read_stdin, read_text, read_value_from_stdin
 
-SPEC = Path("colonnade.toml")
 Name = Annotated[str, typer.Argument(help="Name of the secret, as the spec has it.")]
 
 app = typer.Typer(no_args_is_help=True, help="Manage the encrypted values that the spec refers to by name.")
@@ -34,7 +33,7 @@ app = typer.Typer(no_args_is_help=True, help="Manage the encrypted values that t
 @app.command("set")
 def set_(
     name: Name,
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     replace_passphrase: Annotated[
         bool,
@@ -49,7 +48,7 @@ def set_(
 
 
 @app.command()
-def get(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+def get(name: Name, file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
     """Print the value of a secret."""
     # typer.echo would remove escape codes from the value.
     print(secrets.get_secret(load(file, environment), name), flush=True)
@@ -60,7 +59,7 @@ def import_(
     source: Annotated[
         Path, typer.Argument(metavar="FILE", help="A .env file, or the output of `heroku config`; - for stdin.")
     ],
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
@@ -91,7 +90,7 @@ def import_(
 @app.command()
 def pull(
     names: Annotated[list[str] | None, typer.Argument(help="Names of secrets; all of [secrets] without any.")] = None,
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
@@ -101,14 +100,14 @@ def pull(
 
 
 @app.command("list")
-def list_(file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+def list_(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
     """Print the names of the secrets that are set."""
     for name in secrets.list_names(load(file, environment)):
         typer.echo(name)
 
 
 @app.command()
-def unset(name: Name, file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+def unset(name: Name, file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
     """Delete a secret."""
     loaded = load(file, environment)
     secrets.unset_secret(loaded, name)
@@ -125,7 +124,7 @@ def key() -> None:
 def share(
     key: Annotated[str, typer.Argument(help="Your colleague's public key, age1…")],
     name: Annotated[str, typer.Argument(help="Your colleague's name, for the list of operators.")] = "",
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
     """Encrypt the file for a colleague too, who then gets it from you or from version control."""
@@ -137,7 +136,7 @@ def share(
 @app.command()
 def unshare(
     who: Annotated[str, typer.Argument(metavar="NAME|KEY", help="The operator's name or public key.")],
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
@@ -153,7 +152,7 @@ def unshare(
 
 
 @app.command("operators")
-def operators_(file: FileOption = SPEC, environment: EnvironmentOption = None) -> None:
+def operators_(file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:
     """Print who can open the file: public keys and names."""
     for key, name in operators.operators(load(file, environment)).items():
         typer.echo(f"{key}  {name}")
@@ -167,7 +166,7 @@ def merge(
     other: Annotated[
         Path | None, typer.Argument(metavar="[FILE]", help="The other copy. Without it, git's conflict is resolved.")
     ] = None,
-    file: FileOption = SPEC,
+    file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     keep: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Both copies have changed NAME: keep this file's value.")
@@ -191,7 +190,9 @@ def merge(
 
 
 @app.command("accept-older")
-def accept_older(file: FileOption = SPEC, environment: EnvironmentOption = None, yes: YesOption = False) -> None:
+def accept_older(
+    file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None, yes: YesOption = False
+) -> None:
     """Make this file valid although the servers have seen a newer one: for when the newer one is lost."""
     # SSH takes most of the time that other verbs of `secrets` would take.
     from colonnade.cli.common.session import open_session

@@ -8,6 +8,7 @@ from itertools import accumulate
 from typing import Literal
 
 from colonnade.init.questions import Question, Risk
+from colonnade.model.plurals import first_few
 
 Kind = Literal[
     "file", "service", "process", "variable", "volume", "port", "build step", "database", "extension", "setting"
@@ -122,7 +123,7 @@ def names_of(entries: Sequence[Entry]) -> str:
     if len(names) == 1:
         return f"{names[0]}{entries[0].origin}"
     count = max(1, sum(length <= LONGEST_NAMES for length in accumulate(len(name) + 2 for name in names)))
-    return ", ".join(names[:count]) + (f" and {len(names) - count} more" if names[count:] else "")
+    return first_few(names, count)
 
 
 def printable(text: str) -> str:

@@ -11,6 +11,8 @@ from colonnade.model.option_values import wrong_value
 
 # RFC 5737, RFC 3849, RFC 9637.
 EXAMPLES = tuple(map(ip_network, ("192.0.2.0/24", "198.51.100.0/24", "203.0.113.0/24", "2001:db8::/32", "3fff::/20")))
+# RFC 1918, RFC 6598, RFC 4193. What Python calls private has the addresses of examples too.
+PRIVATE = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")))
 
 
 def _network(text: str) -> str:
@@ -43,3 +45,7 @@ def is_example_address(host: str) -> bool:
         return any(ip_address(host) in network for network in EXAMPLES)
     except ValueError:
         return False
+
+
+def is_private(address: str) -> bool:
+    return any(ip_address(address) in network for network in PRIVATE)

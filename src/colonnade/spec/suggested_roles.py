@@ -10,9 +10,9 @@ from itertools import count
 from unicodedata import combining, normalize
 
 from colonnade.errors import UserError
+from colonnade.model.networks import is_private
 from colonnade.model.site import Role
 from colonnade.spec.checks.servers import LEAST, TAKEN, VOTERS
-from colonnade.spec.server_list.entries import is_private
 from colonnade.spec.server_list.merge import ListedServer, Listing
 from colonnade.spec.servers import EVERY
 

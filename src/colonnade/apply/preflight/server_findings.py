@@ -15,8 +15,8 @@ from colonnade.design.memory_budget import shortage
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding
 from colonnade.model.layout import Layout
+from colonnade.model.networks import is_private
 from colonnade.model.site import Role, Server, Site
-from colonnade.spec.checks.networks import is_private
 
 MACHINES = ("x86_64", "aarch64")
 """What Debian has all the packages for, and PyPI most wheels."""

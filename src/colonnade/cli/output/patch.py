@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from colonnade.components import discover
-from colonnade.model.plurals import counted
+from colonnade.model.plurals import counted, first_few
 from colonnade.model.site import Site
 from colonnade.observe.dns_records import records_of
 from colonnade.operations.patch.patch import PatchOutcome
@@ -33,8 +33,7 @@ def _names(packages: Counter[str]) -> str:
     """What serves comes first, then what most servers have."""
     daemons = tuple(name for component in discover().values() for name in component.manual_upgrades)
     names = sorted(packages, key=lambda name: (not name.startswith(daemons), -packages[name], name))
-    more = f" and {len(names) - SHOWN} more" if len(names) > SHOWN else ""
-    return f" ({', '.join(names[:SHOWN])}{more})" if names else ""
+    return f" ({first_few(names, SHOWN)})" if names else ""
 
 
 def _lines(site: Site, turn: PlannedTurn) -> Iterable[str]:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import getpass
-import socket
 import ssl
 import tempfile
 from collections.abc import AsyncIterator, Iterator, Sequence
@@ -32,14 +30,11 @@ from colonnade.operations.deploy.send_release import Shipment
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import ServerUpdates
 from colonnade.remote.waiting import waiting_for
+from colonnade.spec.secrets.operator_key import own_name
 
 
 def now() -> str:
     return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def who() -> str:
-    return f"{getpass.getuser()}@{socket.gethostname()}"
 
 
 @dataclass(frozen=True)
@@ -78,7 +73,7 @@ class Releases:
             "release": bundle.release,
             "revision": bundle.revision,
             "runtime": self.servers.app.runtime,
-            "who": who(),
+            "who": own_name(),
             "at": now(),
         }
         if disk := self.servers.app.disk:
@@ -98,7 +93,7 @@ class Releases:
 
         The intent stays only if the deploy's end is unknown, or its way back fails.
         """
-        intent = Intent(record["release"], app_state.live, who(), now(), verb=verb, number=app_state.next_number)
+        intent = Intent(record["release"], app_state.live, own_name(), now(), verb=verb, number=app_state.next_number)
         if verb == "deploy" and app_state.intent and app_state.migrated_by_unfinished(intent.target):
             intent = replace(intent, migrating_on=app_state.intent.migrating_on)
         line = {"number": intent.number, "at": intent.since, "who": intent.who, "verb": verb, "from": intent.base}

@@ -6,10 +6,8 @@ A dead runner's connections end, and with them the lock: nothing is left to clea
 from __future__ import annotations
 
 import asyncio
-import getpass
 import math
 import os
-import socket
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import UTC, datetime
@@ -27,6 +25,7 @@ from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.questions import after_each_question, is_asking
 from colonnade.remote.waiting import Wait
+from colonnade.spec.secrets.operator_key import own_name
 
 # Seconds from the loss of the lock until its command is stopped. A command whose own connections have ended too fails
 # sooner, and says more exactly what is left to do.
@@ -37,7 +36,7 @@ POLL_SECONDS = 0.5
 def holder(verb: str) -> str:
     """Describe who takes the lock, for what and when, for the next operator in line."""
     since = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
-    return f"{getpass.getuser()}@{socket.gethostname()} (process {os.getpid()}), {verb}, since {since}"
+    return f"{own_name()} (process {os.getpid()}), {verb}, since {since}"
 
 
 @asynccontextmanager

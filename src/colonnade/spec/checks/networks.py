@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import ip_address, ip_network
 from itertools import islice
 
 from colonnade.components.haproxy.api import HaproxyOptions
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.model.design import Note
+from colonnade.model.networks import is_private
 from colonnade.model.site import Role, Server, Site, is_ipv6
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.servers import ServerEntries
@@ -28,8 +28,6 @@ ONE_RESERVED_IP = Note(
     "warning",
     "vip: a Droplet cannot have two reserved IPs, so the address of a lost balancer stays down; keep one vip",
 )
-# RFC 1918, RFC 6598, RFC 4193. What Python calls private has the addresses of examples too.
-PRIVATE = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")))
 
 
 def notes(site: Site) -> Iterator[Note]:
@@ -74,10 +72,6 @@ def balancer_problems(site: Site, entries: ServerEntries) -> Iterator[Problem]:
         text = f"{web.name} would refuse {balancer.name}: {balancer.address} is not in its network"
         hint = f'a private address, with public = "{balancer.address}" beside it; or routed = true in [firewall]'
         yield Problem((*entry.keys, "address"), text, f"{hint}, if a router connects the two networks")
-
-
-def is_private(address: str) -> bool:
-    return any(ip_address(address) in network for network in PRIVATE)
 
 
 def mover_problems(site: Site) -> Iterator[Problem]:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from ipaddress import ip_address, ip_interface, ip_network
+from ipaddress import ip_address, ip_interface
 from itertools import product
 from math import prod
 
-PRIVATE = [ip_network(text) for text in ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")]
 NAME_KEYS = ("name", "hostname", "host name", "server name", "instance name", "vm name", "display name", "label")
 """As `spaced` writes them, the best first."""
 FOREIGN = re.compile(
@@ -93,10 +92,6 @@ def foreign(where: str, key: str, addresses: tuple[str, ...]) -> list[Skipped]:
 def is_foreign(key: str) -> bool:
     words = spaced(key)
     return bool(FOREIGN.search(words) or FLOATING.search(words))
-
-
-def is_private(address: str) -> bool:
-    return any(ip_address(address) in network for network in PRIVATE)
 
 
 def _is_mistyped(word: str) -> bool:

@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from colonnade.spec.server_list.entries import FLOATING, Entry, Mention, Skipped, foreign, is_private, spaced
+from colonnade.model.networks import is_private
+from colonnade.spec.server_list.entries import FLOATING, Entry, Mention, Skipped, foreign, spaced
 
 
 @dataclass(frozen=True, slots=True)

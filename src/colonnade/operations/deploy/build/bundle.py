@@ -13,6 +13,7 @@ from pathlib import Path
 
 from colonnade.components.app.api import ROOT
 from colonnade.model.app import App
+from colonnade.model.plurals import first_few
 from colonnade.operations.deploy.build import front_end, ignore, interpreter, own_package, requirements, uploads
 from colonnade.operations.deploy.build import packages as dependencies
 from colonnade.operations.deploy.build import source_tree as tree
@@ -137,9 +138,9 @@ def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bu
 
 def private_files_note(private: tuple[str, ...]) -> str:
     """Names the files that were left out in one line, however many there are."""
-    named = ", ".join(private[:SHOWN])
-    more = f" and {len(private) - SHOWN} more" if len(private) > SHOWN else ""
-    return f"not shipped, since they look private: {named}{more} (to ship one, add !NAME to {ignore.FILE})"
+    return (
+        f"not shipped, since they look private: {first_few(private, SHOWN)} (to ship one, add !NAME to {ignore.FILE})"
+    )
 
 
 def identity(app: App, source: tuple[Member, ...], installed: tuple[str, ...], python: str) -> str:

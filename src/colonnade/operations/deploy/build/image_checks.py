@@ -8,6 +8,7 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.plurals import first_few
 from colonnade.operations.deploy.build.image_start import PATH, ImageConfig, small_text
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.private_files import is_private_file, is_private_folder
@@ -93,10 +94,9 @@ def start_warnings(lines: list[str]) -> Iterator[str]:
 
 def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
     if private := private_files(config, tree):
-        named = ", ".join(private[:SHOWN])
-        more = f" and {len(private) - SHOWN} more" if len(private) > SHOWN else ""
+        named = first_few(private, SHOWN)
         lines = " and ".join(f'"{ignored_as(app.path, name)}"' for name in private[:SHOWN])
-        yield f"the image has files that look private: {named}{more} (to leave them out, add {lines} to .dockerignore)"
+        yield f"the image has files that look private: {named} (to leave them out, add {lines} to .dockerignore)"
     yield from start_warnings(start_lines(app, config, tree))
     writable = app.image.writable if app.image else ()
     for volume in config.volumes:
