@@ -13,7 +13,7 @@ import pytest
 from colonnade.components import discover
 from colonnade.components.app.api import RELEASES
 from colonnade.components.tls.authorities import signer
-from colonnade.model import drain, postgres, recovery, revision, textfile
+from colonnade.model import postgres, recovery, revision, textfile
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
@@ -21,6 +21,7 @@ from colonnade.onhost.lib import manifest, ssh_keys, standby_paths
 from colonnade.onhost.lib.document_versions import MIGRATIONS
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.steps import events, lock, release_state, takeover_record
+from colonnade.onhost.steps.candidates import LEASES
 from colonnade.onhost.steps.workers import worker_units
 from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
@@ -120,7 +121,7 @@ STATE = (
     (standby_paths.TAKEOVER, "/etc/colonnade/takeover.json", "A standby that has taken over refuses each apply."),
     (standby_paths.FOLLOWS, "/var/lib/colonnade-standby/follows", "A standby stops following."),
     (takeover_record.NAME, "takeover.json", "A site that returns does not learn of the takeover."),
-    (drain.LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
+    (LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
     (events.FOLDER, "/var/lib/colonnade-events", "`events` lists no earlier command."),
     (ssh_keys.OPERATOR_KEYS, "/etc/colonnade/operators", "The apply locks out the operators who have only this key."),
     (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),

@@ -18,9 +18,10 @@ from colonnade.components.keepalived import CHECK
 from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.design import design
-from colonnade.model.drain import LEASES, Drain
+from colonnade.model.drain import Drain
 from colonnade.model.resources import File
 from colonnade.model.site import Role
+from colonnade.onhost.steps.candidates import LEASES
 from tests.sites import NAMES, VAULT, designed, example, file_of, measured
 
 Shell = Callable[[str], int]

@@ -9,8 +9,8 @@ from colonnade.remote.agent import COMMAND, payload
 from tests.onhost.test_sent import pytestmark  # noqa: F401
 
 
-def test_a_boot_finds_the_lease():
-    assert drain.LEASES == candidates.LEASES and drain.HOLD_SECONDS >= 3 * candidates.LEASE_SECONDS
+def test_the_workers_of_a_candidate_stay_drained_far_beyond_its_lease():
+    assert drain.HOLD_SECONDS >= 3 * candidates.LEASE_SECONDS
 
 
 def test_the_lease_withdraws_a_candidate_by_itself(tmp_path):
@@ -23,7 +23,8 @@ def test_the_lease_withdraws_a_candidate_by_itself(tmp_path):
     (root / "settings/current").symlink_to("0123456789ab")
     (root / "workers").mkdir()
     request = payload(generations.start_workers, "web", "a" * 12, ["1b"], "0123456789ab", "c0ffee")
-    places = {release_state.ROOT: root.parent, release_state.LOCK: tmp_path / "lock", drain.LEASES: tmp_path / "leases"}
+    leases = candidates.LEASES
+    places = {release_state.ROOT: root.parent, release_state.LOCK: tmp_path / "lock", leases: tmp_path / "leases"}
     for on_server, here in places.items():
         request = request.replace(on_server.encode(), bytes(here))
     started = subprocess.run(["sh", "-c", COMMAND], input=request, capture_output=True, env=path)

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-LEASES = "/var/lib/colonnade-leases"
-"""A script for each drain that ends by itself: it undrains the server, and is gone afterwards."""
 HOLD_SECONDS = 180
 """For which the workers of a candidate stay drained: three times their own lease. docs/design/releases.md"""
 

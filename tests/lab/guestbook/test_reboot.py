@@ -10,8 +10,8 @@ from colonnade.apply.drain.plan import drains_of
 from colonnade.cli.common.session import open_session
 from colonnade.cli.lab import spec_of
 from colonnade.components.haproxy import DRAINED
-from colonnade.model.drain import LEASES
 from colonnade.model.site import Role
+from colonnade.onhost.steps.candidates import LEASES
 from tests.lab.bench import bench, done
 from tests.lab.sites import LabSite
 

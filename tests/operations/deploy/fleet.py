@@ -26,6 +26,7 @@ from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
 from colonnade.onhost.lib import answers as lib_answers
+from colonnade.onhost.lib import metrics
 from colonnade.onhost.steps import (
     app_settings,
     app_units,
@@ -35,7 +36,6 @@ from colonnade.onhost.steps import (
     in_use,
     layers,
     migrate,
-    release,
     unfinished,
 )
 from colonnade.onhost.steps import release_state as survey
@@ -224,7 +224,7 @@ class FakeRemote:
             for module in modules_with("flush", len(sys.modules)):
                 patch.setattr(module, "flush", lambda path: self.world.on_flush(self.server.name))
             patch.setattr(survey, "LOCK", str(self.machine.folder / "lock"))
-            patch.setattr(release, "METRICS", str(self.machine.folder / "metrics"))
+            patch.setattr(metrics, "FOLDER", str(self.machine.folder / "metrics"))
             patch.setattr(migrate, "reports", lambda unit: self.machine.reports)
             patch.setattr(survey, "PYTHON", self.machine.python)
             patch.setattr(survey, "MACHINE", "x86_64")

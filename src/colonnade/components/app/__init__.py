@@ -18,10 +18,7 @@ from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program, single_file
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App

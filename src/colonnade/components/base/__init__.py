@@ -21,7 +21,6 @@ from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
-from colonnade.model.drain import LEASES
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer
 from colonnade.model.postgres import RECORD as POSTGRES_RECORD
 from colonnade.model.resources import ARCHIVES, Directory, File, Package, Resource, Task, Unit
@@ -29,6 +28,7 @@ from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.sizes import size_in_bytes
+from colonnade.onhost.steps.candidates import LEASES
 
 SYSCTL = "/etc/sysctl.d/50-colonnade.conf"
 JOURNALD = "/etc/systemd/journald.conf.d/50-colonnade.conf"

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import hashlib
 
-from colonnade.model.drain import HOLD_SECONDS, LEASES, Drain
+from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.steps.candidates import LEASES
 
 
 def lease_unit(drain: Drain) -> str:

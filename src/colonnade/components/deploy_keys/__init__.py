@@ -8,17 +8,13 @@ from functools import cache
 
 from colonnade.components.deploy_keys.grant import grant
 from colonnade.components.shared.managed import MANAGED
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program, script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.model.app import App
 from colonnade.model.component import Component
 from colonnade.model.deploy_key import deploy_account
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, User
 from colonnade.model.site import Server, host_port
-from colonnade.model.sources import source_files as source_files
 
 ROOT = "/etc/colonnade/deploy-keys"
 LOGIN, SERVE = f"{ROOT}/login", f"{ROOT}/serve"

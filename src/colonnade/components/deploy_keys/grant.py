@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from colonnade.components.app.api import (
     account,
@@ -38,17 +37,23 @@ from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.lib.unit_names import instance_name
-from colonnade.onhost.programs.deploy_keys.deploy_requests import ARGUMENT, RELEASE
+from colonnade.onhost.programs.deploy_keys.deploy_requests import (
+    ARGUMENT,
+    RELEASE,
+    Grant,
+    PagesGrant,
+    ReleaseGrant,
+    Scripts,
+    Workers,
+)
 
-Steps = dict[str, tuple[str, str]]
-"""By name: a script, and the pattern of its argument."""
 RECORDED = ("deploy", "rollback")
 # As Prometheus's text format has them.
 NUMBER = r"[0-9]{1,12}(\.[0-9]{1,9})?"
 LABEL = r'([^"\\\x00-\x1f\ud800-\udfff]|\\["\\n]){0,300}'
 
 
-def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
+def grant(layout: Layout, server: Server, app: App) -> Grant:
     runs, hello = server.has(Role.APP), {"protocol": PROTOCOL, "terms": terms(layout.site, app), "candidates": True}
     if runs:
         passwords = {"gate": gate_password(layout), "edge": deploy_passes(layout.vault, app)[0]}
@@ -72,14 +77,14 @@ def grant(layout: Layout, server: Server, app: App) -> dict[str, Any]:
     }
 
 
-def _pages(layout: Layout, app: App) -> dict[str, Any]:
+def _pages(layout: Layout, app: App) -> PagesGrant:
     """Returns what the health gate may have a load balancer request."""
     return {"host": layout.site.host_of(app), "paths": [app.health, *app.warm], "headers": [GATE_HEADER, PASS_HEADER]}
 
 
-def _release(app: App, runs: bool) -> dict[str, Any]:
+def _release(app: App, runs: bool) -> ReleaseGrant:
     workers, processes = range(1, app.workers + 1), process_units(app) if runs else ()
-    generations = [
+    generations: list[Workers] = [
         {
             "names": [instance_name(worker, generation) for worker in workers],
             "units": [*(unit(app, worker, generation) for worker in workers), *processes],
@@ -90,8 +95,8 @@ def _release(app: App, runs: bool) -> dict[str, Any]:
     return {"generations": generations, "processes": processes, "group": account(app.name), "runtime": app.runtime}
 
 
-def _drains(layout: Layout, web: Server, app: App) -> Steps:
-    steps: Steps = {}
+def _drains(layout: Layout, web: Server, app: App) -> Scripts:
+    steps: Scripts = {}
     for server in drainable_servers(layout.site, app):
         for generation in (0, 1):
             drain = next(d for d in worker_drains(layout, server, app, (generation,)) if d.run_on == web.name)
@@ -110,7 +115,7 @@ def _for_good_or_leased(drain: Drain) -> str:
     return f"if [ -z {ARGUMENT} ]; then\n{drain_script(drain, None)}\nelse\n{leased_drain_script(drain, ARGUMENT)}\nfi"
 
 
-def _database(layout: Layout, app: App) -> Steps:
+def _database(layout: Layout, app: App) -> Scripts:
     # An older colonnade takes any answer for an unfinished restore, and changes nothing either.
     stands_by = f"; [ ! -e {STANDS_BY} ] || cat {PARTNER}" if layout.site.partner else ""
     steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes{stands_by}", "")}
@@ -121,7 +126,7 @@ def _database(layout: Layout, app: App) -> Steps:
     return steps
 
 
-def _metrics(app: App) -> Steps:
+def _metrics(app: App) -> Scripts:
     name = "colonnade_verb_(end_timestamp_seconds|success|duration_seconds)"
     steps = {"event": _event(app)}
     for verb in RECORDED:

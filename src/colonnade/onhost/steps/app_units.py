@@ -37,7 +37,7 @@ def write_unit(app: str, generation: Generation, unit: str, lines: Iterable[str]
     body = body.replace("COLONNADE_WORKER=%i", f"COLONNADE_WORKER={number}")
     content = FIRST_LINE.format(app=app) + body.replace("[Unit]\n", "[Unit]\n" + "".join(f"{x}\n" for x in lines), 1)
     if text(f"{UNITS}/{unit}") != content.strip():
-        write_atomically(f"{UNITS}/{unit}", content.encode(), 0o644)
+        write_atomically(f"{UNITS}/{unit}", content)
     if os.path.exists(mark_of(app, generation.slot)):
         discard(boot_link(unit))
     elif "[Install]" in body:

@@ -222,7 +222,7 @@ def set_marker(step: plan.SetMarker) -> None:
     """Makes or removes an empty file that says something by being there, and runs the program that acts on it."""
     if step["present"]:
         os.makedirs(os.path.dirname(step["path"]), exist_ok=True)
-        write_atomically(step["path"], b"", 0o644)
+        write_atomically(step["path"], b"")
     else:
         discard([step["path"]])
     if step["then"]:
@@ -235,7 +235,7 @@ def remove_site(step: plan.RemoveSite, manifest: Document) -> None:
     archive_data(step["data"])
     hosts = f"127.0.0.1 localhost\n::1 localhost\n{step['address']} {step['name']}\n"
     for path in (path for path in HOSTS if path in manifest["files"]):
-        write_atomically(path, hosts.encode(), 0o644)
+        write_atomically(path, hosts)
     for folder in WITH_SECRETS:
         shutil.rmtree(folder, ignore_errors=True)
     run(DAEMON_RELOAD)

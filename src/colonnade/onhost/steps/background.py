@@ -44,7 +44,7 @@ def expected_processes(app: str, settings: str) -> list[str]:
 
 def record_process(app: str, unit: str, generation: Generation) -> None:
     os.makedirs(f"{root_of(app)}/processes", mode=0o700, exist_ok=True)
-    write_atomically(f"{root_of(app)}/processes/{unit}", " ".join(map(str, generation)).encode(), 0o600)
+    write_atomically(f"{root_of(app)}/processes/{unit}", " ".join(map(str, generation)), 0o600)
 
 
 def end_processes(app: str, units: Iterable[str]) -> None:

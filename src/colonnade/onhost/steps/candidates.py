@@ -19,6 +19,7 @@ from colonnade.onhost.lib.own_program import own_program
 from colonnade.onhost.steps.release_state import discard, root_of, text
 
 LEASES = "/var/lib/colonnade-leases"
+"""Has a script for each candidate, and for each drain that ends by itself. A timer or the next boot runs it."""
 LEASE_PREFIX = "colonnade-back-generation-"
 LEASE_SECONDS = 60
 
@@ -54,9 +55,9 @@ def record_candidate(app: str, candidate: Candidate) -> None:
         if not os.path.exists(program):
             raise
     os.makedirs(LEASES, exist_ok=True)
-    write_atomically(lease_of(app), f"exec /usr/bin/python3 -I -S {program}\n".encode(), 0o644)
+    write_atomically(lease_of(app), f"exec /usr/bin/python3 -I -S {program}\n")
     renew_lease(app)
-    write_atomically(mark_of(app, candidate.slot), f"{candidate.command} {candidate.process}".encode(), 0o644)
+    write_atomically(mark_of(app, candidate.slot), f"{candidate.command} {candidate.process}")
 
 
 def record_phase(app: str, phase: Phase) -> Candidate:

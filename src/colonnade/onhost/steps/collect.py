@@ -92,7 +92,7 @@ def give(folder: str, user: str) -> None:
 
 
 def begin(name: str, folder: str, source: str, unit: CollectUnit, limit: int) -> None:
-    write_atomically(f"{folder}/variables", unit["variables"].encode(), 0o600)
+    write_atomically(f"{folder}/variables", unit["variables"], 0o600)
     os.close(os.open(f"{folder}/log", os.O_WRONLY | os.O_CREAT, 0o600))
     properties = [
         *unit["properties"],

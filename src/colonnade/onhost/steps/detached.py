@@ -65,7 +65,7 @@ def start_detached(name: str, start: Start, command: Sequence[str], properties: 
             shutil.rmtree(f"{FOLDER}/{old}", ignore_errors=True)
     folder = f"{FOLDER}/{name}"
     os.makedirs(folder, 0o700)
-    write_atomically(f"{folder}/start.json", json.dumps({**start, "boot": text(BOOT_ID)}).encode(), 0o600)
+    write_atomically(f"{folder}/start.json", json.dumps({**start, "boot": text(BOOT_ID)}), 0o600)
     own = (
         f"ExecStopPost=+/bin/sh -c '{NOTE_END}' {folder}/end",
         # A restart of the unit would run the command a second time.
@@ -96,7 +96,7 @@ def list_detached() -> list[Detached]:
 def stop_detached(name: str, who: str) -> None:
     """Sends the command SIGTERM. systemd kills what is left after the app's `drain`."""
     if name in _names() and at_work([f"{name}.service"]):
-        write_atomically(f"{FOLDER}/{name}/stopped_by", who.encode(), 0o600)
+        write_atomically(f"{FOLDER}/{name}/stopped_by", who, 0o600)
         ask_to_stop([f"{name}.service"])
 
 

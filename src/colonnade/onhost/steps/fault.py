@@ -84,7 +84,7 @@ def make(name: str, inject: str, undo: str) -> Made:
     at = time.monotonic()
     code, output = shell(inject, INJECT_SECONDS)
     result: Made = {"made": code == 0, "at": at, "reason": output.strip()[-500:] if code else ""}
-    write_atomically(path(name, "json"), json.dumps(result).encode(), 0o600)
+    write_atomically(path(name, "json"), json.dumps(result), 0o600)
     # Half of it may have been made; should the undoing fail now, the timer will try again.
     if code and not shell(undo, SECONDS)[0]:
         disarm(name)

@@ -40,7 +40,7 @@ def arm(identity: str, undo: str, within: float) -> None:
     """Starts the timer that runs `undo`. Raises Failed when systemd refuses."""
     disarm(identity)
     script = path(identity, "undo")
-    write_atomically(script, undo.encode() + b"\n", 0o600)
+    write_atomically(script, f"{undo}\n", 0o600)
     when = [f"--on-active={within:.3f}s", "--timer-property=AccuracySec=10ms"]
     properties = [f"--property={value}" for value in (*KEEPS_TRYING, f"TimeoutStartSec={SECONDS}")]
     name = "--unit=" + unit(identity, "service")

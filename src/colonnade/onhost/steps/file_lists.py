@@ -34,7 +34,7 @@ def complete(folder: str, layers: GroupNames, sent: Groups) -> dict[str, Groups]
 
 def keep(folder: str, lists: Mapping[str, Groups]) -> None:
     for name, groups in lists.items():
-        write_atomically(f"{folder}/{name}{SUFFIX}", json.dumps(groups).encode(), 0o600)
+        write_atomically(f"{folder}/{name}{SUFFIX}", json.dumps(groups), 0o600)
 
 
 def flat(groups: Groups) -> list[Entry]:

@@ -216,7 +216,7 @@ def _take_over(app: str, generation: Generation) -> None:
         names = "\n".join(variable_names(app, folder_of(app, generation.settings)))
         # For a later rollback to this release. On a full disk the way back has to work without it.
         with suppress(OSError):
-            write_atomically(f"{root_of(app)}/releases/{generation.release}/variables", names.encode(), 0o600)
+            write_atomically(f"{root_of(app)}/releases/{generation.release}/variables", names, 0o600)
     else:
         # A first release has failed. The next attempt takes the settings that are applied then.
         discard(folder_of(app, "current"))

@@ -6,14 +6,14 @@ import gzip
 import os
 import sys
 
-from colonnade.onhost.lib.files import LOCK, exclusive, rename
+from colonnade.onhost.lib.files import LOCK, NEW, exclusive, rename
 from colonnade.onhost.lib.hashes import copy_hashed
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 
 
 def install_program(path: str, sha256: str, component: str) -> bool:
     """Returns False, and installs nothing, if the program arrived damaged."""
-    beside = path + ".colonnade-new"
+    beside = path + NEW
     with exclusive(LOCK, 30):
         os.makedirs(os.path.dirname(path), exist_ok=True)
         with gzip.open(sys.stdin.buffer) as source, open(beside, "wb") as target:

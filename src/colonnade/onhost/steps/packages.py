@@ -42,7 +42,7 @@ REBOOT_REQUIRED = "/run/reboot-required"
 def without_restarts() -> Iterator[None]:
     """Debian's tools ask this file before they touch a daemon."""
     if not os.path.exists(POLICY):
-        write_atomically(POLICY, (f"#!/bin/sh\n{MARK}\nexit 101\n").encode(), 0o755)
+        write_atomically(POLICY, f"#!/bin/sh\n{MARK}\nexit 101\n", 0o755)
     try:
         yield
     finally:
@@ -131,7 +131,7 @@ def install_packages(names: list[str]) -> None:
 
 def require_reboot() -> None:
     """Before the upgrade, not after it: the next run must know it after a crash too."""
-    write_atomically(REBOOT_REQUIRED, b"*** System restart required ***\n", 0o644)
+    write_atomically(REBOOT_REQUIRED, b"*** System restart required ***\n")
 
 
 def upgrade_packages() -> None:

@@ -9,12 +9,13 @@ import time
 from colonnade.onhost.lib.answers import Failed, reply
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import rename, write_atomically
+from colonnade.onhost.lib.metrics import Sample
 from colonnade.onhost.lib.unit_names import ending_unit, is_worker, parse_unit
 from colonnade.onhost.steps import app_units, background, detached, workers
 from colonnade.onhost.steps.app_settings import folder_of, is_older
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units
 from colonnade.onhost.steps.plan_steps import StopApp
-from colonnade.onhost.steps.release import write_metrics
+from colonnade.onhost.steps.release import publish_metric
 from colonnade.onhost.steps.release_state import discard, one_at_a_time, root_of
 from colonnade.onhost.steps.waiting import operator_is_gone
 
@@ -42,7 +43,7 @@ def _mark_paused(app: str) -> None:
     if is_older(app):
         raise Failed(f"{app} cannot be paused before the first apply of this version of colonnade")
     if not os.path.exists(background.pause_mark(app)):
-        write_atomically(background.pause_mark(app), b"paused\n", 0o644)
+        write_atomically(background.pause_mark(app), b"paused\n")
         measure_pause(app)
 
 
@@ -77,7 +78,7 @@ def _resume_mark(app: str) -> str:
 
 def measure_pause(app: str) -> None:
     is_paused = os.path.exists(background.pause_mark(app))
-    write_metrics(f"paused-{app}", f'colonnade_app_paused{{app="{app}"}} {is_paused:d}\n')
+    publish_metric(f"paused-{app}", Sample("colonnade_app_paused", is_paused, {"app": app}))
 
 
 def stop_app(step: StopApp) -> None:

@@ -14,6 +14,7 @@ from contextlib import suppress
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.document_versions import stamp
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.steps import file_lists
 from colonnade.onhost.steps.file_lists import GroupNames, Groups
 from colonnade.onhost.steps.layers import USER_BASE, fill, lacking, require_usable_as
@@ -21,7 +22,6 @@ from colonnade.onhost.steps.release_state import discard, history, link, one_at_
 from colonnade.onhost.steps.unfinished import attend
 
 HISTORY = 200
-METRICS = "/var/lib/colonnade-metrics"
 
 
 @one_at_a_time()
@@ -63,10 +63,10 @@ def add_release(app: str, release: str, layers: Mapping[str, str], record: Docum
     for kind, layer in layers.items():
         link(f"{folder}/{kind}", f"../../layers/{layer}")
     if not os.path.exists(f"{folder}/release.json"):
-        write_atomically(f"{folder}/release.json", json.dumps(stamp("release.json", record)).encode(), 0o600)
+        write_atomically(f"{folder}/release.json", json.dumps(stamp("release.json", record)), 0o600)
     # Where units, too, can see it.
-    write_atomically(f"{folder}/runtime.{record['runtime']}", b"", 0o644)
-    write_atomically(f"{folder}/release.env", variables(folder, release).encode(), 0o600)
+    write_atomically(f"{folder}/runtime.{record['runtime']}", b"")
+    write_atomically(f"{folder}/release.env", variables(folder, release), 0o600)
 
 
 def variables(folder: str, release: str) -> str:
@@ -89,14 +89,14 @@ def point(app: str, links: Mapping[str, str]) -> None:
             discard(f"{root_of(app)}/{name}")
     if current := links.get("current"):
         # Servers on two releases are an alert.
-        write_metrics(f"release-{app}", f'colonnade_release_info{{app="{app}",release="{current}"}} 1\n')
+        publish_metric(f"release-{app}", Sample("colonnade_release_info", 1, {"app": app, "release": current}))
 
 
-def write_metrics(name: str, lines: str) -> None:
-    """Leaves numbers for node-exporter. On a full disk the way back has to work, measured or not."""
+def publish_metric(name: str, sample: Sample) -> None:
+    """Writes a file for node-exporter. On a full disk the way back has to work, measured or not."""
     with suppress(OSError):
-        os.makedirs(METRICS, exist_ok=True)
-        write_atomically(f"{METRICS}/{name}.prom", lines.encode(), 0o644)
+        os.makedirs(os.path.dirname(path_of(name)), exist_ok=True)
+        write_metrics(path_of(name), [sample], {}, durable=True)
 
 
 @one_at_a_time()
@@ -105,7 +105,7 @@ def write_intent(app: str, intent: Document | None) -> None:
     path = f"{root_of(app)}/deploy.json"
     if intent is not None:
         attend(app)
-        write_atomically(path, json.dumps(stamp("deploy.json", intent)).encode(), 0o600)
+        write_atomically(path, json.dumps(stamp("deploy.json", intent)), 0o600)
     else:
         discard(path)
 
@@ -114,7 +114,7 @@ def write_intent(app: str, intent: Document | None) -> None:
 def mark_migrated(app: str, release: str, irreversible: bool) -> None:
     """Notes that a server has run the release's migration for the whole site."""
     for name in ("migrated", *(["irreversible"] if irreversible else [])):
-        write_atomically(f"{root_of(app)}/releases/{release}/{name}", b"", 0o644)
+        write_atomically(f"{root_of(app)}/releases/{release}/{name}", b"")
 
 
 @one_at_a_time()
@@ -137,4 +137,4 @@ def forget_all_migrations(app: str) -> None:
 def add_to_history(app: str, line: Document) -> None:
     root = root_of(app)
     entries = [*history(root)[-HISTORY:], stamp("history.jsonl", line)]
-    write_atomically(f"{root}/history.jsonl", "".join(f"{json.dumps(entry)}\n" for entry in entries).encode(), 0o600)
+    write_atomically(f"{root}/history.jsonl", "".join(f"{json.dumps(entry)}\n" for entry in entries), 0o600)

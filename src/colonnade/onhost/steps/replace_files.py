@@ -8,7 +8,7 @@ import shutil
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import shell
-from colonnade.onhost.lib.files import flush
+from colonnade.onhost.lib.files import NEW, flush
 from colonnade.onhost.steps.plan_steps import NewFile, Ownership
 
 # A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.
@@ -42,7 +42,7 @@ def replace_files(files: list[NewFile]) -> None:
 
 
 def staged(file: NewFile) -> str:
-    return file["path"] + ".colonnade-new"
+    return file["path"] + NEW
 
 
 def stage(file: NewFile) -> None:

@@ -31,4 +31,4 @@ def record_schedule(app: str, job: str, settings: str) -> None:
     live, wanted = text(f"{app_units.UNITS}/{timer}"), template_of(app, settings, timer)
     if CALENDAR.findall(live)[:1] != CALENDAR.findall(wanted)[:1]:
         os.makedirs(os.path.dirname(schedule_path(app, job)), mode=0o700, exist_ok=True)
-        write_atomically(schedule_path(app, job), f"COLONNADE_SCHEDULED_SINCE={time.time():.3f}\n".encode(), 0o600)
+        write_atomically(schedule_path(app, job), f"COLONNADE_SCHEDULED_SINCE={time.time():.3f}\n", 0o600)

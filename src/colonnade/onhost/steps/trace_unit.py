@@ -62,7 +62,7 @@ class Lines:
 
 def write_variables(path: str, text: str) -> None:
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    write_atomically(path, text.encode(), 0o600)
+    write_atomically(path, text, 0o600)
 
 
 def run_traced(unit: TracedUnit, options: Sequence[str]) -> Iterator[Event]:

@@ -48,7 +48,7 @@ def read_host() -> Host:
 
 
 def write_mark(mark: str) -> None:
-    write_atomically(MARK, mark.encode(), 0o644)
+    write_atomically(MARK, mark)
 
 
 def answer_names(address: str) -> Iterator[tuple[str, str]]:

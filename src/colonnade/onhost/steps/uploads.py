@@ -15,6 +15,7 @@ from collections.abc import Iterator, Sequence
 from typing import NoReturn, TypedDict
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import NEW
 from colonnade.onhost.lib.users import acting_as
 
 PIECE = 1 << 20
@@ -76,7 +77,7 @@ def receive_uploads(folder: str, user: str) -> None:
         for member in archive:
             path = os.path.join(folder, member.name)
             os.makedirs(os.path.dirname(path), exist_ok=True)
-            beside = path + ".colonnade-new"
+            beside = path + NEW
             with open(beside, "wb") as target:
                 shutil.copyfileobj(archive.extractfile(member), target, PIECE)  # type: ignore[arg-type]
             os.utime(beside, (member.mtime, member.mtime))

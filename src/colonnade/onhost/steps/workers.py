@@ -106,7 +106,7 @@ def end_workers(app: str, slot: int, end: Sequence[str]) -> None:
     if not names:
         return
     for name in names:
-        write_atomically(f"{root_of(app)}/workers/{name}.retired", b"", 0o644)
+        write_atomically(f"{root_of(app)}/workers/{name}.retired", b"")
     run(["systemctl", "stop", unit])
     done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *end, *names])
     if done.returncode:

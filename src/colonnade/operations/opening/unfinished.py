@@ -8,12 +8,11 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from colonnade.model.drain import LEASES
 from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
 from colonnade.observe.unfinished_changes import read_unfinished_changes
 from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
-from colonnade.onhost.steps.candidates import LEASE_PREFIX
+from colonnade.onhost.steps.candidates import LEASE_PREFIX, LEASES
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session

@@ -81,7 +81,7 @@ class Guard:
     def __init__(self, app: str) -> None:
         self.app, self.relay = app, Relay()
         self.cluster, self.own_database = Database(), Database(user=app, dbname=app)
-        self._named: set[tuple] = set()
+        self._named: set[tuple[object, ...]] = set()
 
     async def watch(self, stopping: asyncio.Event) -> None:
         # Connects now: visitors who queue behind the migration can use up the app's connections.

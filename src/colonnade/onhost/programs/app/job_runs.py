@@ -8,11 +8,14 @@ import re
 import subprocess
 import sys
 import time
+from typing import Any
 
 # A run without a heartbeat for so long has lost its server. The next one may start.
 SILENCE = 120
 # `colonnade db copy` makes this table, and `colonnade db start-jobs` drops it.
 IS_OFF = "SELECT to_regclass('colonnade.jobs_off') IS NOT NULL"
+
+Rows = list[tuple[Any, ...]]
 
 
 def next_times(schedule: str, after: float) -> list[int]:
@@ -26,14 +29,14 @@ def next_times(schedule: str, after: float) -> list[int]:
     return [calendar.timegm(time.strptime(text, "%Y-%m-%d %H:%M:%S")) for text in times]
 
 
-def run_transaction(*statements: str, **values: object) -> list[tuple]:
+def run_transaction(*statements: str, **values: object) -> Rows:
     """The rows of the last statement that returns any."""
     import psycopg2  # Here, so that colonnade's tests need no PostgreSQL.
 
     connection = psycopg2.connect(os.environ["COLONNADE_RUNS_URL"], connect_timeout=60)
     try:
         with connection, connection.cursor() as cursor:
-            rows: list[tuple] = []
+            rows: Rows = []
             for statement in statements:
                 cursor.execute(statement, values)
                 rows = cursor.fetchall() if cursor.description else rows

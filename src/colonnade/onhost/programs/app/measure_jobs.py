@@ -11,11 +11,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.unit_names import AppUnit, parse_unit
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
 
-UNITS, METRICS, APPS = Path("/etc/systemd/system"), Path("/var/lib/colonnade-metrics"), Path("/srv/colonnade")
+UNITS, APPS = Path("/etc/systemd/system"), Path("/srv/colonnade")
 HAS_RUNS = "SELECT to_regclass('colonnade.runs') IS NOT NULL"
 LAST_RUNS = read_sql(__name__, "last-runs.sql")
 
@@ -30,14 +31,12 @@ def main(app: str) -> None:
         print(str(error).strip(), file=sys.stderr)
         return
     runs = {job: [float(moment or 0) for moment in moments] for job, *moments in rows}
-    part = METRICS / f".jobs-{app}"
-    part.write_text("".join(sorted(samples(app, runs, is_off))))
-    part.replace(METRICS / f"jobs-{app}.prom")
+    write_metrics(path_of(f"jobs-{app}"), samples(app, runs, is_off), {})
 
 
-def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[str]:
-    """Yields the lines of each job that has a timer. A job is due at its first time after its last run or change."""
-    for timer in UNITS.glob(AppUnit(app, "*").timer):
+def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[Sample]:
+    """Yields the times of each job that has a timer. A job is due at its first time after its last run or change."""
+    for timer in sorted(UNITS.glob(AppUnit(app, "*").timer)):
         text = timer.read_text()
         if f"for a generation of {app}:" not in text:
             continue
@@ -47,4 +46,4 @@ def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[st
         if not is_off and (times := next_times(schedule, max(last_seen, timer.stat().st_mtime))):
             moments["due"] = times[0]
         for kind, moment in moments.items():
-            yield f'colonnade_job_{kind}_timestamp_seconds{{app="{app}",name="{timer.stem}"}} {moment:.3f}\n'
+            yield Sample(f"colonnade_job_{kind}_timestamp_seconds", round(moment, 3), {"app": app, "name": timer.stem})

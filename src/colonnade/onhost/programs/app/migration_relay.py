@@ -40,7 +40,7 @@ class Relay:
     """The connections of one run of a migration."""
 
     def __init__(self) -> None:
-        self._open: dict[Session, asyncio.Task] = {}
+        self._open: dict[Session, asyncio.Task[None]] = {}
         self._closed = Changes()
         self.is_stopped = False
 

@@ -20,7 +20,7 @@ from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 
 from colonnade.onhost.lib.own_files import read_sql
-from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
+from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, Rows, next_times, run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.programs.app.stopping import LOOK_EVERY, Members, own_unit, stop_unit
 
@@ -106,7 +106,7 @@ def is_off(job: str) -> bool:
     return bool(require_rows(job, IS_OFF)[0][0])
 
 
-def require_rows(job: str, /, *statements: str, **values: object) -> list[tuple]:
+def require_rows(job: str, /, *statements: str, **values: object) -> Rows:
     rows = retry_transaction(DATABASE_TIMEOUT, *statements, **values)
     if rows is None:
         sys.exit(f"{job}: no database for {DATABASE_TIMEOUT} s: not run, because another server may run it")
@@ -158,7 +158,7 @@ def send_heartbeats(job: str, token: str, timer: KillTimer, ended: threading.Eve
             timer.set(began)
 
 
-def retry_transaction(timeout: float, *statements: str, **values: object) -> list[tuple] | None:
+def retry_transaction(timeout: float, *statements: str, **values: object) -> Rows | None:
     """Repeats a transaction until the database answers. None if it does not within the timeout."""
     import psycopg2
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import os
 import signal
-import socket
 import subprocess
 import threading
 import time
@@ -17,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.programs.app.job_runs import run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.steps.transient import with_sizes_in_bytes
@@ -146,8 +146,3 @@ def run(unit: str, arguments: tuple[str, ...]) -> int:
 def stop(unit: str) -> bool:
     """Waits until the unit has finished its work, and returns whether it is known to have ended."""
     return subprocess.run(["systemctl", "stop", unit], stderr=subprocess.DEVNULL, check=False).returncode in STOPPED
-
-
-def notify(message: str) -> None:
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        systemd.sendto(message.encode(), os.environ["NOTIFY_SOCKET"])

@@ -6,12 +6,12 @@ import json
 import os
 import sys
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 from colonnade.onhost.lib.answers import Failed, answer, reply
 from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.lib.own_files import beside_launcher
-from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
+from colonnade.onhost.programs.deploy_keys.deploy_requests import Grant, checked
 from colonnade.onhost.steps.release_state import loaded
 
 LOCK = "/run/colonnade.deploy-key.{app}.lock"
@@ -30,7 +30,7 @@ def serve(grant_file: str) -> int:
     """Answers requests until standard input ends, or one is refused. Returns the exit status."""
     while line := sys.stdin.buffer.readline(LONGEST):
         # Anew each time: a connection that is open must not outlast its grant.
-        if not (grant := loaded(grant_file)):
+        if not (grant := cast(Grant | None, loaded(grant_file))):
             return refuse("this app has no deploy keys")
         try:
             sent = json.loads(line)

@@ -10,10 +10,10 @@ import shlex
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, NotRequired, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.steps import (
@@ -83,16 +83,59 @@ class Hello(TypedDict):
     passwords: NotRequired[dict[str, str]]
 
 
-def checked(grant: Document, request: Document) -> partial[Any]:
+class Workers(TypedDict):
+    """The workers of one slot."""
+
+    names: Sequence[str]
+    units: Sequence[str]
+    end: Sequence[str]
+
+
+class ReleaseGrant(TypedDict):
+    generations: Sequence[Workers]
+    processes: Sequence[str]
+    group: str
+    runtime: str
+
+
+class MigrateGrant(migrate.MigrateUnit):
+    limit: int
+
+
+class PagesGrant(TypedDict):
+    host: str
+    paths: Sequence[str]
+    headers: Sequence[str]
+
+
+Scripts = dict[str, tuple[str, str]]
+"""By name: a script, and the pattern of its argument."""
+
+
+class Grant(TypedDict):
+    """What a key may ask of one server, by verb. `apply` writes it. None and False refuse the verb."""
+
+    app: str
+    hello: Document
+    event: bool
+    lock: bool
+    release: ReleaseGrant | None
+    migrate: MigrateGrant | None
+    collect: collect.CollectUnit | None
+    pages: PagesGrant | None
+    step: Scripts
+
+
+def checked(grant: Grant, request: Document) -> partial[Any]:
     """Returns the call that the request asks for. Raises Failed if the key may not ask for it."""
     verb, app = request["verb"], grant["app"]
     if request.get("app", app) != app:
         raise Failed(f"this key is for {app}, not for {request['app']!r}")
     if request.get("modules"):
         raise Failed("this key cannot send code")
-    if verb not in VERBS or not grant[verb]:
+    if verb not in VERBS or not (granted := grant.get(verb)):
         raise Failed(f"this key cannot ask this server for {verb!r}")
-    return VERBS[verb](app, grant[verb], request)
+    return VERBS[verb](app, granted, request)
 
 
 def matching(pattern: str, value: object, what: str) -> str:
@@ -153,11 +196,11 @@ def document(values: Document, required: str, optional: str = "") -> Document:
     return {name: FIELDS[name](values[name]) for name in names}
 
 
-def generation(granted: Document, field: str, request: Document) -> Document:
-    """Returns the granted generation whose `names` or `units` the request has."""
+def granted_workers(granted: ReleaseGrant, field: Literal["names", "units"], request: Document) -> Workers:
+    """Returns the granted workers whose `names` or `units` the request has."""
     for own in granted["generations"]:
         if own[field] == request[field]:
-            return dict(own)
+            return own
     raise Failed(f"{request[field]!r:.80} are not this app's workers")
 
 
@@ -183,7 +226,7 @@ def layer_kind(value: object) -> str:
     return matching(KINDS, value, "a part of a release")
 
 
-def release_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def release_call(app: str, granted: ReleaseGrant, request: Document) -> partial[Any]:
     match request["op"]:
         case "unknown":
             return partial(release.find_unknown_groups, app, group_names(request))
@@ -220,28 +263,28 @@ def release_call(app: str, granted: Document, request: Document) -> partial[Any]
     return workers_call(app, granted, request)
 
 
-def workers_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def workers_call(app: str, granted: ReleaseGrant, request: Document) -> partial[Any]:
     """Drops the settings that a request names: the server chooses them, and prefers the live settings."""
     command = matching("([0-9a-f]{16})?", request.get("command", ""), "a command")
     match request["op"]:
         case "survey":
-            names = [own["names"] for own in granted["generations"]]
-            return partial(app_survey.survey, app, names, granted["processes"])
+            slots = [own["names"] for own in granted["generations"]]
+            return partial(app_survey.survey, app, slots, granted["processes"])
         case "look":
-            return partial(app_survey.read_states, app, generation(granted, "units", request)["units"])
+            return partial(app_survey.read_states, app, granted_workers(granted, "units", request)["units"])
         case "why":
-            units = generation(granted, "units", request)["units"]
+            units = granted_workers(granted, "units", request)["units"]
             age = None if request.get("age") is None else number(request["age"], 1e10)
             return partial(app_survey.read_logs, app, units, number(request["since"], 1e10), age)
         case "begin":
-            names = generation(granted, "names", request)["names"]
+            names = granted_workers(granted, "names", request)["names"]
             return partial(generations.start_workers, app, release_or_none(request["release"]), names, "", command)
         case "turn":
-            names, name = generation(granted, "names", request)["names"], release_or_none(request["release"])
+            names, name = granted_workers(granted, "names", request)["names"], release_or_none(request["release"])
             fresh = bool(request.get("fresh"))
             return partial(generations.start_release, app, name, names, granted["processes"], fresh, "", command)
         case "retire":
-            own = generation(granted, "names", request)
+            own = granted_workers(granted, "names", request)
             return partial(generations.retire_workers, app, own["names"], own["end"], bool(request["kill"]), command)
         case "renew":
             return partial(generations.renew_candidate, app, command)
@@ -250,12 +293,12 @@ def workers_call(app: str, granted: Document, request: Document) -> partial[Any]
     raise Failed(f"this key cannot ask for {request['op']!r:.80}")
 
 
-def granted_unit(granted: Document, name: str) -> Any:
+def granted_unit(granted: MigrateGrant | collect.CollectUnit, name: str) -> Any:
     """Returns the unit that `apply` has granted, for this release."""
     return {**granted, "properties": [line.replace(RELEASE, name) for line in granted["properties"]]}
 
 
-def migrate_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def migrate_call(app: str, granted: MigrateGrant, request: Document) -> partial[Any]:
     # To systemd 0 is no limit.
     limit = max(1, int(number(request["limit"], granted["limit"])))
     name, seen = release_id(request["release"]), int(number(request["seen"], 1e9))
@@ -265,7 +308,7 @@ def migrate_call(app: str, granted: Document, request: Document) -> partial[Any]
     return partial(migrate.run_migration, app, name, unit, bool(request["start"]), limit, seen, shown=shown)
 
 
-def collect_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def collect_call(app: str, granted: collect.CollectUnit, request: Document) -> partial[Any]:
     if request["op"] == "clear":
         return partial(collect.remove_collected, app)
     limit, most = max(1, int(number(request["limit"], LONGEST_COLLECT))), number(request["most"], LARGEST_COLLECT)
@@ -273,7 +316,7 @@ def collect_call(app: str, granted: Document, request: Document) -> partial[Any]
     return partial(collect.collect_static, app, name, granted_unit(granted, name), limit, most)
 
 
-def pages_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def pages_call(app: str, granted: PagesGrant, request: Document) -> partial[Any]:
     number(len(request["requests"]), MOST_PAGES)
     requests = []
     for path, sent in request["requests"]:
@@ -284,7 +327,7 @@ def pages_call(app: str, granted: Document, request: Document) -> partial[Any]:
     return partial(https.request_pages, granted["host"], requests, number(request["seconds"], LONGEST_PAGE))
 
 
-def script_call(app: str, granted: Document, request: Document) -> partial[Any]:
+def script_call(app: str, granted: Scripts, request: Document) -> partial[Any]:
     if request["name"] not in granted:
         raise Failed(f"this key cannot ask this server for {request['name']!r:.80}")
     script, pattern = granted[request["name"]]
