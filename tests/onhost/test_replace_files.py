@@ -84,7 +84,7 @@ def test_nothing_after_a_failure_is_done(agent: Agent) -> None:
     assert not two.exists()
 
 
-@pytest.mark.parametrize("moment", ["stage", "flush", "check", "keep"])
+@pytest.mark.parametrize("moment", ["stage", "flush", "check", "link_old_file"])
 def test_an_interruption_leaves_the_old_files_and_nothing_beside_them(
     agent: Agent, monkeypatch: pytest.MonkeyPatch, moment: str
 ) -> None:

@@ -57,7 +57,7 @@ def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = Fa
         changes += [*copies, *new_generations(design, actual, copies)]
     changes += missing_state_files(design.layout.site, actual)
     changes += marker_changes(design.layout.site, actual)
-    marked = tuple(replace(c, first=_first(c, actual[c.server])) for c in changes)
+    marked = tuple(replace(c, first=_affects_nothing_running(c, actual[c.server])) for c in changes)
     if len(design.servers) == 1:
         marked = tuple(replace(c, effect=NO_OTHER_SERVER) if _stops_requests(c) else c for c in marked)
     plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (GENERATION,), (RETIRE,)), marked)
@@ -69,8 +69,8 @@ def _stops_requests(change: Change) -> bool:
     return bool(change.stops and not change.first and component and (component.survives or component.needed_by))
 
 
-def _first(change: Change, actual: Actual) -> bool:
-    """Nothing that runs can notice the change: what prepares never does, the rest not before its first start."""
+def _affects_nothing_running(change: Change, actual: Actual) -> bool:
+    """Returns whether nothing that runs can notice the change: it only prepares, or precedes a first start."""
     if change.component in (PREPARE, PROGRAMS, RELEASE, RETIRE):
         return not change.stops
     if change.component == GENERATION:

@@ -1,4 +1,4 @@
-"""Alerts on what every server has: is it there, do its daemons run, is there room."""
+"""Alerts on every server: its availability, its capacity, its clock and its updates."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ WARNING, CRITICAL = Severity.WARNING, Severity.CRITICAL
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
-    yield from _there()
-    yield from _room()
-    yield from _clock()
-    yield from _updates()
+    yield from _availability_alerts()
+    yield from _capacity_alerts()
+    yield from _clock_alerts()
+    yield from _update_alerts()
 
 
-def _there() -> Iterable[Rule]:
+def _availability_alerts() -> Iterable[Rule]:
     processes = f'label_replace({active()}, "app", "$1", "name", "{ANY_PROCESS}")'
     paused = f"{processes} and on (server, app) colonnade_app_paused == 1"
     # A process that must not overlap with its predecessor waits for it, up to a day.
@@ -65,7 +65,7 @@ def _there() -> Iterable[Rule]:
     )
 
 
-def _room() -> Iterable[Rule]:
+def _capacity_alerts() -> Iterable[Rule]:
     is_of_app = f'match "^{app_disks.DISKS}/" $labels.mountpoint'
     effect = "{{ if " + is_of_app + " }}the writes of this disk's app fail{{ else }}databases stop{{ end }}"
     yield AlertRule(
@@ -125,7 +125,7 @@ def _room() -> Iterable[Rule]:
     )
 
 
-def _clock() -> Iterable[Rule]:
+def _clock_alerts() -> Iterable[Rule]:
     yield AlertRule(
         "ClockSkew",
         "abs(node_time_seconds - timestamp(node_time_seconds)) > 1",
@@ -137,7 +137,7 @@ def _clock() -> Iterable[Rule]:
     )
 
 
-def _updates() -> Iterable[Rule]:
+def _update_alerts() -> Iterable[Rule]:
     yield AlertRule(
         "PatchOverdue",
         # One alert, for the server that has waited longest: one command patches all of them.

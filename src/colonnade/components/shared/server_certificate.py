@@ -1,4 +1,4 @@
-"""A daemon's certificate under the names of its server: how most components offer theirs, and ask by it."""
+"""Builds a daemon's certificate with its server's names, and a monitor's request with its own certificate."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ def server_certificate(
     authority: Authority = Authority.SITE,
     servers: Authority = Authority.SITE,
 ) -> Certificate:
-    """For the server's name and address; `role` adds the name of all that have it, `loopback` 127.0.0.1."""
+    """Returns a daemon's certificate, for its server's names and address.
+
+    `role` adds the name that all servers of that role share, and `loopback` adds 127.0.0.1.
+    """
     first = () if role is None else (site.role_name(role),)
     last = ("127.0.0.1",) if loopback else ()
     return Certificate(
@@ -37,7 +40,7 @@ def server_certificate(
 
 
 def ask_monitor(layout: Layout, server: Server, port: int, path: str) -> str:
-    """A shell command on a monitor that asks one of its daemons, which answers only monitors."""
+    """Returns a shell command by which a monitor asks one of its own daemons. These answer only monitors."""
     tls = layout.certificate("monitor", server)
     show = f"--cacert {tls.ca_path} --cert {tls.certificate_path} --key {tls.key_path}"
     return f"curl -sf -m 2 {show} https://{host_port(server.address, port)}{path}"

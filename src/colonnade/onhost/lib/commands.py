@@ -9,14 +9,14 @@ from colonnade.onhost.lib.answers import Failed
 
 
 def run(command: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
-    """Output and errors together, as text."""
+    """Runs a command, and returns it with its output and errors together as text."""
     return subprocess.run(
         command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options
     )
 
 
 def require(command: list[str], **options: Any) -> None:
-    """Failed when the command does."""
+    """Runs a command. Raises Failed with its output if it fails."""
     done = run(command, **options)
     if done.returncode:
         raise Failed("{} failed".format(" ".join(command[:3])), done.stdout)
@@ -31,7 +31,7 @@ def output_of(*command: str, text: str = "", timeout: float | None = 120) -> str
 
 
 def shell(command: str, timeout: float) -> tuple[int, str]:
-    """Exit status and output of a shell command; 124 when it takes too long, as timeout(1) has it."""
+    """Returns the exit status and output of a shell command. The status is 124 after the timeout, as in timeout(1)."""
     try:
         done = run(["/bin/sh", "-c", command], timeout=timeout)
     except subprocess.TimeoutExpired as expired:

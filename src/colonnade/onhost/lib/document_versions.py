@@ -13,7 +13,7 @@ STAMP = ("version", "written_by")
 
 
 def add_table(document: dict[str, Any]) -> dict[str, Any]:
-    """Names of servers were the document's own keys."""
+    """Moves the servers into a table. In version 1 their names were the document's own keys."""
     return {"servers": document}
 
 
@@ -31,7 +31,7 @@ MIGRATIONS = {
 
 
 def stamp(name: str, document: dict[str, Any]) -> dict[str, Any]:
-    """The document as it is written."""
+    """Returns the document with its version and its writer's, as it is written."""
     return {**document, "version": newest_version(name), "written_by": VERSION}
 
 
@@ -40,7 +40,7 @@ def newest_version(name: str) -> int:
 
 
 def version_of(document: dict[str, Any]) -> int:
-    """Documents from before there were versions have version 1."""
+    """Returns the document's version, which is 1 if the document names none."""
     return int(document.get("version", 1))
 
 
@@ -49,7 +49,7 @@ def is_newer(name: str, document: dict[str, Any]) -> bool:
 
 
 def migrate(name: str, document: dict[str, Any]) -> dict[str, Any]:
-    """The document in the newest version that is known here; a newer one stays as it is."""
+    """Returns the document in the newest version that is known here. A newer document stays as it is."""
     version = version_of(document)
     for migration in MIGRATIONS[name][version - 1 :]:
         version += 1

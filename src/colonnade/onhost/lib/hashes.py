@@ -18,7 +18,7 @@ PIECE = 1 << 20
 
 
 def describe(path: str) -> list[str] | None:
-    """[sha256, owner, group, mode] of a file or directory; None when it is not there."""
+    """Returns the SHA-256, owner, group and mode of a file or directory, or None if it is missing."""
     try:
         status = os.stat(path)
         digest = "" if os.path.isdir(path) else file_hash(path)
@@ -37,7 +37,7 @@ def digest(data: bytes) -> str:
 
 
 def copy_hashed(source: IO[bytes] | io.BufferedIOBase, target: IO[bytes]) -> str:
-    """The SHA-256 of what was copied. Some files are larger than the memory of a server."""
+    """Copies a stream in pieces, and returns its SHA-256. Some files are larger than the memory of a server."""
     content = sha256()
     while piece := source.read(PIECE):
         content.update(piece)

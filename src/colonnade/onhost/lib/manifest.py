@@ -14,7 +14,7 @@ MANIFEST = STATE + "/manifest.json"
 
 
 def load_manifest() -> Document:
-    """Files, units, tasks, packages and users by name, and the members of the site."""
+    """Returns the files, units, tasks, packages and users by name, and the members of the site."""
     try:
         with open(MANIFEST) as file:
             manifest = migrate("manifest.json", json.load(file))
@@ -28,6 +28,6 @@ def load_manifest() -> Document:
 
 
 def save_manifest(manifest: Document) -> None:
-    """After each step. Its flush also commits the links, folders and removals of that step on the same file system."""
+    """Writes the manifest after a step. That also flushes the step's links, folders and removals on the same disk."""
     os.makedirs(STATE, mode=0o700, exist_ok=True)
     write_atomically(MANIFEST, json.dumps(stamp("manifest.json", manifest), sort_keys=True).encode(), 0o600)

@@ -28,7 +28,7 @@ class OpenedFiles:
         self.events = FileIO(descriptor) if descriptor >= 0 else None
 
     def read(self) -> None:
-        """To be called often: the kernel keeps 16,384 events."""
+        """Takes the kernel's events. Call it often: the kernel keeps only 16,384."""
         while self.events and (data := self.events.read(MOST)):
             self.note(data)
 
@@ -43,13 +43,13 @@ class OpenedFiles:
                 self.names.add(source(os.path.normpath(f"{self.folders[watch]}/{os.fsdecode(name)}")))
 
     def paths(self) -> list[str] | None:
-        """From the folder; None if some may be missing."""
+        """Returns the opened files, relative to the folder, or None if some may be missing."""
         self.read()
         return sorted(self.names) if self.complete else None
 
 
 def source(path: str) -> str:
-    """Python opens the compiled form of a module only."""
+    """Returns the source file of a compiled module, or else the path itself. Python opens only the compiled form."""
     folder, _, name = path.rpartition("/")
     if not folder.endswith(BYTECODE):
         return path

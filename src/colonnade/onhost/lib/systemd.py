@@ -8,14 +8,14 @@ from colonnade.onhost.lib.commands import run
 
 
 def unit_states(names: list[str]) -> dict[str, list[str]]:
-    """Unit: [ActiveState, UnitFileState, ConditionResult]."""
+    """Returns each unit's ActiveState, UnitFileState and ConditionResult."""
     keys = ("ActiveState", "UnitFileState", "ConditionResult")
     properties = shown_by_systemd(names, ",".join(keys))
     return {name: [values.get(key, "") for key in keys] for name, values in properties.items()}
 
 
 def shown_by_systemd(names: list[str], properties: str) -> dict[str, dict[str, str]]:
-    """Unit: its properties by name."""
+    """Returns each unit's values of these properties, which are separated by commas."""
     if not names:
         return {}
     done = run(["systemctl", "show", "-p", f"Id,{properties}", *names])

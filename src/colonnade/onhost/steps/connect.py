@@ -23,7 +23,10 @@ def try_targets(targets: Sequence[tuple[str, str, int, bool]]) -> list[list[str]
 
 
 def connect(address: str, protocol: str, port: int, answers: bool) -> list[str]:
-    """[What went wrong, or nothing; the address that the other one saw]. `answers`: its `listen` is there."""
+    """Tries a port, and returns the problem, or nothing, and the address that the other server saw.
+
+    `answers` says that the other server runs `listen` on the port.
+    """
     if protocol == "vrrp":
         return [send_vrrp(address), ""]
     try:
@@ -54,7 +57,7 @@ def exchange(connection: socket.socket) -> list[str]:
 
 
 def exchange_datagrams(address: str, port: int) -> str:
-    """The address that the other one saw. Any packet may be lost."""
+    """Returns the address that the other server saw. Sends several packets, since any may be lost."""
     with socket.socket(family(address), socket.SOCK_DGRAM) as question:
         question.settimeout(TIMEOUT / DATAGRAMS)
         question.connect((address, port))
@@ -66,7 +69,7 @@ def exchange_datagrams(address: str, port: int) -> str:
 
 
 def send_vrrp(address: str) -> str:
-    """The other server tells the operator whether one has arrived."""
+    """Sends VRRP packets, and returns the problem, or nothing. The other server reports whether any has arrived."""
     try:
         with socket.socket(family(address), socket.SOCK_RAW, VRRP) as packets:
             for _ in range(DATAGRAMS):

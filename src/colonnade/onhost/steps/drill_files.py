@@ -49,5 +49,5 @@ def read(folder: str, name: str) -> bytes:
 
 
 def content(name: str) -> bytes:
-    """4 kB."""
+    """Returns the 4 kB that the file of this name must have."""
     return hashlib.sha256(name.encode()).digest() * 128

@@ -14,7 +14,18 @@ from collections.abc import Iterator
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import shell
 from colonnade.onhost.lib.files import exclusive, write_atomically
-from colonnade.onhost.steps.fault_undo import FOLDER, SECONDS, Made, Undone, arm, disarm, is_active, path, undone, unit
+from colonnade.onhost.steps.fault_undo import (
+    FOLDER,
+    SECONDS,
+    Made,
+    Undone,
+    arm,
+    disarm,
+    is_active,
+    path,
+    run_undo,
+    unit,
+)
 
 # What has broken nothing by then is undone again; a planned switchover takes 5 s.
 INJECT_SECONDS = 30
@@ -43,7 +54,7 @@ def inject_fault(
 def undo_fault(name: str, undo: str) -> Iterator[tuple[float, Undone | None]]:
     yield begin()
     with exclusive(path(name, "lock"), INJECT_SECONDS):
-        result = undone(name, undo)
+        result = run_undo(name, undo)
         yield time.monotonic(), result
 
 
@@ -51,7 +62,7 @@ def undo_all_faults() -> dict[str, Undone]:
     """Undoes the faults that a killed drill has left here."""
     begin()
     names = sorted(file.removesuffix(".undo") for file in os.listdir(FOLDER) if file.endswith(".undo"))
-    return {name: undone(name, f"/bin/sh {path(name, 'undo')}") for name in names}
+    return {name: run_undo(name, f"/bin/sh {path(name, 'undo')}") for name in names}
 
 
 def begin() -> tuple[float, None]:

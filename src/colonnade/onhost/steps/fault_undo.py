@@ -50,31 +50,31 @@ def arm(identity: str, undo: str, within: float) -> None:
         raise Failed(f"its revert timer could not be started: {done.stdout.strip()}")
 
 
-def undone(identity: str, command: str) -> Undone:
-    """Also where nothing is known of the fault: the server may have booted since."""
+def run_undo(identity: str, command: str) -> Undone:
+    """Undoes a fault, even if nothing is known of it here: the server may have booted since."""
     service = unit(identity, "service")
-    itself, injected = is_active(service), recorded(identity)
-    at, problem = (by_unit if show(service, "LoadState") == "loaded" else by_hand)(service, command)
+    itself, injected = is_active(service), read_injection(identity)
+    at, problem = undo_by_unit(service) if show(service, "LoadState") == "loaded" else undo_by_shell(command)
     if not problem:
         disarm(identity)
     return {"itself": itself, "injected": injected, "undone": not problem, "at": at, "reason": problem}
 
 
-def by_unit(service: str, command: str) -> tuple[float, str]:
-    """The same unit that the timer starts: it runs once, whichever is first."""
+def undo_by_unit(service: str) -> tuple[float, str]:
+    """Starts the timer's own unit, so that the undo runs only once. Returns its time and its problem."""
     done = run(["systemctl", "start", service])
     problem = done.stdout.strip() or "failed" if done.returncode else ""
     return int(show(service, "ExecMainStartTimestampMonotonic") or 0) / 1e6, problem
 
 
-def by_hand(service: str, command: str) -> tuple[float, str]:
+def undo_by_shell(command: str) -> tuple[float, str]:
     at = time.monotonic()
     code, output = shell(command, SECONDS)
     return at, output.strip()[-500:] or f"status {code}" if code else ""
 
 
-def recorded(identity: str) -> Made | None:
-    """How the fault was made, where that was after the answer."""
+def read_injection(identity: str) -> Made | None:
+    """Returns how the fault was injected, if that happened after the step's answer."""
     try:
         with open(path(identity, "json")) as file:
             return json.load(file)  # type: ignore[no-any-return]
@@ -83,7 +83,7 @@ def recorded(identity: str) -> Made | None:
 
 
 def disarm(identity: str) -> None:
-    """The timer first, or it would start the unit again."""
+    """Removes the fault's timer, unit and files. The timer goes first, or it would start the unit again."""
     run(["systemctl", "stop", unit(identity, "timer"), unit(identity, "service")])
     run(["systemctl", "reset-failed", unit(identity, "service")])
     for kind in ("undo", "json"):

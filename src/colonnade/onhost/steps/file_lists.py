@@ -27,7 +27,7 @@ def unknown(folder: str, layers: GroupNames) -> dict[str, list[str]]:
 
 
 def complete(folder: str, layers: GroupNames, sent: Groups) -> dict[str, Groups]:
-    """The list of each layer, from the groups that were sent and those that are there."""
+    """Returns each layer's list of files, from the groups that were sent and the groups that the server has."""
     known = {**groups_of_all(folder), **sent}
     return {name: {group: known[group] for group in groups} for name, groups in layers.items()}
 

@@ -43,7 +43,7 @@ Entries = Sequence[Entry]
 
 def lacking(folder: str, layers: Mapping[str, Entries]) -> dict[str, list[str]]:
     """Returns for each layer the keys of the files that no other layer has."""
-    blobs = owned(folder)
+    blobs = files_by_key(folder)
     sizes = {name: {entry[1]: entry[5] for entry in entries if is_file(entry)} for name, entries in layers.items()}
     missing = {name: sorted(key for key in files if key not in blobs) for name, files in sizes.items()}
     needed = GROWTH * sum(sizes[name][key] for name, keys in missing.items() for key in keys)
@@ -63,8 +63,8 @@ def free_bytes(folder: str) -> int:
     return disk.f_bavail * disk.f_frsize
 
 
-def owned(folder: str) -> dict[str, str]:
-    """Key: a file that has it, in any layer."""
+def files_by_key(folder: str) -> dict[str, str]:
+    """Returns the path of a file in any layer for each key that the server has."""
     blobs = {}
     for name in os.listdir(folder):
         if name.endswith(".json"):
@@ -85,7 +85,7 @@ def fill(folder: str, name: str, entries: Entries, group: str | None, kind: str 
     shutil.rmtree(part, ignore_errors=True)
     try:
         os.mkdir(part, 0o700)
-        sources = {**owned(folder), **unpacked(f"{part}/{BLOBS}")}
+        sources = {**files_by_key(folder), **unpack_files(f"{part}/{BLOBS}")}
         grow(part, entries, sources)
         place = part if kind == PYTHON else f"{folder}/{python}"
         interpreter = interpreter_in(place, group) if python and group else None
@@ -100,7 +100,7 @@ def fill(folder: str, name: str, entries: Entries, group: str | None, kind: str 
             compile_modules(part, f"{folder}/{name}", interpreter)
         # Last, so that root follows none of them: they may come from a deploy key.
         add_links(part, entries)
-        keep(f"{folder}/{name}.json", {entry[1]: entry[0] for entry in entries if is_file(entry)})
+        write_index(f"{folder}/{name}.json", {entry[1]: entry[0] for entry in entries if is_file(entry)})
         rename(part, f"{folder}/{name}")
     except OSError as error:
         raise Failed(f"the release could not be unpacked: {error.strerror or error}") from error
@@ -115,7 +115,7 @@ def require_inside(entries: Entries) -> None:
 
 
 def is_inside(path: str, folder: str) -> bool:
-    """With all links followed."""
+    """Returns whether the path is in the folder, with all links followed."""
     return f"{os.path.realpath(path)}/".startswith(f"{os.path.realpath(folder)}/")
 
 
@@ -130,7 +130,7 @@ def add_links(part: str, entries: Entries) -> None:
 
 
 def require_usable_as(kind: str, layer: str) -> None:
-    """nginx follows links among static files, and root writes an image's accounts anew on a new server."""
+    """Refuses dangerous links: nginx follows links among static files, and root rewrites an image's accounts."""
     paths = []
     if kind == "static":
         paths = [f"{root}/{name}" for root, folders, files in os.walk(layer) for name in (*folders, *files)]
@@ -146,8 +146,8 @@ def allow(path: str, group: str | None) -> None:
     os.chmod(path, 0o750 if group else 0o755)
 
 
-def unpacked(folder: str) -> dict[str, str]:
-    """The files of the tar on standard input: each is named by its key, which its content has to match."""
+def unpack_files(folder: str) -> dict[str, str]:
+    """Unpacks the tar on standard input, and returns the paths by key. Each file's content must match its key."""
     os.makedirs(folder)
     layers = {}
     with tarfile.open(fileobj=sys.stdin.buffer, mode="r|gz") as tar:
@@ -159,12 +159,12 @@ def unpacked(folder: str) -> dict[str, str]:
                 content = copy_hashed(cast(IO[bytes], tar.extractfile(member)), file)
             if content != member.name[:64]:
                 raise Failed("the release arrived corrupt")
-    flushed(layers.values())
+    flush_all(layers.values())
     return layers
 
 
-def flushed(paths: Collection[str]) -> None:
-    """A release is named live only once all of it is on the disk. Compiled files are made anew if they are not."""
+def flush_all(paths: Collection[str]) -> None:
+    """Writes these files to the disk, before their release can go live. Lost compiled files are made anew."""
     if len(paths) > MANY:
         os.sync()
         return
@@ -181,22 +181,22 @@ def grow(part: str, entries: Entries, sources: dict[str, str]) -> None:
         if link is not None:
             continue
         os.makedirs(os.path.dirname(target), exist_ok=True)
-        joined(sources[key], target)
+        link_or_copy(sources[key], target)
         os.chmod(target, 0o755 if executable else 0o644)
         os.utime(target, (time, time))
 
 
 def take_bytecode(part: str, entries: Entries, sources: dict[str, str], interpreter: Interpreter | None) -> None:
-    """Of modules that another layer has."""
+    """Links the compiled form of each module that another layer has already."""
     for path, key, _, _, link, _ in entries:
         if link is None and key != FOLDER and path.endswith(".py") and BLOBS not in sources[key]:
-            with_bytecode(bytecode(sources[key], interpreter), bytecode(f"{part}/{path}", interpreter))
+            link_bytecode(bytecode(sources[key], interpreter), bytecode(f"{part}/{path}", interpreter))
 
 
 def add_accounts(part: str, group: str | None) -> None:
-    """The image's users, and before them the app's own: its number differs from server to server.
+    """Puts the app's user before the image's own users. Its number differs from server to server.
 
-    Its home is a folder that it can write to. Java takes it from here.
+    Its home is a folder that it can write to. Java takes the home from here.
     """
     lines = {"passwd": "", "group": ""}
     if group:
@@ -211,7 +211,7 @@ def add_accounts(part: str, group: str | None) -> None:
         flush(f"{part}/etc/{name}")
 
 
-def joined(source: str, target: str) -> None:
+def link_or_copy(source: str, target: str) -> None:
     try:
         os.link(source, target)
     except OSError:
@@ -220,15 +220,15 @@ def joined(source: str, target: str) -> None:
         flush(target)
 
 
-def with_bytecode(cached: str, link: str) -> None:
-    """It is valid for the same time and size, wherever the file is."""
+def link_bytecode(cached: str, link: str) -> None:
+    """Links a compiled module. It is valid for a source of the same time and size, wherever that is."""
     if os.path.exists(cached) and not os.path.islink(cached) and not os.path.islink(os.path.dirname(cached)):
         os.makedirs(os.path.dirname(link), exist_ok=True)
-        joined(cached, link)
+        link_or_copy(cached, link)
 
 
-def keep(path: str, index: dict[str, str]) -> None:
-    """Its flush commits the names of all files before it, too."""
+def write_index(path: str, index: dict[str, str]) -> None:
+    """Writes a layer's index. Its flush also commits the names of all files before it."""
     with open(path, "w") as file:
         os.fchmod(file.fileno(), 0o600)
         json.dump(index, file)

@@ -62,7 +62,7 @@ def units_with_deleted_files() -> Iterator[str]:
 
 
 def older_than_their_packages(packages: Mapping[str, Sequence[str]]) -> Iterator[str]:
-    """A program in Python has no file open that would show it."""
+    """Yields the units that started before an upgrade of their packages. Python keeps no file open that shows it."""
     installed = installation_times()
     for unit, started in start_times(sorted(packages)).items():
         prefixes = tuple(packages[unit])
@@ -71,13 +71,13 @@ def older_than_their_packages(packages: Mapping[str, Sequence[str]]) -> Iterator
 
 
 def installation_times() -> dict[str, float]:
-    """Package: when its files were last unpacked, in seconds since 1970."""
+    """Returns when each package's files were last unpacked, in seconds since 1970."""
     lists = (entry for entry in os.scandir(PACKAGES) if entry.name.endswith(".list"))
     return {entry.name[: -len(".list")]: entry.stat().st_mtime for entry in lists}
 
 
 def start_times(units: list[str]) -> dict[str, float]:
-    """Of those that run, in seconds since 1970."""
+    """Returns when each running unit started, in seconds since 1970."""
     shown = shown_by_systemd(units, "MainPID,ExecMainStartTimestampMonotonic")
     since = {name: int(values.get("ExecMainStartTimestampMonotonic") or 0) / 1e6 for name, values in shown.items()}
     began = time.time() - time.monotonic()

@@ -40,7 +40,7 @@ REBOOT_REQUIRED = "/run/reboot-required"
 
 @contextmanager
 def without_restarts() -> Iterator[None]:
-    """Debian's tools ask this file before they touch a daemon."""
+    """Keeps packages from starting or restarting daemons. Debian's tools ask the file POLICY first."""
     if not os.path.exists(POLICY):
         write_atomically(POLICY, f"#!/bin/sh\n{MARK}\nexit 101\n", 0o755)
     try:
@@ -60,12 +60,12 @@ def lift_policy() -> None:
 
 
 def apt(*words: str) -> subprocess.CompletedProcess[str]:
-    """The finished process. Asks nothing, whatever a package would like to know."""
+    """Runs apt-get, which asks no questions."""
     return run([*APT, *words], env={**os.environ, **SILENT})
 
 
 def apt_with_activity(stage: str, *words: str) -> subprocess.CompletedProcess[str]:
-    """The same, while the operator gets apt's progress; `stage` until there is any."""
+    """Runs apt-get, and reports its progress to the operator. Reports `stage` until there is any."""
     # A file, not a pipe: apt must not stall or die in mid-install when the operator has disconnected.
     with tempfile.TemporaryFile() as status:
         ended, descriptor = threading.Event(), status.fileno()
@@ -87,7 +87,7 @@ def _report_activity(stage: str, descriptor: int, ended: threading.Event) -> Non
 
 
 def activity(stage: str, status: str) -> str:
-    """One line for the last whole line of apt's status."""
+    """Returns a line of progress for the last whole line of apt's status."""
     lines = STATUS.findall(status)
     if not lines:
         return f"apt: {stage}"
@@ -96,14 +96,14 @@ def activity(stage: str, status: str) -> str:
 
 
 def apt_in_background(*words: str) -> subprocess.CompletedProcess[str]:
-    """The same on a server that serves: requests come first."""
+    """Runs apt-get at a low priority, so that a server's requests come first."""
     return run([*IN_BACKGROUND, *APT, *words], env={**os.environ, **SILENT})
 
 
 def fetch_lists(
     apt_get: Callable[..., subprocess.CompletedProcess[str]], *options: str
 ) -> subprocess.CompletedProcess[str]:
-    """apt-get waits for dpkg's lock, and not for that of the lists: Debian's daily update may hold it for a while."""
+    """Runs `update`, again while Debian's daily update has the lists locked. apt-get waits only for dpkg's lock."""
     deadline = time.monotonic() + LOCK_SECONDS
     while True:
         done = apt_get(*options, "update")
@@ -113,7 +113,7 @@ def fetch_lists(
 
 
 def finish_interrupted() -> None:
-    """What a lost server had begun to install."""
+    """Configures the packages whose installation a crash has interrupted."""
     if os.path.isdir(JOURNAL) and os.listdir(JOURNAL):
         with without_restarts():
             run(["dpkg", "--configure", "-a"], env={**os.environ, **SILENT})
@@ -130,12 +130,12 @@ def install_packages(names: list[str]) -> None:
 
 
 def require_reboot() -> None:
-    """Before the upgrade, not after it: the next run must know it after a crash too."""
+    """Marks the server for a reboot. Call it before the upgrade, so that the mark is there after a crash too."""
     write_atomically(REBOOT_REQUIRED, b"*** System restart required ***\n")
 
 
 def upgrade_packages() -> None:
-    """Everything that is newer by the lists as they are. Failed when a package is not fully installed afterwards."""
+    """Upgrades all packages by the present lists. Raises Failed if a package is not fully installed afterwards."""
     with without_restarts():
         # What an interrupted upgrade left. Where that fails, a newer version may still be the cure.
         run(["dpkg", "--configure", "-a"], env={**os.environ, **SILENT})
@@ -150,5 +150,5 @@ def upgrade_packages() -> None:
 
 
 def audit() -> str:
-    """What dpkg has to say about packages that are not fully installed."""
+    """Returns dpkg's report on packages that are not fully installed."""
     return str(run(["dpkg", "--audit"]).stdout).strip()

@@ -39,7 +39,7 @@ def inspect_server(packages: Sequence[str]) -> Inspection:
 
 
 def boot() -> str:
-    """Another one for each machine and each of its starts; containers of one computer share it."""
+    """Returns a text that differs for each machine and each boot. Containers of one computer share the boot ID."""
     with open("/proc/sys/kernel/random/boot_id") as file, open("/etc/machine-id") as machine:
         return file.read().strip() + machine.read().strip()
 
@@ -50,7 +50,7 @@ def free_space(path: str) -> int:
 
 
 def networks() -> dict[str, list[str]]:
-    """Network interface: its addresses, with the length of their prefix."""
+    """Returns the addresses of each network interface, with the length of their prefix."""
     listing = subprocess.run(["ip", "-o", "addr"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
     addresses: dict[str, list[str]] = {}
     for _, interface, _, address, *_ in map(str.split, listing):
@@ -74,7 +74,7 @@ def temporary_lists() -> Iterator[list[str]]:
 
 
 def package_error(names: Sequence[str]) -> str:
-    """What apt says against installing the packages, with lists that are deleted afterwards."""
+    """Returns why apt cannot install the packages, or nothing. The lists that it fetches are deleted afterwards."""
     if not names:
         return ""
     with temporary_lists() as places:

@@ -9,10 +9,12 @@ from collections.abc import Sequence
 def find_units_with(passwords: Sequence[str]) -> list[str]:
     """Returns the units of the processes that have one of the passwords in their environment."""
     encoded = [text.encode() for text in passwords]
-    return sorted({unit_of(process) for process in os.listdir("/proc") if process.isdigit() and has(process, encoded)})
+    return sorted(
+        {unit_of(process) for process in os.listdir("/proc") if process.isdigit() and has_password(process, encoded)}
+    )
 
 
-def has(process: str, passwords: list[bytes]) -> bool:
+def has_password(process: str, passwords: list[bytes]) -> bool:
     try:
         with open(f"/proc/{process}/environ", "rb") as file:
             environment = file.read()
@@ -23,7 +25,7 @@ def has(process: str, passwords: list[bytes]) -> bool:
 
 
 def unit_of(process: str) -> str:
-    """The unit that started it; its number where there is none."""
+    """Returns the service or scope of a process, or else its number."""
     try:
         with open(f"/proc/{process}/cgroup") as file:
             parts = file.read().strip().split("/")

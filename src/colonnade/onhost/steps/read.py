@@ -90,7 +90,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
 
 
 def releases() -> dict[str, str]:
-    """Application: the release that is current here."""
+    """Returns the current release of each app."""
     try:
         names = os.listdir(RELEASES)
     except FileNotFoundError:
@@ -100,13 +100,13 @@ def releases() -> dict[str, str]:
 
 
 def runtimes() -> dict[str, str]:
-    """Application: the runtime of the release that is current here."""
+    """Returns the runtime of each app's current release."""
     paths = (path.split("/") for path in glob.glob(f"{RELEASES}/*/current/runtime.*"))
     return {parts[-3]: parts[-1].partition(".")[2] for parts in paths}
 
 
 def worker_ports() -> dict[str, int]:
-    """Application: the port of its first worker."""
+    """Returns the port of each app's first worker."""
     ports = {}
     for path in glob.glob(WORKER.format("*")):
         with open(path) as file:
@@ -118,22 +118,24 @@ def worker_ports() -> dict[str, int]:
 
 
 def units(names: list[str]) -> dict[str, list[str]]:
-    """As unit_states has it. To show one property of a unit systemd puts all together, 3 ms for each unit: those
-    that are active and wanted at boot, in most runs all, are known without that."""
+    """Returns the same as `unit_states`, but faster.
+
+    `systemctl show` takes 3 ms for each unit. Most units are active and wanted at boot, which is known without it.
+    """
     running = active(names) & wanted_at_boot()
     usual = {name: ["active", "enabled", "yes"] for name in names if name in running}
     return usual | unit_states([name for name in names if name not in running])
 
 
 def active(names: list[str]) -> set[str]:
-    """Those that run; not under an alias."""
+    """Returns the units that run. A unit is not found under an alias."""
     done = run(["busctl", "--json=short", "call", *MANAGER, "ListUnitsByNames", "as", str(len(names)), *names])
     rows = json.loads(done.stdout)["data"][0] if done.returncode == 0 else []
     return {name for name, _, loaded, state, *_ in rows if (loaded, state) == ("loaded", "active")}
 
 
 def wanted_at_boot() -> set[str]:
-    """Units that something at boot wants, by our doing or systemd's own."""
+    """Returns the units that a `.wants` or `.requires` folder names."""
     entries = (entry for folder in UNITS for entry in os.scandir(folder))
     links = (entry.path for entry in entries if entry.name.endswith((".wants", ".requires")))
     return {name for folder in links for name in os.listdir(folder)}
@@ -169,7 +171,7 @@ def postgres_version() -> str:
 
 
 def open_files() -> int:
-    """The hard limit of systemd itself."""
+    """Returns systemd's own hard limit of open files."""
     with open("/proc/1/limits") as file:
         return next(int(line.split()[4]) for line in file if line.startswith("Max open files"))
 
@@ -185,7 +187,7 @@ def name_servers() -> list[str]:
 
 
 def disk_size(folder: str) -> int:
-    """Whole GiB: on some file systems the exact size changes all the time. The folder may not exist yet."""
+    """Returns the bytes of the folder's disk, in whole GiB: the exact size can vary. The folder may not exist yet."""
     disk = os.statvfs(folder if os.path.isdir(folder) else os.path.dirname(folder))
     return max(1, disk.f_blocks * disk.f_frsize >> 30) << 30
 
@@ -197,7 +199,7 @@ def release(key: str) -> str:
 
 
 def interface_of(address: str) -> str:
-    """The interface that holds the address; the first one up when none does (an address behind a translation)."""
+    """Returns the interface that has the address, or the first interface if the address is behind NAT."""
     listing = subprocess.run(["ip", "-o", "addr"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
     rows = [line.split() for line in listing]
     interfaces = [row[1] for row in rows if row[3].split("/")[0] == address]
@@ -225,7 +227,7 @@ def users() -> list[str]:
 
 
 def listening() -> dict[str, tuple[str, int]]:
-    """Port: [unit or program, process id], from ss."""
+    """Returns the unit or program, and the process, that listens on each port other than on loopback."""
     lines = subprocess.run(["ss", "-Hltnp"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
     ports = {}
     for line in lines:
@@ -238,7 +240,7 @@ def listening() -> dict[str, tuple[str, int]]:
 
 
 def unit_of(process: int) -> str:
-    """The systemd service that a process belongs to, from its control group."""
+    """Returns the systemd service of a process, from its control group."""
     try:
         with open(f"/proc/{process}/cgroup") as file:
             parts = [part for line in file for part in line.strip().split("/")]

@@ -54,7 +54,7 @@ class Relay:
         self.received = bytearray()
 
     def run(self) -> None:
-        """Until the operator's end is closed, or says nothing for too long."""
+        """Relays until the operator closes the connection, or is silent for too long."""
         self.poll.register(STANDARD_INPUT, select.POLLIN)
         self.send(READY, 0)
         while ready := [descriptor for descriptor, _ in self.poll.poll(SILENCE * 1000)]:
@@ -66,7 +66,7 @@ class Relay:
                     return
 
     def obey(self) -> bool:
-        """False when the operator is gone."""
+        """Handles the operator's frames. Returns False if the operator is gone."""
         data = os.read(STANDARD_INPUT, 1 << 16)
         self.received += data
         for kind, channel, body in frames(self.received):

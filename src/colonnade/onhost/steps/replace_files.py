@@ -16,7 +16,7 @@ CHECK_SECONDS = 120
 
 
 def replace_files(files: list[NewFile]) -> None:
-    """Failed when a file's own check does not accept it; then nothing has changed."""
+    """Replaces all files or none. Raises Failed if a file's check does not accept it."""
     saved: dict[str, str | None] = {}
     try:
         for file in files:
@@ -30,7 +30,7 @@ def replace_files(files: list[NewFile]) -> None:
                 prepare(file, command)
             if command := file["check"]:
                 check(file, command)
-            saved[file["path"]] = keep(file["path"])
+            saved[file["path"]] = link_old_file(file["path"])
             os.replace(staged(file), file["path"])
         for folder in {os.path.dirname(path) for path in saved}:
             flush(folder)
@@ -81,14 +81,14 @@ def check(file: NewFile, command: str) -> None:
 
 
 def check_file(path: str, check: str) -> None:
-    """The file where it is."""
+    """Runs a file's check on the installed file. Raises Failed if the check does not accept it."""
     code, output = shell(check.replace("{path}", path), CHECK_SECONDS)
     if code:
         raise Failed(f"{path} is not accepted any more", output)
 
 
-def keep(path: str) -> str | None:
-    """A second name for the old file, for as long as the group is not complete."""
+def link_old_file(path: str) -> str | None:
+    """Gives the old file a second name until the group is complete. Returns that name, or None for a new file."""
     if not os.path.exists(path):
         return None
     old = path + ".colonnade-old"

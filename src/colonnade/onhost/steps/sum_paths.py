@@ -24,7 +24,7 @@ def sum_access_log(reader: Sequence[str]) -> dict[str, list[float]]:
 
 
 def sum_up(lines: Iterable[str]) -> dict[str, list[float]]:
-    """[requests, server errors, seconds, seconds of the slowest] of each."""
+    """Returns for each path its requests, its server errors, their seconds, and the seconds of the slowest."""
     paths: dict[str, list[float]] = {}
     for line in lines:
         try:

@@ -59,7 +59,7 @@ class Systemd:
             self._read()
 
     def end(self) -> None:
-        """After a failed step too: systemd reads the files of the steps before it."""
+        """Has systemd read the changed files. Call it after a failed step too, for the steps before it."""
         if self._unread:
             run(DAEMON_RELOAD)
 
@@ -145,13 +145,13 @@ def await_ready(step: Readiness) -> None:
 
 
 def progress(step: Readiness) -> str:
-    """An error message is none: a unit that does not run yet must not be waited for."""
+    """Returns the output of the unit's progress command, or nothing if it fails: an error is no progress."""
     code, output = shell(f"exec 2>/dev/null; {step['progress']}", 10) if step.get("progress") else (0, "")
     return "" if code else output.strip()
 
 
 def starvation(name: str) -> str:
-    """What holds the unit back, by the kernel's pressure stall information. Empty if nothing does."""
+    """Returns what holds the unit back, by the kernel's pressure stall information, or nothing."""
     group = run(["systemctl", "show", "-P", "ControlGroup", name]).stdout.strip()
     for resource, words in RESOURCES.items() if group else ():
         with suppress(OSError), open(f"{CGROUPS}{group}/{resource}.pressure") as file:

@@ -21,7 +21,7 @@ class Counters(TypedDict):
 
 
 def seconds(path: str, key: str) -> float:
-    """The first counter of microseconds with this name; 0 if the kernel keeps none, or the unit has ended."""
+    """Returns the first counter of microseconds with this name, in seconds. A missing counter or unit gives 0."""
     try:
         with open(path) as file:
             words = file.read().replace("=", " ").split()

@@ -14,14 +14,14 @@ STANDARD_OUTPUT = 1
 
 
 def operator_is_gone() -> bool:
-    """The operator has disconnected: waiting for other servers would only hold the lock."""
+    """Returns whether the operator has disconnected. Waiting for other servers would then only hold the lock."""
     answers = select.poll()
     answers.register(STANDARD_OUTPUT, 0)
     return bool(answers.poll(0))
 
 
 def watched(command: str, within: float) -> tuple[int, str]:
-    """Exit status and output of a shell command; 124, as timeout(1) has it, when it was ended from here."""
+    """Returns the exit status and output of a shell command. The status is 124 if this function has ended it."""
     deadline = time.monotonic() + within
     with tempfile.TemporaryFile("w+", errors="replace") as output:
         process = subprocess.Popen(

@@ -58,7 +58,7 @@ class Watch:
         self.reply({"beat": time.monotonic(), "cpu": cpu(), "cpus": os.cpu_count(), "sockets": answers})
 
     def listen(self) -> bool:
-        """False when the operator is gone."""
+        """Starts an answer to each new request. Returns False if the operator is gone."""
         data = os.read(STANDARD_INPUT, 1 << 16)
         self.heard = time.monotonic()
         *lines, self.received = (self.received + data).split(b"\n")
@@ -91,7 +91,7 @@ def cpu() -> int | None:
 
 
 def ask(path: str, words: str) -> str | None:
-    """A unix socket's answer to one line; None when there is none."""
+    """Sends a line to a Unix socket, and returns the answer, or None without an answer."""
     try:
         with socket.socket(socket.AF_UNIX) as opened:
             opened.settimeout(PATIENCE)

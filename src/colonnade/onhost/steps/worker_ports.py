@@ -16,7 +16,7 @@ ONLY_LOCAL = "{unit} listens on {address} alone, where web servers cannot reach 
 
 
 def unreachable_workers(units: Sequence[str]) -> list[str]:
-    """A line for each worker; nothing for those that listen as they should."""
+    """Returns a line for each worker that does not listen where it should."""
     sockets = run(["ss", "-Hltnp"]).stdout
     addresses = {unit: addresses_of(unit, sockets) for unit in units}
     lines = (describe(unit, expected_port(unit), addresses[unit]) for unit in units)
@@ -31,7 +31,7 @@ def expected_port(unit: str) -> str:
 
 
 def addresses_of(unit: str, sockets: str) -> list[tuple[str, str]]:
-    """Of `ss -Hltnp`: (address, port) of the processes in the unit."""
+    """Returns the addresses and ports on which the unit listens. `sockets` is the output of `ss -Hltnp`."""
     addresses = []
     for line in sockets.splitlines():
         pids = re.findall(r"pid=(\d+)", line)

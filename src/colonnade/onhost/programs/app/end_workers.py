@@ -60,7 +60,7 @@ def wait_until_closed(ports: list[int], until: float) -> None:
 
 
 def close_one_by_one(ports: list[int], end: float) -> None:
-    """Evenly over the time that is left. Once more at the end, for what has come meanwhile."""
+    """Closes the connections evenly over the time that is left, and at the end those that have come meanwhile."""
     clients = connections(ports)
     random.shuffle(clients)
     while clients:
@@ -73,7 +73,7 @@ def close_one_by_one(ports: list[int], end: float) -> None:
 
 
 def connections(ports: list[int]) -> list[int]:
-    """The clients' ports."""
+    """Returns the client's port of each open connection to these ports."""
     lines = ss("-Htn", "state", "established", ports=ports).splitlines()
     return [int(line.split()[3].rpartition(":")[2]) for line in lines]
 

@@ -68,7 +68,10 @@ class Database:
 
 
 def holds_others_up(wait: dict[str, Any]) -> bool:
-    """Who waits on a replica is not seen from here. Replicas take each exclusive lock that the migration has got."""
+    """Returns whether visitors have waited too long behind the migration.
+
+    Waits on a replica are not seen from here. Replicas take each exclusive lock that the migration has got.
+    """
     longest = max(wait["others_waited"] or 0, wait["waited"] if wait["blocks_replicas"] else 0)
     return bool(wait["waited"] >= SHORT and longest >= PATIENCE)
 

@@ -19,7 +19,7 @@ Rows = list[tuple[Any, ...]]
 
 
 def next_times(schedule: str, after: float) -> list[int]:
-    """The next two hundred times of a calendar expression, in seconds since 1970."""
+    """Returns the next two hundred times of a calendar expression, in seconds since 1970."""
     command = ["systemd-analyze", "calendar", "--iterations=200", f"--base-time=@{int(after)}", schedule]
     environment = {"TZ": "UTC", "LC_ALL": "C", "PATH": os.defpath}
     done = subprocess.run(command, env=environment, stdout=subprocess.PIPE, text=True)
@@ -30,7 +30,7 @@ def next_times(schedule: str, after: float) -> list[int]:
 
 
 def run_transaction(*statements: str, **values: object) -> Rows:
-    """The rows of the last statement that returns any."""
+    """Runs the statements in one transaction, and returns the rows of the last statement that has any."""
     import psycopg2  # Here, so that colonnade's tests need no PostgreSQL.
 
     connection = psycopg2.connect(os.environ["COLONNADE_RUNS_URL"], connect_timeout=60)

@@ -160,7 +160,7 @@ class Session:
         return changes
 
     def _may_commit(self, request: Request) -> bool:
-        """Outside a transaction a statement can commit before its end, as CREATE INDEX CONCURRENTLY and CALL do."""
+        """Returns whether the request can commit. Outside a transaction, even a part of a CALL can."""
         is_inside = self._is_in_transaction or BEGINS.match(request.statements[0])
         return not is_inside or any(map(ENDS.search, request.statements))
 

@@ -71,7 +71,7 @@ def main(job: str, schedule: str, *command: str) -> None:
 
 
 def latest_time(schedule: str, now: float, next_times: Callable[[str, float], list[int]] = next_times) -> int | None:
-    """The latest scheduled time up to `now`. None if there was none in five years."""
+    """Returns the latest scheduled time up to `now`, or None if there was none in five years."""
     for span in SPANS:
         past = [second for second in next_times(schedule, now - span) if second <= now]
         while past:

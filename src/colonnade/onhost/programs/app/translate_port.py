@@ -31,7 +31,7 @@ def main(port: str) -> None:
 
 
 def instructions(requested: int, given: int) -> bytes:
-    """if (address->user_port == requested) address->user_port = given; return 1;"""
+    """Returns the BPF for `if (address->user_port == requested) address->user_port = given; return 1;`."""
     return b"".join(
         (
             instruction(0x61, target=2, source=1, offset=USER_PORT),
@@ -67,7 +67,7 @@ def bpf(command: int, attributes: bytes) -> int:
 
 
 def control_group() -> str:
-    """The unit's own: systemd runs what comes before its program below it."""
+    """Returns the folder of the unit's own control group. systemd runs an ExecStartPre in a group below it."""
     with open("/proc/self/mounts") as mounts, open("/proc/self/cgroup") as groups:
         root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
         match = re.search(r"^0::(.*?)(?:/\.control)?$", groups.read(), re.MULTILINE)
