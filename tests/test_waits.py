@@ -47,7 +47,7 @@ WITHOUT_DEADLINE = {
     "onhost/steps/run_attached.py:main": "ends with the operator's command or connection",
     "standby/standby_watch.py:main": DAEMON,
     "onhost/steps/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
-    "patroni/apply-dynamic.sh": "its task has a time limit",
+    "patroni/apply_dynamic.py:restart": "its task has a time limit",
     "patroni/hang_detector.py:main": DAEMON,
     "patroni/corruption.py:watch": DAEMON,
     "patroni/end-transactions.sh": "statement_timeout",
@@ -55,7 +55,6 @@ WITHOUT_DEADLINE = {
     "patroni/failover.py:withdraw_after_boot": "the unit has TimeoutStartSec",
     "patroni/heal.py:main": DAEMON,
     "patroni/heal.py:repair_replica": "each round fetches WAL and logs that, or ends the loop",
-    "patroni/on-role-change.sh": "each request has a timeout",
     "patroni/pages.py:stays_bad": "goes on only while the page keeps changing",
     "patroni/rewind.sh": "must not end while the primary is corrupt, and logs the reason",
     "pgbackrest/alone.sh": (

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -26,6 +27,13 @@ case "$*" in
 *) test -e {root}/active ;;
 esac
 """
+# The program with its answer from that Patroni, and without patience. tests/daemons runs it against the real Patroni.
+HEED = """#!{python}
+import json, sys
+from colonnade.onhost.programs.patroni import heed
+heed.SECONDS, heed.ask_patroni = 0, lambda *_: json.load(open("{root}/says"))
+sys.exit(heed.main())
+"""
 
 
 def content(path: str) -> str:
@@ -42,18 +50,15 @@ def drain() -> Drain:
 def shell(tmp_path: Path) -> Shell:
     """A server whose files are below a folder."""
     (tmp_path / FOLDER[1:]).mkdir(parents=True)
-    for path in (DRAINED, WATCH, str(Path(WATCH).with_name("settings"))):
+    for path in (DRAINED, f"{WATCH}.json"):
         (tmp_path / path[1:]).write_text(content(path).replace("/etc/", f"{tmp_path}/etc/"))
-        (tmp_path / path[1:]).chmod(0o755)
     tools = tmp_path / "bin"
     tools.mkdir()
     systemctl = SYSTEMCTL.format(root=tmp_path, link=LINK, tagged=TAGGED, plain=PLAIN)
-    # Ten seconds at each look.
-    date = f"#!/bin/sh\necho x >>{tmp_path}/clock; echo $(($(wc -l <{tmp_path}/clock) * 10))\n"
-    programs = {"systemctl": systemctl, "curl": f"#!/bin/sh\ncat {tmp_path}/says\n", "date": date}
-    for name, text in programs.items():
-        (tools / name).write_text(text)
-        (tools / name).chmod(0o755)
+    heed = HEED.format(python=sys.executable, root=tmp_path)
+    for program, text in {tools / "systemctl": systemctl, tmp_path / WATCH[1:]: heed}.items():
+        program.write_text(text)
+        program.chmod(0o755)
     for name, text in {"active": "", "says": PLAIN}.items():
         (tmp_path / name).write_text(text)
 

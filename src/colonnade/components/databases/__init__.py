@@ -13,11 +13,12 @@ from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import python_program, script, shell_programs
+from colonnade.components.shared.programs import json_settings, python_program, script
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, Task
 from colonnade.model.site import Role, Server
+from colonnade.onhost.programs.databases.apply_roles import Settings
 
 FOLDER = "/etc/colonnade/databases"
 APPLY = f"{FOLDER}/apply-roles"
@@ -31,7 +32,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(EXTENSIONS, script("databases", "extensions.sql"))
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
     yield from python_program(READ_DUMP, "databases.read_dump")
-    yield from shell_programs("databases", FOLDER, "apply-roles", ROLES=SQL, SOCKETS=SOCKETS)
+    yield File(f"{APPLY}.json", json_settings(Settings(roles=SQL, sockets=SOCKETS)))
+    yield from python_program(APPLY, "databases.apply_roles")
     yield Task("roles and databases", APPLY, on=(SQL, APPLY), needs_primary=True)
 
 

@@ -11,16 +11,15 @@ from colonnade.components.patroni import faults as breaking
 from colonnade.components.patroni.alerts import alerts
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC
 from colonnade.components.patroni.diagnostics import diagnostics
-from colonnade.components.patroni.guards import guards, hooks
+from colonnade.components.patroni.guards import guards
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, promotable, role_of
+from colonnade.components.patroni.tools import APPLY_DYNAMIC, FORGET, ROOT, cluster_files
 from colonnade.components.pgbackrest.api import backup_servers
 from colonnade.components.shared.managed import for_plan
 from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.postgres.replication import as_primary_sees
-from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority, trusted_path
@@ -30,27 +29,10 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
-from colonnade.model.site import Role, Server, Site, apps_with_uploads, host_port
+from colonnade.model.site import Role, Server, Site
 
-ROOT = "/etc/colonnade/patroni"
-APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
-FORGET = f"{ROOT}/forget"
-RESET = f"{ROOT}/reset"
 RESTART_SETTINGS = f"{ROOT}/restart-settings"
 MEMORY = f"{ROOT}/memory"
-PROGRAMS = (
-    "before-stop",
-    "on-role-change",
-    "heed",
-    "apply-dynamic",
-    "kv",
-    "forget",
-    "reset",
-    "replay",
-    "progress",
-    "copy-primary",
-    "rewind",
-)
 DROP_IN = "/etc/systemd/system/patroni.service.d/50-colonnade.conf"
 NO_CLUSTER = "/etc/postgresql-common/createcluster.conf"
 
@@ -105,46 +87,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from guards(layout, server)
     yield from corruption.resources(layout, server)
     yield Task("cluster configuration", APPLY_DYNAMIC, on=(DYNAMIC, APPLY_DYNAMIC), within=900, needs_primary=True)
-
-
-def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
-    yield Directory(ROOT)
-    yield File(DYNAMIC, conf.dynamic_json(layout))
-    programs, settings = list(PROGRAMS), program_settings(layout, server)
-    # Only where it is needed: a switchover takes longer.
-    if apps_with_uploads(layout.site):
-        programs.append("end-transactions")
-        settings["ENDPOINTS"] = " ".join(readiness_urls(layout))
-    yield from shell_programs("patroni", ROOT, *programs, **settings)
-    yield from hooks(layout, server)
-    yield from draining.files()
-
-
-def readiness_urls(layout: Layout) -> Iterable[str]:
-    for listener in layout.listeners_of("endpoints", "readiness"):
-        yield f"http://{host_port(layout.address(listener), listener.port)}/switchover"
-
-
-def program_settings(layout: Layout, server: Server) -> dict[str, str | int]:
-    client = layout.certificate("patroni", server)
-    return {
-        "SERVER": server.name,
-        "SITE": layout.site.name,
-        "CONFIG": CONFIG,
-        "DYNAMIC": DYNAMIC,
-        "DATA": layout.postgres.data,
-        "BIN": layout.postgres.bin,
-        "SOCKETS": SOCKETS,
-        "COMMIT_ALONE": conf.COMMIT_ALONE,
-        "SLOTS_TTL": conf.SLOTS_TTL,
-        "DRAINED": draining.LINK,
-        "PATRONI": conf.rest_url(server),
-        "CA": layout.certificate("postgres", server).ca_path,
-        "ETCD": " ".join(f"https://{host_port(m.address, conf.ETCD_PORT)}" for m in layout.with_role(Role.ETCD)),
-        "ETCD_CA": client.ca_path,
-        "CERTIFICATE": client.certificate_path,
-        "KEY": client.key_path,
-    }
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:

@@ -1,6 +1,5 @@
 """What other code may import of this component."""
 
-from colonnade.components.patroni import RESET, ROOT
 from colonnade.components.patroni.configuration import (
     COMMIT_ALONE,
     CONFIG,
@@ -11,8 +10,9 @@ from colonnade.components.patroni.configuration import (
     rest_url,
 )
 from colonnade.components.patroni.drains import LINK
-from colonnade.components.patroni.guards import FAILOVER_SERVICE, start_command
+from colonnade.components.patroni.guards import FAILOVER_SERVICE, cluster_settings, start_command
 from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
+from colonnade.components.patroni.tools import RESET, ROOT
 from colonnade.onhost.programs.patroni.failover import FENCED, FENCED_ITSELF
 from colonnade.onhost.programs.patroni.hang_detector import KILLING
 
@@ -30,6 +30,7 @@ __all__ = [
     "REST_PORT",
     "ROOT",
     "UNIT",
+    "cluster_settings",
     "is_unknown",
     "pg_hba",
     "pg_ident",

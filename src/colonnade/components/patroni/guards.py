@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG, DYNAMIC, ETCD_PORT, rest_url
+from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres.paths import SOCKETS
@@ -48,13 +48,6 @@ def start_command(layout: Layout) -> str:
     """Of Patroni and its guards. A server that an earlier release has set up lacks some of these."""
     guards = "".join(f"systemctl start --no-block {unit} 2>/dev/null; " for unit in guard_units(layout))
     return f"{guards}systemctl start --no-block patroni"
-
-
-def hooks(layout: Layout, server: Server) -> Iterable[Resource]:
-    """Return the checks before a promotion and before a copy. A single server has them too: it may get replicas."""
-    for path, source in ((BEFORE_PROMOTION, "before_promotion"), (COPY_ANEW, "copy_anew")):
-        yield File(f"{path}.json", json_settings(cluster_settings(layout, server)))
-        yield from python_program(path, f"patroni.{source}")
 
 
 def cluster_settings(layout: Layout, server: Server) -> ClusterSettings:

@@ -12,6 +12,8 @@ from __future__ import annotations
 import json
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterable
+from queue import Empty, SimpleQueue
+from threading import Event, Thread
 from typing import NamedTuple
 
 from colonnade.onhost.lib.https import Json, fetch, trusting
@@ -19,6 +21,7 @@ from colonnade.onhost.lib.https import Json, fetch, trusting
 NO_MAJORITY = "no majority of etcd answers"
 # etcd's code for a revision that it has compacted.
 OUT_OF_RANGE = 11
+RANGE = "kv/range"
 # The only call whose answer is empty, without a header.
 MOVE_LEADER = "maintenance/transfer-leadership"
 
@@ -48,16 +51,11 @@ class Etcd:
 
     def keys(self, prefix: str, revision: int = 0) -> dict[str, Key]:
         """Returns the keys below a prefix, now or at a revision. Returns none if etcd has compacted that revision."""
-        answer = self.call("kv/range", key=encode(prefix), range_end=encode(f"{prefix}~"), revision=revision)
-        return {
-            decode(entry["key"]).removeprefix(prefix): Key(
-                decode(entry.get("value", "")),
-                int(entry["mod_revision"]),
-                int(entry["create_revision"]),
-                int(entry.get("lease", 0)),
-            )
-            for entry in answer.get("kvs", [])
-        }
+        answer = self.call(RANGE, key=encode(prefix), range_end=encode(f"{prefix}~"), revision=revision)
+        return {decode(entry["key"]).removeprefix(prefix): as_key(entry) for entry in answer.get("kvs", [])}
+
+    def get(self, key: str) -> Key:
+        return next(map(as_key, self.call(RANGE, key=encode(key)).get("kvs", [])), ABSENT)
 
     def put(self, key: str, value: str = "", seconds: int = 0) -> None:
         """Writes a key. With `seconds`, etcd deletes the key after that time."""
@@ -92,6 +90,45 @@ class Etcd:
         if "header" in answer or answer.get("code") == OUT_OF_RANGE or (path == MOVE_LEADER and not answer):
             return answer
         raise OSError(f"{url}: {answer.get('message', answer)}")
+
+
+class QuickEtcd(Etcd):
+    """Never waits for one member while another answers. A read takes at most `seconds`, however many are lost."""
+
+    def call(self, path: str, **request: object) -> Json:
+        """Sends a read to all members. Sends a change only once, to a member that has just answered a read."""
+        if path == RANGE:
+            return self._first_answer(request)[1]
+        url, _ = self._first_answer({"key": encode("/colonnade/nothing")})
+        return self.call_member(url, path, **request)
+
+    def _first_answer(self, request: Json) -> tuple[str, Json]:
+        answers: SimpleQueue[tuple[str, Json]] = SimpleQueue()
+        reasons, ended = {url: f"{url}: no answer within {self.seconds} s" for url in self.urls}, Event()
+
+        def read(url: str) -> None:
+            while not ended.is_set():
+                try:
+                    answers.put((url, self.call_member(url, RANGE, **request)))
+                    return
+                except OSError as error:
+                    reasons[url] = str(error)
+                # A member refuses a read while etcd elects a leader.
+                ended.wait(0.05)
+
+        for url in self.urls:
+            Thread(target=read, args=(url,), daemon=True).start()
+        try:
+            return answers.get(timeout=self.seconds)
+        except Empty:
+            raise OSError(f"{NO_MAJORITY}: {'; '.join(reasons.values())}") from None
+        finally:
+            ended.set()
+
+
+def as_key(entry: Json) -> Key:
+    numbers = (int(entry.get(name, 0)) for name in ("mod_revision", "create_revision", "lease"))
+    return Key(decode(entry.get("value", "")), *numbers)
 
 
 # Conditions and changes of a transaction

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
-from base64 import b64decode
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -18,6 +18,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.steps.patroni_keys import read_patroni_keys
 from colonnade.onhost.steps.probe import run_commands
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
@@ -26,9 +27,7 @@ from colonnade.remote.fleet import Fleet
 
 SECONDS = 30
 METRICS_URL = HEALTH_URL.replace("health", "metrics")
-KV = f". {patroni.ROOT}/settings; . {patroni.ROOT}/kv; kv"
 ARCHIVE_INFO = f"{REPOSITORY}/archive/{STANZA}/archive.info"
-KEYS = ("sync", "status", "config")
 
 
 async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> State:
@@ -37,14 +36,18 @@ async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> Sta
     async def read(remote: Remote) -> dict[str, str]:
         return await _answers(remote, _questions(layout, remote.server))
 
-    answers = await fleet.run_or_raise(read)
+    async def read_keys(remote: Remote) -> dict[str, str] | None:
+        return await ask(remote, read_patroni_keys, patroni.cluster_settings(layout, remote.server))
+
+    databases = fleet.reached(site.with_role(Role.DB))
+    answers, keys = await asyncio.gather(fleet.run_or_raise(read), fleet.run_or_raise(read_keys, databases))
     voters = [_voter(s.name, answers[s.name]) for s in site.with_role(Role.ETCD) if s.name in answers]
     members = {s.name: answers[s.name] for s in site.with_role(Role.DB) if s.name in answers}
     serving = {name for name in answers if name not in lost}
     return State(
         tuple(voters),
         tuple(_member(name, answer) for name, answer in members.items()),
-        next((cluster for answer in members.values() if (cluster := _cluster(answer))), None),
+        next((_cluster(values) for name in databases if (values := keys[name]) is not None), None),
         len(site.with_role(Role.ETCD)) // 2 + 1,
         len(site.with_role(Role.DB)),
         tuple(name for name in outvoted(site, serving) if not answers[name]["exempt"]),
@@ -113,7 +116,6 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
             "repository": f"[ ! -e {ARCHIVE_INFO} ] || echo yes",
             "held": f"[ ! -e {UNFINISHED_RECOVERY} ] || echo yes",
             "configured": f"[ ! -e {patroni.CONFIG} ] || echo yes",
-            **{key: f"{KV} range {key}" for key in KEYS},
         }
     return questions
 
@@ -156,11 +158,8 @@ def _member(name: str, answer: Mapping[str, str]) -> Member:
     )
 
 
-def _cluster(answer: Mapping[str, str]) -> Cluster | None:
-    ranges = [_json(answer[key]) for key in KEYS]
-    if not all(ranges):
-        return None
-    sync, status, config = (_json(b64decode(found.get("kvs", [{}])[0].get("value", "")).decode()) for found in ranges)
+def _cluster(keys: Mapping[str, str]) -> Cluster:
+    sync, status, config = (_json(keys.get(name, "")) for name in ("sync", "status", "config"))
     return Cluster(
         last_primary=sync.get("leader") or "",
         confirming=frozenset(filter(None, (sync.get("sync_standby") or "").split(","))),

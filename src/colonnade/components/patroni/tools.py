@@ -1,0 +1,56 @@
+"""The programs that Patroni or an operation starts for one task, and the files that they read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from colonnade.components.patroni import configuration as conf
+from colonnade.components.patroni import drains
+from colonnade.components.patroni.guards import COPY_ANEW, cluster_settings
+from colonnade.components.patroni.probes import PROGRESS
+from colonnade.components.shared.postgres.paths import SOCKETS
+from colonnade.components.shared.programs import json_settings, python_program, shell_programs
+from colonnade.model.layout import Layout
+from colonnade.model.resources import Directory, File, Resource
+from colonnade.model.site import Server, apps_with_uploads, host_port
+from colonnade.onhost.programs.patroni import apply_dynamic, forget, heed, progress
+
+ROOT = "/etc/colonnade/patroni"
+APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
+FORGET = f"{ROOT}/forget"
+RESET = f"{ROOT}/reset"
+
+
+def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
+    """Yields all these programs for a single server too, because it may get replicas."""
+    yield Directory(ROOT)
+    yield File(conf.DYNAMIC, conf.dynamic_json(layout))
+    for path, settings in _settings_by_program(layout, server).items():
+        yield File(f"{path}.json", json_settings(settings))
+        yield from python_program(path, f"patroni.{path.rpartition('/')[2].replace('-', '_')}")
+    scripts = ["before-stop", "replay", "copy-primary", "rewind"]
+    variables = {"DATA": layout.postgres.data, "BIN": layout.postgres.bin, "SOCKETS": SOCKETS}
+    # Only where it is needed: a switchover takes longer.
+    if apps_with_uploads(layout.site):
+        scripts.append("end-transactions")
+        variables["ENDPOINTS"] = " ".join(_readiness_urls(layout))
+    yield from shell_programs("patroni", ROOT, *scripts, **variables)
+    yield from drains.files()
+
+
+def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[str, object]]:
+    cluster = cluster_settings(layout, server)
+    for_apply: apply_dynamic.Settings = {**cluster, "commit_alone": conf.COMMIT_ALONE.split()}
+    for_forget: forget.Settings = {**cluster, "slots_ttl": conf.SLOTS_TTL}
+    return {
+        **dict.fromkeys((conf.BEFORE_PROMOTION, conf.ON_ROLE_CHANGE, COPY_ANEW, RESET), cluster),
+        APPLY_DYNAMIC: for_apply,
+        FORGET: for_forget,
+        drains.WATCH: heed.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
+        PROGRESS: progress.Settings(site=layout.site.name, data=layout.postgres.data),
+    }
+
+
+def _readiness_urls(layout: Layout) -> Iterable[str]:
+    for listener in layout.listeners_of("endpoints", "readiness"):
+        yield f"http://{host_port(layout.address(listener), listener.port)}/switchover"
