@@ -39,6 +39,8 @@ WITHOUT_DEADLINE = {
     "nftables/name_servers.py:main": DAEMON,
     "nftables/nat_route.py:main": "a daemon; with `once`, apply ends it after CHECK_SECONDS",
     "nginx/sync_access_log.py:main": DAEMON,
+    "onhost/lib/etcd.py:_first_answer": "ends its threads after the client's seconds",
+    "onhost/lib/etcd.py:read": "_first_answer ends it",
     "onhost/steps/collect.py:wait": "the unit has TimeoutStartSec",
     "onhost/steps/migrate.py:run_migration": "the unit has TimeoutStartSec",
     "onhost/steps/pausing.py:stop_app": "each unit has TimeoutStopSec",

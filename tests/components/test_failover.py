@@ -22,7 +22,7 @@ from colonnade.drill.journal_events import event_text
 from colonnade.model.resources import File
 from colonnade.onhost.programs.patroni import failover
 from colonnade.onhost.programs.patroni.failover import accepts, can_commit_nothing, voters_for
-from tests.failover_model.etcd import Etcd
+from tests.failover_model.etcd import SESSION, Etcd
 from tests.sites import design_of, designed, example, install_program, with_options, without
 
 SCOPE, VOTES = "/service/guestbook/", "/colonnade/guestbook/shut-out/"
@@ -43,15 +43,15 @@ class Member:
         self.sees = sees
         self.program = load(failover.__file__)
         install(name, self.folder)
-        self.cluster = self.program.Cluster(**json.loads((self.folder / "failover.json").read_text()))
+        self.cluster = self.program.Cluster(json.loads((self.folder / "failover.json").read_text()))
         self.cluster.data = str(self.folder)
         self.cluster.answers = lambda *names: bool(self.sees & set(names))
-        self.etcd = etcd
+        self.cluster.etcd.call = etcd.call
         replacements = {"FENCE": f"{self.folder}/fence", "SILENCE": 0.0, "VOTE": 0.05}
         # Its time passes only while it sleeps, however busy this computer is.
         slept: list[float] = []
         clock = SimpleNamespace(monotonic=lambda: sum(slept), sleep=slept.append, time=time.time)
-        vars(self.program).update(replacements, etcd=self.ask_etcd, run=self.run, time=clock)
+        vars(self.program).update(replacements, output_of=self.run, time=clock)
         (self.folder / "postmaster.pid").touch()
         self.follow(follows)
 
@@ -61,12 +61,7 @@ class Member:
         (self.folder / "postgresql.conf").write_text(conninfo)
         (self.folder / "standby.signal").touch() if name else (self.folder / "standby.signal").unlink(missing_ok=True)
 
-    def ask_etcd(self, *words: str, text: str = "") -> Any:
-        if not self.etcd.reachable:
-            raise self.program.CommandFailed("etcdctl")
-        return self.etcd.ask(*words, text=text)
-
-    def run(self, *words: str, text: str = "") -> str:
+    def run(self, *words: str, text: str = "", timeout: float) -> str:
         self.ran.append(" ".join((*words, text)))
         return ""
 
@@ -118,7 +113,7 @@ def test_deletes_the_lease_when_every_replica_has_fenced_the_primary(etcd: Etcd,
     assert first.has_fence and "tcp sport 5432 drop" in first.ran[0]
     second.replace_if_lost("db1")
     # The whole session of its Patroni: with the key alone deleted, it would take itself for the leader when it returns.
-    assert leader(etcd) is None and etcd.revoked == ["5e5510"]
+    assert leader(etcd) is None and etcd.revoked == [SESSION]
 
 
 def test_never_fences_a_primary_that_answers(etcd: Etcd, tmp_path: Path) -> None:
@@ -163,7 +158,7 @@ def test_withdraws_the_vote_before_it_removes_the_fence(etcd: Etcd, tmp_path: Pa
     member.replace_if_lost("db1")
     assert f"{VOTES}db2" in etcd.keys
     etcd.reachable = False
-    with pytest.raises(Exception, match="etcdctl"):
+    with pytest.raises(OSError, match="no majority"):
         member.review_fence_later()
     assert member.has_fence
     etcd.reachable = True
@@ -319,7 +314,7 @@ def test_without_etcd_a_primary_opens_again_if_all_others_are_replicas(
     etcd.reachable = False
     primary.protect_readers()
     assert primary.has_fence
-    primary.program.run = lambda *words: json.dumps({"role": next(answers)}) if words[0] == "curl" else ""
+    primary.program.ask_patroni = lambda *_: {"role": next(answers)}
     primary.review_fence_later()
     assert primary.has_fence is stays
 

@@ -16,26 +16,32 @@ from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.drill.journal_events import event_text
 from colonnade.onhost.programs.patroni import hang_detector
+from tests.failover_model.etcd import Etcd
+from tests.failover_model.gateway import gateway
 from tests.sites import designed, file_of
 
 Settings = dict[str, Any]
-MEMBERS = '/members/db1\n{"state": "running"}\n/members/db2\n{"state": "running"}\n'
+LEADER, MEMBERS = "/service/guestbook/leader", "/service/guestbook/members/"
 
 
 @pytest.fixture
-def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Settings:
+def etcd() -> Etcd:
+    running = ('{"state": "running"}', 1)
+    return Etcd({LEADER: ("db1", 1), f"{MEMBERS}db1": running, f"{MEMBERS}db2": running})
+
+
+@pytest.fixture
+def settings(etcd: Etcd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Settings]:
     """Of a primary whose PostgreSQL does not listen."""
     (tmp_path / "postmaster.pid").touch()
-    (tmp_path / "members").write_text(MEMBERS)
-    etcdctl = f'[ "$2" != get ] || exec cat {tmp_path}/members\ncat'
-    for command, script in (("systemctl", 'echo systemctl "$@"'), ("etcdctl", etcdctl)):
-        (tmp_path / command).write_text(f"#!/bin/sh\n{script} >>{tmp_path}/ran\n")
-        (tmp_path / command).chmod(0o755)
+    (tmp_path / "systemctl").write_text(f'#!/bin/sh\necho systemctl "$@" >>{tmp_path}/ran\n')
+    (tmp_path / "systemctl").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
     # The path of a socket has at most 107 bytes.
     monkeypatch.chdir(tmp_path)
     own = {"data": str(tmp_path), "socket": "postgres", "frozen_after": 10}
-    return {**json.loads(file_of(designed("guestbook"), "db1", f"{HANG_DETECTOR}.json")), **own}
+    with gateway(etcd, tmp_path) as access:
+        yield {**json.loads(file_of(designed("guestbook"), "db1", f"{HANG_DETECTOR}.json")), **own, "etcd": access}
 
 
 @pytest.fixture
@@ -77,20 +83,22 @@ def test_an_error_is_an_answer(settings: Settings) -> None:
 
 
 def test_kills_a_frozen_primary_and_deletes_its_lease(
-    settings: Settings, postgres: socket.socket, capsys: pytest.CaptureFixture[str]
+    settings: Settings, etcd: Etcd, postgres: socket.socket, capsys: pytest.CaptureFixture[str]
 ) -> None:
     hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert "kill --signal=KILL patroni.service" in ran(settings)
-    assert 'value("/service/guestbook/leader") = "db1"\n\ndel /service/guestbook/leader\n\n\n' in ran(settings)
+    assert LEADER not in etcd.keys
     guards = next(journal for journal in JOURNALS if journal.name == "guards")
     assert event_text(guards, capsys.readouterr().out) == "kills PostgreSQL, which commits no more"
 
 
-def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
+def test_kills_a_primary_whose_disk_hangs_and_leaves_the_lease_of_another(settings: Settings, etcd: Etcd) -> None:
+    etcd.put(LEADER, "db2")
     # To open a pipe waits for a writer.
     os.mkfifo("pg_wal")
     hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert "kill --signal=KILL patroni.service" in ran(settings)
+    assert LEADER in etcd.keys
 
 
 @pytest.mark.parametrize(
@@ -102,8 +110,11 @@ def test_kills_a_primary_whose_disk_hangs(settings: Settings) -> None:
         '{"state": "running", "tags": {"corrupt": {"global/1262": 0}}}',
     ],
 )
-def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings, other: str) -> None:
-    Path("members").write_text(other and f'/members/db1\n{{"state": "running"}}\n/members/db2\n{other}\n')
+def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings, etcd: Etcd, other, monkeypatch):
+    etcd.put(f"{MEMBERS}db2", other)
+    if not other:
+        etcd.reachable = False
+        monkeypatch.setattr(hang_detector, "ETCD_SECONDS", 0.2)
     os.mkfifo("pg_wal")
     hang_detector.check({**settings, "frozen_after": 0.2}, hang_detector.COMMIT)
     assert ran(settings) == ""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from colonnade.components.patroni.api import RESET
+from colonnade.components.patroni.guards import FAILOVER, HANG_DETECTOR, HANG_DETECTOR_SERVICE, UNITS
+from colonnade.onhost.programs.patroni.failover import FENCE
 from tests.daemons.database import database
 from tests.lab.waiting import until
 from tests.postgres_paths import DATA
@@ -93,3 +95,36 @@ def test_each_of_two_servers_takes_over_from_the_other(root, tmp_path):
             replica.sql("SELECT pg_logical_emit_message(true, 'test', 'it commits alone')")
             running.start(primary)
         assert not [name for name, member in running.members.items() if REFUSED in member.log("patroni")]
+
+
+def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_path):
+    with database(root, tmp_path) as running:
+        primary, *replicas = running.await_whole()
+        postgres = f"$(head -n 1 {DATA}/postmaster.pid) $(pgrep -P $(head -n 1 {DATA}/postmaster.pid))"
+        primary.write(
+            "/usr/local/bin/systemctl", "#!/bin/sh\necho >/run/kill; while [ -e /run/kill ]; do sleep 0.1; done"
+        )
+        primary.run(f"kill -STOP {postgres}")
+        groups = primary.run(f"sed -n s/^SupplementaryGroups=//p {UNITS}/{HANG_DETECTOR_SERVICE}")
+        primary.start("canary", f"setpriv --groups={groups} --bounding-set=-all,+setuid {HANG_DETECTOR}")
+        until(lambda: primary.succeeds("test -e /run/kill"), "it does not kill", 60)
+        primary.run(f"kill -KILL $(cat /run/patroni.pid) {postgres}; rm /run/kill")
+        # The lease would last 20 s.
+        until(lambda: running.key("leader") != primary.name, "the lease stays", 15)
+        running.await_primary(*replicas)
+        assert primary.log("canary").endswith("killing PostgreSQL and deleting its lease")
+        primary.run("kill $(cat /run/canary.pid)")
+        running.start(primary)
+
+        # Its member of etcd is lost too. The servers share one network, so the fence is left out.
+        primary, *replicas = running.await_whole()
+        for replica in replicas:
+            replica.write("/usr/local/bin/nft", "#!/bin/sh\n")
+            replica.run(f"{FAILOVER} boot")
+            replica.start("failover", FAILOVER)
+        primary.run(f"kill -STOP $(cat /run/etcd.pid); kill -KILL $(cat /run/patroni.pid) {postgres}")
+        running.await_primary(*replicas)
+        logs = "\n".join(replica.log("failover") for replica in replicas)
+        assert logs.count(f"deleted the lease of {primary.name}, which is fenced by") == 1, logs
+        for replica in replicas:
+            until(lambda replica=replica: not replica.succeeds(f"test -e {FENCE}"), "the fence stays", 60)

@@ -126,8 +126,8 @@ class Cluster(NamedTuple):
 
     def ask_etcd(self, words: tuple[str, ...]) -> tuple[str, Cluster]:
         etcd = Etcd(dict(self.keys), self.revision)
-        *options, text = words
-        answer = json.dumps(etcd.ask(*options, text=text))
+        path, request = words
+        answer = json.dumps(etcd.call(path, **json.loads(request)))
         return answer, self._with(etcd)._with_plain_votes(self.revision)
 
 

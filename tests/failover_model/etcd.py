@@ -1,64 +1,62 @@
-"""etcd for programs that call etcdctl: keys with their revisions."""
+"""etcd behind its JSON gateway: keys with their revisions. tests/daemons asks the real etcd."""
 
 from __future__ import annotations
 
-import base64
-import re
 from dataclasses import dataclass, field
 from typing import Any
 
-# The lease that Patroni of the primary keeps for its keys.
-SESSION = 0x5E5510
+from colonnade.onhost.lib.etcd import decode, encode
+
+# The lease that Patroni of the primary keeps for its keys, and the lease of a vote.
+SESSION, LEASE = 0x5E5510, "77"
 
 
 @dataclass
 class Etcd:
-    """Keys with their revisions, and etcdctl's words for them."""
-
     keys: dict[str, tuple[str, int]] = field(default_factory=dict)
     revision: int = 10
     reachable: bool = True
-    revoked: list[str] = field(default_factory=list)
+    revoked: list[int] = field(default_factory=list)
 
     def put(self, key: str, value: str) -> None:
         self.revision += 1
         self.keys[key] = value, self.revision
 
-    def ask(self, *words: str, text: str = "") -> Any:
-        verb, *rest = words
-        if verb == "get":
-            return self.get(rest[-1], prefix="--prefix" in rest)
-        if verb == "lease" and rest[0] == "revoke":
-            return self.revoked.append(rest[1])
-        if verb == "lease":
-            return {"ID": 77}
-        if verb == "put":
-            assert rest[0] == "--lease=4d"
-            return self.put(rest[1], rest[2])
-        if verb == "del":
-            return self.keys.pop(rest[0], None)
-        assert verb == "txn"
-        return {"succeeded": self.transact(text)}
+    def call(self, path: str, **request: Any) -> Any:
+        if not self.reachable:
+            raise OSError("no majority of etcd answers")
+        key = decode(request.get("key", ""))
+        match path:
+            case "kv/range":
+                return self.range(key, decode(request.get("range_end", "")) or f"{key}\0")
+            case "lease/grant":
+                return {"ID": LEASE}
+            case "kv/txn":
+                return {"succeeded": self.transact(request)}
+            case "lease/revoke":
+                self.revoked.append(request["ID"])
+            case "kv/put":
+                assert request["lease"] == LEASE
+                self.put(key, decode(request["value"]))
+            case _:
+                assert path == "kv/deleterange"
+                self.keys.pop(key, None)
+        return {}
 
-    def get(self, wanted: str, *, prefix: bool) -> Any:
-        fits = str.startswith if prefix else str.__eq__
+    def range(self, first: str, end: str) -> Any:
+        entries = [
+            {"key": encode(key), "value": encode(value), "mod_revision": str(revision), "lease": str(SESSION)}
+            for key, (value, revision) in sorted(self.keys.items())
+            if first <= key < end
+        ]
+        return {"kvs": entries} if entries else {}
 
-        def encode(text: str) -> str:
-            return base64.b64encode(text.encode()).decode()
-
-        found = [(key, *value) for key, value in sorted(self.keys.items()) if fits(key, wanted)]
-        return (
-            {"kvs": [{"key": encode(k), "value": encode(v), "mod_revision": r, "lease": SESSION} for k, v, r in found]}
-            if found
-            else {}
-        )
-
-    def transact(self, text: str) -> bool:
-        compares, deletes, *_ = text.split("\n\n")
-        for compare in compares.splitlines():
-            what, key, wanted = re.fullmatch(r'(mod|value)\("(.+)"\) = "(.*)"', compare).groups()  # type: ignore[union-attr]
-            value, revision = self.keys.get(key, ("", 0))
-            if wanted != (str(revision) if what == "mod" else value):
+    def transact(self, request: Any) -> bool:
+        for condition in request["compare"]:
+            value, revision = self.keys.get(decode(condition["key"]), ("", 0))
+            name, actual = {"MOD": ("mod_revision", revision), "VALUE": ("value", encode(value))}[condition["target"]]
+            if condition[name] != actual:
                 return False
-        self.keys.pop(deletes.removeprefix("del "))
+        (change,) = request["success"]
+        del self.keys[decode(change["request_delete_range"]["key"])]
         return True

@@ -14,11 +14,11 @@ from types import ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from colonnade.onhost.programs.patroni import failover as installed
+from tests.failover_model.etcd import LEASE
 
 SITE = "site"
-# What etcdctl's failure looks like to the program.
+# What a failure of etcd looks like to the program.
 NO_ETCD = "no etcd"
-LEASE = 77
 
 
 class Call(NamedTuple):
@@ -29,7 +29,7 @@ class Call(NamedTuple):
 
 
 class Run(NamedTuple):
-    """A run of the program on a server. An answer is text, or JSON of etcdctl."""
+    """A run of the program on a server. An answer is text, or JSON of etcd."""
 
     server: str
     fenced: str
@@ -61,7 +61,11 @@ def next_call(run: Run, members: tuple[str, ...]) -> Call | None:
     """None when the run has ended."""
     world = Outside(run, iter(run.answers))
     vars(failover).update(world.functions)
-    cluster = failover.Cluster(run.server, {name: name for name in members}, SITE, "", "")
+    access = {"urls": [], "ca": "", "certificate": "", "key": ""}
+    addresses = {name: name for name in members}
+    settings = {"server": run.server, "members": addresses, "site": SITE, "data": "", "ca": "", "etcd": access}
+    cluster = failover.Cluster(settings)
+    cluster.etcd.call = world.etcd
     vars(cluster).update(answers=world.answers, followed_primary=world.followed_primary)
     try:
         if run.after_boot:
@@ -72,7 +76,7 @@ def next_call(run: Run, members: tuple[str, ...]) -> Call | None:
             failover.replace_if_lost(cluster, run.follows)
     except Waiting as waiting:
         return waiting.call
-    except failover.CommandFailed:
+    except OSError:
         return None
     return None
 
@@ -91,7 +95,6 @@ class Outside:
             "time": clock,
             "os": SimpleNamespace(path=paths),
             "open": self.open,
-            "etcd": self.etcd,
             "fence_primary": self.fence,
             "remove_fence": lambda: self.ask("unfence"),
             "open_connections": lambda address: self.ask("connections", address),
@@ -105,12 +108,12 @@ class Outside:
             raise Waiting(Call(name, words))
         return answer
 
-    def etcd(self, *words: str, text: str = "") -> Any:
-        if words[0] == "lease":
+    def etcd(self, path: str, **request: object) -> Any:
+        if path.startswith("lease/"):
             return {"ID": LEASE}
-        answer = self.ask("etcd", *words, text)
+        answer = self.ask("etcd", path, json.dumps(request))
         if answer == NO_ETCD:
-            raise failover.CommandFailed(answer)
+            raise OSError(answer)
         return json.loads(answer)
 
     def fence(self, name: str, address: str) -> None:

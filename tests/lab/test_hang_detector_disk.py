@@ -14,11 +14,13 @@ import pytest
 
 from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.lab import host
+from tests.failover_model.etcd import Etcd
+from tests.failover_model.gateway import gateway
 from tests.lab.waiting import until
 from tests.sites import designed, install_program
 
 pytestmark = pytest.mark.lab
-REPLICA = """echo /members/db2; echo '{"state": "running"}'"""
+LEADER = "/service/guestbook/leader"
 
 
 @pytest.fixture
@@ -38,18 +40,30 @@ def data(tmp_path: Path) -> Iterator[Path]:
             subprocess.run(["umount", name], check=True)
 
 
-def test_kills_a_primary_whose_file_system_is_frozen(data: Path, tmp_path: Path) -> None:
+@pytest.fixture
+def etcd() -> Etcd:
+    return Etcd({LEADER: ("db1", 1), "/service/guestbook/members/db2": ('{"state": "running"}', 1)})
+
+
+@pytest.fixture
+def access(etcd: Etcd) -> Iterator[dict]:
+    with TemporaryDirectory() as name, gateway(etcd, Path(name)) as settings:
+        Path(name).chmod(0o755)
+        yield settings
+
+
+def test_kills_a_primary_whose_file_system_is_frozen(data: Path, etcd: Etcd, access: dict, tmp_path: Path) -> None:
     program, ran = install_program(designed("guestbook"), "db1", HANG_DETECTOR, tmp_path), tmp_path / "ran"
     settings = program.with_suffix(".json")
-    own = {"data": str(data), "socket": f"{data}/missing", "user": "nobody", "frozen_after": 0.5}
+    own = {"data": str(data), "socket": f"{data}/missing", "user": "nobody", "frozen_after": 0.5, "etcd": access}
     settings.write_text(json.dumps(json.loads(settings.read_text()) | own))
-    for command in ("systemctl", "etcdctl"):
-        (tmp_path / command).write_text(f"#!/bin/sh\necho {command} $(/usr/bin/id -u) >>{ran}\n{REPLICA}\n")
-        (tmp_path / command).chmod(0o755)
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\n/usr/bin/id -u >>{ran}\n")
+    (tmp_path / "systemctl").chmod(0o755)
     subprocess.run(["fsfreeze", "--freeze", data], check=True)
     with subprocess.Popen([program], env={"PATH": str(tmp_path)}) as hang_detector:
         try:
-            until(lambda: ran.exists() and "systemctl 0\netcdctl 0\n" in ran.read_text(), "it should kill as root", 10)
+            until(lambda: LEADER not in etcd.keys, "it should delete the lease", 10)
+            assert ran.read_text().startswith("0\n"), "it should kill as root"
         finally:
             hang_detector.kill()
             subprocess.run(["fsfreeze", "--unfreeze", data], check=True)

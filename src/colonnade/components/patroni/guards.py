@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Any
+from collections.abc import Iterable, Mapping
 
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
@@ -14,8 +13,9 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, host_port
+from colonnade.onhost.lib.etcd import Access
 from colonnade.onhost.lib.patroni import ClusterSettings
-from colonnade.onhost.programs.patroni import heal
+from colonnade.onhost.programs.patroni import failover, hang_detector, heal
 
 FAILOVER = "/etc/colonnade/patroni/failover"
 HANG_DETECTOR = "/etc/colonnade/patroni/canary"
@@ -30,6 +30,7 @@ BOOT_SERVICE = "colonnade-failover-boot.service"
 
 def guards(layout: Layout, server: Server) -> Iterable[Resource]:
     if HANG_DETECTOR_SERVICE in guard_units(layout):
+        # For an operator: no program here needs etcdctl.
         yield Package("etcd-client")
         yield from _hang_detector(layout, server)
         yield from _heal(layout, server)
@@ -38,27 +39,33 @@ def guards(layout: Layout, server: Server) -> Iterable[Resource]:
 
 
 def guard_units(layout: Layout) -> tuple[str, ...]:
-    """Units that run on every database server."""
+    """Returns the units that run on every database server."""
     if len(layout.with_role(Role.DB)) < 2:
         return ()
     return (HANG_DETECTOR_SERVICE, HEAL_SERVICE, *((FAILOVER_SERVICE,) if has_fast_failover(layout.site) else ()))
 
 
 def start_command(layout: Layout) -> str:
-    """Of Patroni and its guards. A server that an earlier release has set up lacks some of these."""
+    """Returns the command that starts Patroni and its guards. An earlier release may have installed fewer guards."""
     guards = "".join(f"systemctl start --no-block {unit} 2>/dev/null; " for unit in guard_units(layout))
     return f"{guards}systemctl start --no-block patroni"
 
 
-def cluster_settings(layout: Layout, server: Server) -> ClusterSettings:
+def _etcd_access(layout: Layout, server: Server) -> Access:
     client = layout.certificate("patroni", server)
     # This server's own member first: another member may be lost with the primary.
     voters = sorted(layout.with_role(Role.ETCD), key=lambda voter: voter != server)
+    urls = [f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters]
+    return {"urls": urls, "ca": client.ca_path, "certificate": client.certificate_path, "key": client.key_path}
+
+
+def cluster_settings(layout: Layout, server: Server) -> ClusterSettings:
+    etcd = _etcd_access(layout, server)
     return {
         "server": server.name,
         "site": layout.site.name,
         "url": rest_url(server),
-        "etcd": [f"https://{host_port(voter.address, ETCD_PORT)}" for voter in voters],
+        "etcd": etcd["urls"],
         "paths": {
             "data": layout.postgres.data,
             "sockets": SOCKETS,
@@ -66,32 +73,24 @@ def cluster_settings(layout: Layout, server: Server) -> ClusterSettings:
             "config": CONFIG,
             "dynamic": DYNAMIC,
             "ca": layout.certificate("postgres", server).ca_path,
-            "etcd_ca": client.ca_path,
-            "certificate": client.certificate_path,
-            "key": client.key_path,
+            "etcd_ca": etcd["ca"],
+            "certificate": etcd["certificate"],
+            "key": etcd["key"],
         },
     }
 
 
 def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
-    settings = json_settings(
-        {
-            "server": server.name,
-            "site": layout.site.name,
-            "data": layout.postgres.data,
-            "socket": f"{SOCKETS}/.s.PGSQL.5432",
-            "user": "postgres",
-            "frozen_after": layout.site.option(PatroniOptions).frozen_after,
-        }
-    )
-    yield File(f"{HANG_DETECTOR}.json", settings)
-    yield from python_program(HANG_DETECTOR, "patroni.hang_detector")
-    yield from _unit_files(layout, server, HANG_DETECTOR_SERVICE)
-    yield Unit(
-        HANG_DETECTOR_SERVICE,
-        restart_on=(HANG_DETECTOR, f"{HANG_DETECTOR}.json", f"{UNITS}/{HANG_DETECTOR_SERVICE}"),
-        interrupts=False,
-    )
+    settings: hang_detector.Settings = {
+        "server": server.name,
+        "site": layout.site.name,
+        "data": layout.postgres.data,
+        "socket": f"{SOCKETS}/.s.PGSQL.5432",
+        "user": "postgres",
+        "frozen_after": layout.site.option(PatroniOptions).frozen_after,
+        "etcd": _etcd_access(layout, server),
+    }
+    return _daemon(HANG_DETECTOR, "hang_detector", settings, HANG_DETECTOR_SERVICE)
 
 
 def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -103,35 +102,28 @@ def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
         "copy_anew": COPY_ANEW,
         "repositories": [[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
     }
-    yield File(f"{HEAL}.json", json_settings(settings))
-    yield from python_program(HEAL, "patroni.heal")
-    yield from _unit_files(layout, server, HEAL_SERVICE)
-    yield Unit(HEAL_SERVICE, restart_on=(HEAL, f"{HEAL}.json", f"{UNITS}/{HEAL_SERVICE}"), interrupts=False)
+    return _daemon(HEAL, "heal", settings, HEAL_SERVICE)
 
 
 def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
-    addresses = {member.name: member.address for member in layout.with_role(Role.DB)}
-    ca = layout.certificate("postgres", server).ca_path
-    settings = json_settings(
-        {"server": server.name, "members": addresses, "site": layout.site.name, "data": layout.postgres.data, "ca": ca}
-    )
-    yield File(f"{FAILOVER}.json", settings)
-    yield from python_program(FAILOVER, "patroni.failover")
-    yield from _unit_files(layout, server, FAILOVER_SERVICE, BOOT_SERVICE)
-    yield Unit(BOOT_SERVICE)
-    files = (FAILOVER, f"{FAILOVER}.json", f"{UNITS}/{FAILOVER_SERVICE}")
-    yield Unit(FAILOVER_SERVICE, restart_on=files, interrupts=False)
-
-
-def _unit_files(layout: Layout, server: Server, *names: str) -> Iterable[File]:
-    for name in names:
-        path = f"{UNITS}/{name}"
-        yield File(path, render("patroni", path, **_context(layout, server)))
-
-
-def _context(layout: Layout, server: Server) -> dict[str, Any]:
-    """Of the units' templates."""
-    return {
-        "tls": layout.certificate("patroni", server),
-        "endpoints": ",".join(host_port(voter.address, ETCD_PORT) for voter in layout.with_role(Role.ETCD)),
+    settings: failover.Settings = {
+        "server": server.name,
+        "members": {member.name: member.address for member in layout.with_role(Role.DB)},
+        "site": layout.site.name,
+        "data": layout.postgres.data,
+        "ca": layout.certificate("postgres", server).ca_path,
+        "etcd": _etcd_access(layout, server),
     }
+    *files, unit = _daemon(FAILOVER, "failover", settings, FAILOVER_SERVICE)
+    return (*files, _unit_file(BOOT_SERVICE), Unit(BOOT_SERVICE), unit)
+
+
+def _daemon(path: str, program: str, settings: Mapping[str, object], service: str) -> Iterable[Resource]:
+    yield File(f"{path}.json", json_settings(settings))
+    yield from python_program(path, f"patroni.{program}")
+    yield _unit_file(service)
+    yield Unit(service, restart_on=(path, f"{path}.json", f"{UNITS}/{service}"), interrupts=False)
+
+
+def _unit_file(service: str) -> File:
+    return File(f"{UNITS}/{service}", render("patroni", f"{UNITS}/{service}"))

@@ -14,7 +14,7 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterable
 from queue import Empty, SimpleQueue
 from threading import Event, Thread
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.https import Json, fetch, trusting
 
@@ -40,6 +40,15 @@ class Key(NamedTuple):
 
 
 ABSENT = Key()
+
+
+class Access(TypedDict):
+    """How a program's settings name the members, and the files with which it logs in."""
+
+    urls: list[str]
+    ca: str
+    certificate: str
+    key: str
 
 
 class Etcd:

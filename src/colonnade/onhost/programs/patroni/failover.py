@@ -14,21 +14,23 @@ it blocks the connections between them.
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import select
 import socket
 import struct
-import subprocess
 import sys
 import time
-from binascii import a2b_base64
 from contextlib import ExitStack
+from typing import TypedDict
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.commands import output_of
+from colonnade.onhost.lib.etcd import Access, Key, QuickEtcd, deleting, has_value, is_unchanged
+from colonnade.onhost.lib.https import Json
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.patroni import FAILURES, ask_patroni, is_primary, key_prefix
+from colonnade.onhost.lib.systemd import notice, warn
 
-SETTINGS = f"{launcher()}.json"
 # Exists while there is a fence, and contains the name of the fenced server.
 FENCE = "/run/colonnade-failover"
 FENCE_TABLE = "table inet colonnade_failover"
@@ -43,6 +45,8 @@ ATTEMPT = 0.3
 SILENCE = 2
 # Seconds for which a vote counts. The fence stays longer than that.
 VOTE = 5
+# Seconds for an answer of etcd or Patroni, and for a command.
+ANSWER, COMMAND = 1, 5
 
 # The report of a drill finds these messages in the journal.
 FENCED = "fenced {primary}: no answer for {seconds} s"
@@ -51,9 +55,18 @@ FENCED_ITSELF = "fenced {server}, this server: neither etcd nor another member a
 STILL_FENCED = "{primary} is still fenced: {reason}"
 
 
+class Settings(TypedDict):
+    server: str
+    members: dict[str, str]
+    """The address of each database server."""
+    site: str
+    data: str
+    ca: str
+    etcd: Access
+
+
 def main() -> None:
-    with open(SETTINGS) as file:
-        cluster = Cluster(**json.load(file))
+    cluster = Cluster(read_settings())
     if sys.argv[1:] == ["boot"]:
         return withdraw_after_boot(cluster)
     while True:
@@ -68,9 +81,9 @@ def check(cluster: Cluster) -> None:
             review_fence(cluster)
         elif primary := cluster.followed_primary():
             replace_if_lost(cluster, primary)
-        elif cluster.is_primary():
+        elif is_primary(cluster.data):
             protect_readers(cluster)
-    except (CommandFailed, OSError, ValueError) as error:
+    except FAILURES as error:
         notice(str(error))
 
 
@@ -83,21 +96,22 @@ def replace_if_lost(cluster: Cluster, primary: str) -> None:
         time.sleep(0.1)
 
     # The revision of the leader key changes with each new leader: it identifies the term.
-    leader, term, session = cluster.read("leader")
-    if leader != primary:
+    leader = cluster.read("leader")
+    term = leader.changed
+    if leader.value != primary:
         return
     fence_primary(primary, cluster.members[primary])
     warn(FENCED.format(primary=primary, seconds=SILENCE))
     cluster.vote(term)
 
     while time.monotonic() < lost_at + VOTE:
-        sync, sync_revision, _ = cluster.read("sync")
+        sync = cluster.read("sync")
         voters = voters_for(term, cluster.votes())
-        if can_commit_nothing(primary, json.loads(sync or "{}"), voters):
-            if cluster.delete_lease(term, session, sync_revision, voters):
+        if can_commit_nothing(primary, sync.record, voters):
+            if cluster.delete_lease(leader, sync, voters):
                 warn(LEASE_DELETED.format(primary=primary, servers=", ".join(sorted(voters))))
                 return
-        elif cluster.read("leader")[1] != term:
+        elif cluster.read("leader").changed != term:
             return  # Another replica was faster.
         time.sleep(0.1)
 
@@ -115,7 +129,7 @@ def review_fence(cluster: Cluster) -> None:
     with open(FENCE) as file:
         fenced, *_ = file.read().split()
     if fenced == cluster.server:
-        if cluster.is_primary() and may_be_replaced(cluster):
+        if is_primary(cluster.data) and may_be_replaced(cluster):
             return
     else:
         age = time.time() - os.path.getmtime(FENCE)
@@ -132,10 +146,10 @@ def review_fence(cluster: Cluster) -> None:
 
 
 def may_be_replaced(cluster: Cluster) -> bool:
-    """Without etcd a primary goes on while all other members are replicas, as in Patroni's failsafe mode."""
+    """Returns whether another server may lead. Without etcd it asks all members, as Patroni's failsafe mode does."""
     try:
-        return cluster.read("leader")[0] != cluster.server
-    except CommandFailed:
+        return cluster.read("leader").value != cluster.server
+    except OSError:
         return not all(map(cluster.is_replica, cluster.members.keys() - {cluster.server}))
 
 
@@ -144,7 +158,7 @@ def withdraw_after_boot(cluster: Cluster) -> None:
     while True:
         try:
             return cluster.withdraw_vote()
-        except CommandFailed:
+        except OSError:
             time.sleep(0.1)
 
 
@@ -152,12 +166,12 @@ def withdraw_after_boot(cluster: Cluster) -> None:
 
 
 def voters_for(term: int, votes: dict[str, str]) -> set[str]:
-    """The servers that have fenced the primary in this term. A vote against an earlier term does not count."""
+    """Returns the servers that have fenced the primary in this term. A vote against an earlier term does not count."""
     return {server for server, vote in votes.items() if vote == str(term)}
 
 
-def can_commit_nothing(primary: str, sync: dict, fenced_by: set[str]) -> bool:
-    """Whether every replica that may confirm a commit of the primary has fenced it.
+def can_commit_nothing(primary: str, sync: Json, fenced_by: set[str]) -> bool:
+    """Returns whether every replica that may confirm a commit of the primary has fenced it.
 
     `sync` is Patroni's record of these replicas. One observer alone may itself be the server with the broken network.
     """
@@ -166,12 +180,12 @@ def can_commit_nothing(primary: str, sync: dict, fenced_by: set[str]) -> bool:
 
 
 def reason_to_keep_fence(cluster: Cluster, fenced: str) -> str:
-    """Why this replica could still confirm a commit that the new primary lacks. Empty if it cannot."""
+    """Returns why this replica could still confirm a commit that the new primary lacks. Empty if it cannot."""
     if fenced not in cluster.members:
         return ""  # It was removed from the site, and the firewall blocks it.
     if cluster.followed_primary() != fenced:
         return open_connections(cluster.members[fenced])
-    is_leader = cluster.read("leader")[0] == fenced
+    is_leader = cluster.read("leader").value == fenced
     return "" if is_leader else "this server still replicates from it"
 
 
@@ -181,20 +195,16 @@ def reason_to_keep_fence(cluster: Cluster, fenced: str) -> str:
 class Cluster:
     """PostgreSQL's files on this server, the other members, and Patroni's keys in etcd."""
 
-    def __init__(self, server: str, members: dict[str, str], site: str, data: str, ca: str) -> None:
-        self.server = server
-        self.members = members
-        self.data = data
-        self.ca = ca
-        self.patroni_keys = f"/service/{site}/"
-        self.vote_keys = f"/colonnade/{site}/shut-out/"
-
-    def is_primary(self) -> bool:
-        return os.path.exists(f"{self.data}/postmaster.pid") and not os.path.exists(f"{self.data}/standby.signal")
+    def __init__(self, settings: Settings) -> None:
+        self.server, self.members = settings["server"], settings["members"]
+        self.data, self.ca = settings["data"], settings["ca"]
+        self.etcd = QuickEtcd(**settings["etcd"], seconds=ANSWER)
+        self.patroni_keys = key_prefix(settings["site"])
+        self.vote_keys = f"/colonnade/{settings['site']}/shut-out/"
 
     def followed_primary(self) -> str | None:
-        """The member from which this server replicates."""
-        if self.is_primary():
+        """Returns the member from which this server replicates."""
+        if is_primary(self.data):
             return None
         with open(f"{self.data}/postgresql.conf") as file:
             connections = [line for line in file if line.startswith("primary_conninfo")]
@@ -202,51 +212,46 @@ class Cluster:
         return next((name for name, address in self.members.items() if host and address == host[1]), None)
 
     def answers(self, *names: str) -> bool:
-        """Whether PostgreSQL or Patroni of one of these members accepts a connection."""
+        """Returns whether PostgreSQL or Patroni of one of these members accepts a connection."""
         addresses = [self.members[name] for name in names]
         return accepts(addresses, POSTGRES_PORT) or accepts(addresses, PATRONI_PORT)
 
     def is_replica(self, name: str) -> bool:
-        """By the answer of its Patroni. Raises CommandFailed if there is none."""
+        """Asks the Patroni of a member. Raises OSError if there is no answer."""
         address = self.members[name]
         host = f"[{address}]" if ":" in address else address
-        answer = run("curl", "-sfg", "-m", "1", "--cacert", self.ca, f"https://{host}:{PATRONI_PORT}/patroni")
-        return bool(json.loads(answer).get("role") == "replica")
+        return ask_patroni(f"https://{host}:{PATRONI_PORT}/patroni", self.ca, ANSWER).get("role") == "replica"
 
     def has_etcd(self) -> bool:
         try:
             self.read("leader")
-        except (CommandFailed, ValueError):
+        except FAILURES:
             return False
         return True
 
-    def read(self, key: str) -> tuple[str, int, int]:
-        """A key of Patroni: its value, the revision of its last change, and the lease with which it ends."""
-        entry = etcd("get", self.patroni_keys + key).get("kvs", [{}])[0]
-        return decode(entry.get("value", "")), entry.get("mod_revision", 0), entry.get("lease", 0)
+    def read(self, key: str) -> Key:
+        return self.etcd.get(self.patroni_keys + key)
 
     def votes(self) -> dict[str, str]:
-        """The term against which each server has voted."""
-        entries = etcd("get", "--prefix", self.vote_keys).get("kvs", [])
-        return {decode(entry["key"]).removeprefix(self.vote_keys): decode(entry["value"]) for entry in entries}
+        """Returns the term against which each server has voted."""
+        return {server: vote.value for server, vote in self.etcd.keys(self.vote_keys).items()}
 
     def vote(self, term: int) -> None:
-        lease = etcd("lease", "grant", str(VOTE))["ID"]
-        etcd("put", f"--lease={lease:x}", self.vote_keys + self.server, str(term))
+        self.etcd.put(self.vote_keys + self.server, str(term), seconds=VOTE)
 
     def withdraw_vote(self) -> None:
-        etcd("del", self.vote_keys + self.server)
+        self.etcd.delete(self.vote_keys + self.server)
 
-    def delete_lease(self, term: int, session: int, sync_revision: int, voters: set[str]) -> bool:
+    def delete_lease(self, leader: Key, sync: Key, voters: set[str]) -> bool:
         """Deletes the leader key, unless the leader, its replicas or a vote have changed. Patroni then elects."""
-        leader = f"{self.patroni_keys}leader"
-        conditions = [f'mod("{leader}") = "{term}"', f'mod("{self.patroni_keys}sync") = "{sync_revision}"']
-        conditions += [f'value("{self.vote_keys}{voter}") = "{term}"' for voter in voters]
-        deleted = etcd("txn", text="\n".join([*conditions, "", f"del {leader}", "", "", ""])).get("succeeded", False)
+        name = f"{self.patroni_keys}leader"
+        conditions = [is_unchanged(name, leader.changed), is_unchanged(f"{self.patroni_keys}sync", sync.changed)]
+        conditions += [has_value(self.vote_keys + voter, str(leader.changed)) for voter in sorted(voters)]
+        deleted = self.etcd.change_if(conditions, deleting(name))
         if deleted:
             # If its server returned within the 20 s of this session, Patroni there would promote PostgreSQL once more.
-            etcd("lease", "revoke", f"{session:x}")
-        return bool(deleted)
+            self.etcd.call("lease/revoke", ID=leader.lease)
+        return deleted
 
 
 # The fence
@@ -282,19 +287,19 @@ chain input {{ type filter hook input priority -300; {incoming}; }}
 chain output {{ type filter hook output priority -300; {outgoing}; }}
 }}
 """
-    run("nft", "-f", "-", text=rules)
+    output_of("nft", "-f", "-", text=rules, timeout=COMMAND)
 
 
 def remove_fence() -> None:
-    run("nft", f"{FENCE_TABLE}; delete {FENCE_TABLE}")
+    output_of("nft", f"{FENCE_TABLE}; delete {FENCE_TABLE}", timeout=COMMAND)
     os.unlink(FENCE)
 
 
-# Network, commands and messages
+# The network
 
 
 def accepts(addresses: list[str], port: int) -> bool:
-    """Whether one of the addresses accepts a connection in time. All are tried at once."""
+    """Returns whether one of the addresses accepts a connection in time. All are tried at once."""
     deadline = time.monotonic() + ATTEMPT
     with ExitStack() as sockets:
         attempts = [sockets.enter_context(start_connection(address, port)) for address in addresses]
@@ -317,34 +322,5 @@ def start_connection(address: str, port: int) -> socket.socket:
 
 
 def open_connections(address: str) -> str:
-    """Connections of this server to PostgreSQL at the address, one a line."""
-    return run("ss", "-Htn", "dst", address, "and", "dport", "=", f":{POSTGRES_PORT}").strip()
-
-
-class CommandFailed(Exception):
-    """A command failed or did not end. For etcdctl: no majority of etcd answers."""
-
-
-def etcd(*words: str, text: str = "") -> dict:
-    """The answer of etcdctl. The systemd unit sets its endpoints and certificates."""
-    answer = run("etcdctl", "--dial-timeout=1s", "--command-timeout=1s", "-w", "json", *words, text=text)
-    return dict(json.loads(answer))
-
-
-def run(*command: str, text: str = "") -> str:
-    try:
-        return subprocess.run(command, input=text, stdout=subprocess.PIPE, text=True, timeout=5, check=True).stdout
-    except subprocess.SubprocessError as error:
-        raise CommandFailed(str(error)) from error
-
-
-def decode(value: str) -> str:
-    return a2b_base64(value).decode()
-
-
-def warn(message: str) -> None:
-    print(f"<4>{message}", flush=True)
-
-
-def notice(message: str) -> None:
-    print(f"<5>{message}", flush=True)
+    """Returns the connections of this server to PostgreSQL at the address, one a line."""
+    return output_of("ss", "-Htn", "dst", address, "and", "dport", "=", f":{POSTGRES_PORT}", timeout=COMMAND).strip()

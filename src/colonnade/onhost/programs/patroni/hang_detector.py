@@ -7,7 +7,6 @@ lease. Fencing is not needed: after SIGKILL a process executes no further instru
 
 from __future__ import annotations
 
-import json
 import os
 import pwd
 import socket
@@ -17,12 +16,18 @@ import threading
 import time
 from contextlib import suppress
 from itertools import count
+from typing import TypedDict
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.etcd import Access, QuickEtcd, deleting, has_value
+from colonnade.onhost.lib.files import flush
+from colonnade.onhost.lib.https import Json
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.patroni import is_primary, key_prefix
+from colonnade.onhost.lib.systemd import warn
 
-SETTINGS = f"{launcher()}.json"
 # Seconds between two checks.
 INTERVAL = 2
+ETCD_SECONDS = 6
 # Every 5 min a check commits in any case: ArchiveBehind expects that. On an idle site each such commit ends a WAL
 # segment, and the primary sends all its 16 MB to each replica.
 HEARTBEAT_EVERY = 150
@@ -40,9 +45,18 @@ KILLING = "no commit for {seconds} s: killing PostgreSQL and deleting its lease"
 SPARED = "no commit for {seconds} s, but no replica is known that could take over"
 
 
+class Settings(TypedDict):
+    server: str
+    site: str
+    data: str
+    socket: str
+    user: str
+    frozen_after: float
+    etcd: Access
+
+
 def main() -> None:
-    with open(SETTINGS) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings()
     # Once: to change the user waits for all threads, also for one that waits for the disk.
     os.seteuid(pwd.getpwnam(settings["user"]).pw_uid)
     for number in count():
@@ -50,22 +64,20 @@ def main() -> None:
         time.sleep(INTERVAL)
 
 
-def check(settings: dict, query: str) -> None:
+def check(settings: Settings, query: str) -> None:
     if not (is_primary(settings["data"]) and is_frozen(settings, query) and is_primary(settings["data"])):
         return
-    if not has_successor(settings["server"], settings["site"]):
-        print("<4>" + SPARED.format(seconds=settings["frozen_after"]), flush=True)
+    # The member of etcd on this server may wait for the same disk.
+    etcd, prefix = QuickEtcd(**settings["etcd"], seconds=ETCD_SECONDS), key_prefix(settings["site"])
+    if not has_successor(etcd, prefix, settings["server"]):
+        warn(SPARED.format(seconds=settings["frozen_after"]))
     else:
-        print("<4>" + KILLING.format(seconds=settings["frozen_after"]), flush=True)
-        kill_primary(settings["server"], settings["site"])
+        warn(KILLING.format(seconds=settings["frozen_after"]))
+        kill_primary(etcd, prefix, settings["server"])
 
 
-def is_primary(data: str) -> bool:
-    return os.path.exists(f"{data}/postmaster.pid") and not os.path.exists(f"{data}/standby.signal")
-
-
-def is_frozen(settings: dict, query: str) -> bool:
-    """Only a timeout counts: an error is an answer too."""
+def is_frozen(settings: Settings, query: str) -> bool:
+    """Returns whether the probe takes too long. Only a timeout counts: an error is an answer too."""
     # A write to a disk that hangs cannot be interrupted. Its thread stays until the disk is back.
     thread = threading.Thread(target=probe, args=(settings, query), daemon=True)
     thread.start()
@@ -73,7 +85,7 @@ def is_frozen(settings: dict, query: str) -> bool:
     return thread.is_alive()
 
 
-def probe(settings: dict, query: str) -> None:
+def probe(settings: Settings, query: str) -> None:
     with suppress(OSError):
         write_to_disk(f"{settings['data']}/pg_wal")
     with suppress(OSError):
@@ -81,13 +93,9 @@ def probe(settings: dict, query: str) -> None:
 
 
 def write_to_disk(folder: str) -> None:
-    """A new modification time leaves no file behind."""
-    descriptor = os.open(folder, os.O_RDONLY)
-    try:
-        os.utime(descriptor)
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+    """Writes a new modification time, which leaves no file behind."""
+    os.utime(folder)
+    flush(folder)
 
 
 def run_query(path: str, query: str) -> None:
@@ -103,32 +111,25 @@ def message(kind: bytes, body: bytes) -> bytes:
     return kind + struct.pack(">I", 4 + len(body)) + body
 
 
-def has_successor(server: str, site: str) -> bool:
-    """Without one, killing a slow primary would only add a crash recovery on the same slow disk."""
-    # The member of etcd on this server may wait for the same disk, and etcdctl takes any.
-    for _ in range(3):
-        answer = run_as_root("etcdctl", "--command-timeout=2s", "get", "--prefix", f"/service/{site}/members/")
-        if lines := answer.splitlines():
-            others = (
-                json.loads(value)
-                for key, value in zip(lines[::2], lines[1::2], strict=True)
-                if not key.endswith(f"/{server}")
-            )
-            return any(map(can_take_over, others))
-    return False
+def has_successor(etcd: QuickEtcd, prefix: str, server: str) -> bool:
+    """Returns whether a replica can take over. Otherwise a kill only adds a crash recovery on the same slow disk."""
+    try:
+        members = etcd.keys(f"{prefix}members/")
+    except OSError as error:
+        warn(str(error))
+        return False
+    return any(can_take_over(member.record) for name, member in members.items() if name != server)
 
 
-def can_take_over(member: dict) -> bool:
+def can_take_over(member: Json) -> bool:
     tags = member.get("tags", {})
     return member["state"] == "running" and not tags.get("nofailover") and not tags.get("corrupt")
 
 
-def kill_primary(server: str, site: str) -> None:
-    run_as_root("systemctl", "kill", "--signal=KILL", "patroni.service")
-    leader = f"/service/{site}/leader"
-    run_as_root("etcdctl", "--command-timeout=5s", "txn", text=f'value("{leader}") = "{server}"\n\ndel {leader}\n\n\n')
-
-
-def run_as_root(*command: str, text: str = "") -> str:
-    """Root is still the real user of this process."""
-    return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, user=os.getuid()).stdout
+def kill_primary(etcd: QuickEtcd, prefix: str, server: str) -> None:
+    # Root is still the real user of this process.
+    subprocess.run(["systemctl", "kill", "--signal=KILL", "patroni.service"], user=os.getuid())
+    try:
+        etcd.change_if([has_value(f"{prefix}leader", server)], deleting(f"{prefix}leader"))
+    except OSError as error:
+        warn(f"the lease ends by itself: {error}")
