@@ -1,9 +1,16 @@
 """The decisions of `apply-dynamic` and `progress`. tests/daemons runs these programs against Patroni."""
 
+import re
+from subprocess import CompletedProcess
+from types import SimpleNamespace
+
 import pytest
 
+from colonnade.onhost.programs.patroni import progress
 from colonnade.onhost.programs.patroni.apply_dynamic import must_commit_alone
 from colonnade.onhost.programs.patroni.progress import copied
+
+RECOVERING = "postgres: shop: startup recovering 0000000100000000A\0"
 
 
 @pytest.mark.parametrize(
@@ -33,3 +40,23 @@ def test_a_copy_says_how_far_it_is(kilobytes_by_second, text):
     line = "{}.250000 db2 patroni[71]: {:>6}/900000 kB (1%), 0/1 tablespace\n"
     journal = "".join(line.format(1_800_000_000 + second, done) for second, done in kilobytes_by_second.items())
     assert copied(journal, "03:00:00") == text
+
+
+@pytest.mark.parametrize(
+    ("files", "line"),
+    [
+        ({"/proc/99/comm": "pg_basebackup\n", "/proc/100/comm": "pg_basebackup\n"}, "copies the database: 5 of 9 MB"),
+        ({"/proc/99/comm": "pg_rewind\n", "/proc/99/io": "rchar: 7500000\nwchar: 1\n"}, "rewinds: 7 MB read"),
+        ({"/proc/99/cmdline": "psql\0application_name=colonnade-verify\0"}, "waits until the primary has verified .*"),
+        ({"/proc/99/cmdline": RECOVERING, "data/postmaster.pid": "98\nstarting\n"}, "replays WAL: 0000000100000000A"),
+        ({"/proc/99/cmdline": RECOVERING, "data/postmaster.pid": "98\nready   \n"}, ""),
+    ],
+)
+def test_progress_names_the_work_of_this_server(files, line, monkeypatch):
+    def journal(command):
+        return CompletedProcess(command, 0, "1.0 db2 patroni[99]: 5000/9000 kB (55%)" if "_PID=99" in command else "")
+
+    monkeypatch.setattr(progress, "os", SimpleNamespace(listdir=lambda _: ["99", "100", "self"]))
+    monkeypatch.setattr(progress, "read", lambda path: files.get(path, ""))
+    monkeypatch.setattr(progress, "run", journal)
+    assert re.fullmatch(line, progress.progress("shop", "data"))

@@ -3,7 +3,7 @@
 The line changes for as long as that work makes progress.
 """
 
-import glob
+import os
 import re
 import time
 from contextlib import suppress
@@ -29,11 +29,13 @@ def main() -> None:
 
 def progress(site: str, data: str) -> str:
     now = time.strftime("%T")
-    processes = {read(path).strip(): path.split("/")[2] for path in glob.glob("/proc/[0-9]*/comm")}
+    # The lowest number for each name: pg_basebackup forks a second process, which logs no progress.
+    pids = sorted((int(name) for name in os.listdir("/proc") if name.isdigit()), reverse=True)
+    processes = {read(f"/proc/{pid}/comm").strip(): pid for pid in pids}
     if pid := processes.get("pg_basebackup"):
         options = ["--quiet", "--output=short-unix", "--lines=30", "--boot", r"--grep= kB \([0-9]+%\)"]
         return f"copies the database: {copied(run(['journalctl', *options, f'_PID={pid}']).stdout, now)}"
-    commands = "\0".join(map(read, glob.glob("/proc/[0-9]*/cmdline")))
+    commands = "\0".join(read(f"/proc/{pid}/cmdline") for pid in pids)
     if "application_name=colonnade-verify" in commands:
         return f"waits until the primary has verified its pages, at {now}"
     if pid := processes.get("pg_rewind"):
