@@ -18,7 +18,7 @@ from colonnade.components.databases.api import APPLY
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.components.shared.postgres.psql import PSQL
 from colonnade.lab.host import environment
-from colonnade.model.resources import File
+from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Server
 from colonnade.remote.connection import Remote, Result
 from tests.golden.test_accepted import CONTAINER
@@ -132,8 +132,9 @@ def _start(databases: Databases) -> None:
     primary, replica = databases.primary, databases.replica
     primary.shell(f"install -d -o postgres {SOCKETS}")
     for _, file in designed("trio").servers[primary.server.name].all(File):
-        if file.path.startswith(FILES):
-            primary.shell(f"install -D -m {file.mode:o} /dev/fd/0 {shlex.quote(file.path)}", file.content)
+        if file.path.startswith((*FILES, f"{ARCHIVES}/apply_roles-", f"{ARCHIVES}/read_dump-")):
+            result = primary.attempt(f"install -D -m {file.mode:o} /dev/fd/0 {shlex.quote(file.path)}", file.data)
+            assert result.status == 0, result.detail
     for postgres in (primary, databases.old):
         postgres.create()
         postgres.control("start")
