@@ -168,7 +168,7 @@ AREAS = {
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
-        "onhost/programs/patroni/heal components/patroni/programs/progress components/pgbackrest/programs/push-",
+        "onhost/programs/patroni/heal onhost/programs/patroni/progress components/pgbackrest/programs/push-",
     ),
     "images": Area(
         _in("lab", "images guestbook_image"),
@@ -238,12 +238,14 @@ AREAS = {
         _in("lab/disasters", "power_cuts restore"),
         "components/patroni/programs/replay operations/opening/unfinished_restore operations/restore/restore.py",
     ),
-    "programs": Area("lab/programs", "components/databases"),
+    "programs": Area("lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        _in("daemons", "promotion pool")
+        _in("daemons", "promotion pool tools")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
-        "onhost/programs/patroni/before_promotion onhost/programs/patroni/cluster "
+        "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "
+        "onhost/programs/patroni/on_role_change onhost/programs/patroni/heed onhost/programs/patroni/reset "
+        "onhost/programs/patroni/forget onhost/steps/patroni_keys "
         "onhost/programs/patroni/hang_detector components/patroni/programs/rewind "
         "onhost/programs/pgbouncer/reconnect",
     ),
@@ -287,7 +289,7 @@ AREAS = {
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
-        "components/patroni/programs/apply-dynamic components/valkey/programs/find-primary",
+        "onhost/programs/patroni/apply_dynamic components/valkey/programs/find-primary",
     ),
     "standby": Area(
         _in("lab/standby", "operations"),

@@ -72,3 +72,23 @@ def test_scripts_are_files_that_a_linter_reads() -> None:
     files = {path.relative_to(SOURCE): path for path in SOURCE.rglob("*.py")}
     own = {name: path for name, path in files.items() if "recognition" not in name.parts}
     assert {str(name) for name, path in own.items() if has_script(path.read_text())} == set(OWN_SCRIPTS)
+
+
+# etcd's gateway, or etcdctl as a command.
+ASKS_ETCD = re.compile(r"""/v3/|["']etcdctl|^[^#\n]*\betcdctl +[-"$a-z]+[=\s].*["$]""", re.MULTILINE)
+ASKS_PATRONI = re.compile(r"(curl\b|urlopen\(|fetch\().*(PATRONI|8008|/patroni\b|/cluster\b)")
+
+
+@pytest.mark.parametrize(
+    ("pattern", "second_client", "clients"),
+    [
+        (ASKS_ETCD, 'run("etcdctl", "get", key)', {"onhost/lib/etcd.py", "components/etcd/programs/ask.sh"}),
+        (ASKS_ETCD, 'curl "$endpoint/v3/kv/range"', {"onhost/lib/etcd.py", "components/etcd/programs/ask.sh"}),
+        (ASKS_PATRONI, 'curl -s "$PATRONI/health"', set()),
+    ],
+)
+def test_programs_ask_etcd_and_patroni_through_the_library(pattern, second_client, clients):
+    """`ask` is etcdctl for an operator. The library's `ask_patroni` gets its whole URL from the caller."""
+    assert pattern.search(second_client)
+    files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
+    assert {str(path.relative_to(SOURCE)) for path in files if pattern.search(path.read_text())} == clients
