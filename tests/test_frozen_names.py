@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from functools import cache
 from hashlib import sha256
 
@@ -20,6 +21,7 @@ from colonnade.model.resources import File, Unit
 from colonnade.onhost.lib import manifest, ssh_keys, standby_paths
 from colonnade.onhost.lib.document_versions import MIGRATIONS
 from colonnade.onhost.lib.unit_names import instance_name
+from colonnade.onhost.programs.patroni import failover
 from colonnade.onhost.steps import events, lock, release_state, takeover_record
 from colonnade.onhost.steps.candidates import LEASES
 from colonnade.onhost.steps.workers import worker_units
@@ -55,7 +57,7 @@ UNITS = {
 # File, line in it, why. Of a site called trio with an app called web.
 LINES = (
     ("/etc/patroni/config.yml", "scope: trio", "Patroni finds no cluster in another scope, and makes an empty one."),
-    ("/etc/colonnade/patroni/settings", "SITE=trio", "Its programs look for Patroni's keys in etcd: /service/trio/."),
+    ("/etc/colonnade/patroni/reset.json", '"site": "trio",', "Programs look for Patroni's keys in /service/trio/."),
     ("/etc/patroni/config.yml", "data_dir: /var/lib/postgresql/17/colonnade", "The database would be copied anew."),
     ("/etc/patroni/config.yml", "username: postgres", "The superuser is made with the cluster, never later."),
     ("/etc/patroni/config.yml", "username: replicator", "Replicas lose the primary: the role is made once."),
@@ -168,8 +170,8 @@ def test_apps_keep_their_role() -> None:
 
 def test_programs_find_patronis_keys_in_etcd() -> None:
     """An old server and a new one must count the same votes."""
-    program = file_of(site(), "a", "/etc/colonnade/patroni/kv")
-    assert '"/service/$SITE/$2"' in program
+    cluster = failover.Cluster(json.loads(file_of(site(), "a", "/etc/colonnade/patroni/failover.json")))
+    assert (cluster.patroni_keys, cluster.vote_keys) == ("/service/trio/", "/colonnade/trio/shut-out/")
 
 
 @pytest.mark.parametrize(("purpose", "password", "why"), PASSWORDS)
