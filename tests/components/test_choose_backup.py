@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from colonnade.onhost.programs.pgbackrest.choose_backup import (
+from colonnade.onhost.steps.choose_backup import (
     FAILOVER,
     Backup,
     Database,

@@ -7,9 +7,9 @@ from contextlib import closing
 
 from colonnade.components.pgbackrest.api import CONFIG, STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
-from colonnade.components.shared.programs import single_file
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, server_lines
+from colonnade.model.sources import source_text
 from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import WaitLines
@@ -22,7 +22,7 @@ async def find_target(remote: Remote, goal: Goal | None, config: str = CONFIG) -
     # The program is sent, because a site has no copy of it until this version's first apply.
     words = shlex.join((STANZA, *(goal.request if goal else ())))
     command = f"PGBACKREST_CONFIG={config} {AS_POSTGRES} python3 -IS - {words}"
-    result = await remote.run(command, (single_file("pgbackrest.choose_backup") + "main()").encode())
+    result = await remote.run(command, (source_text("colonnade.onhost.steps.choose_backup") + "main()").encode())
     if result.status:
         problem = result.errors.decode(errors="replace").strip() or "the connection was lost"
         hint = "colonnade backup list; for a moment from now on: colonnade backup now"

@@ -1,0 +1,316 @@
+"""Chooses the backup and the timeline for a restore. pgBackRest would take the newest backup, whatever it is worth.
+
+`choose-backup STANZA` chooses for the end of the archive. With `--whole` it fails if a part of the archive is out of
+reach, and otherwise it warns. `--moment UNIX_TIME` chooses for an earlier state.
+
+The first line of the output has the fields of `Choice`. Each further line is a warning.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import re
+import subprocess
+import sys
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+CONFIG = "/etc/pgbackrest.conf"
+SEGMENT_BITS = 24
+# pgBackRest's status for any other error than missing backups.
+OTHER_ERROR = 99
+# Seconds. Several processes archive at once, so a segment can arrive after the next one.
+LATE_SEGMENT = 5
+# Seconds for one answer of pgBackRest. The longest is the list of all WAL in a bucket.
+PATIENCE = 600
+# In a history file: the timeline began with a failover, and not with a restore.
+FAILOVER = "no recovery target specified"
+
+
+class Unreadable(Exception):
+    """A repository gives no answer, or a wrong one."""
+
+
+class NoBackup(Exception):
+    """No backup leads to the target."""
+
+
+class MissingWal(NoBackup):
+    """A backup would lead to the target, if the archive had no gap."""
+
+
+class Backup(NamedTuple):
+    repository: int
+    label: str
+    end: int
+    """Unix time."""
+    first_wal: str
+    last_wal: str
+    position: int
+    """Of its end in the WAL."""
+    is_marked: bool = False
+    """pgBackRest has found a page with a wrong checksum."""
+
+
+class Database(NamedTuple):
+    """All that the repositories have under one system identifier. `restore --from-nothing` begins another."""
+
+    backups: list[Backup]
+    segments: dict[str, int]
+    """When each was archived."""
+    histories: dict[int, int]
+    """When the history file of each timeline was archived."""
+    read_history: Callable[[int], str]
+
+    @property
+    def begin(self) -> float:
+        times = (*self.segments.values(), *self.histories.values(), *(backup.end for backup in self.backups))
+        return min(times, default=float("inf"))
+
+
+class Choice(NamedTuple):
+    repository: int
+    label: str
+    timeline: str
+    """For PostgreSQL's recovery_target_timeline."""
+    last_segment: str
+    """The last one that replay can reach."""
+    archived: int
+    """When that segment was archived."""
+    database: str
+    """`current`, or `earlier` for a database that the repository no longer takes WAL of."""
+
+
+class Timeline:
+    """A timeline with its ancestors, and the segments on that way."""
+
+    def __init__(self, database: Database, number: int) -> None:
+        text = database.read_history(number) if number in database.histories else ""
+        forks = [line.split("\t") for line in text.splitlines() if "\t" in line]
+        self.numbers = [*(int(fork[0]) for fork in forks), number]
+        self.begins = [0, *(position_of(fork[1]) for fork in forks)]
+        self.segments = {
+            number_of(name): name for name in database.segments if timeline_of(name) == self._writer(number_of(name))
+        }
+
+    def _writer(self, segment: int) -> int:
+        """Returns the timeline from which PostgreSQL reads this segment."""
+        pairs = zip(self.numbers, self.begins, strict=True)
+        return max(number for number, begin in pairs if begin >> SEGMENT_BITS <= segment)
+
+    def descends_from(self, backup: Backup) -> bool:
+        if (number := timeline_of(backup.last_wal)) not in self.numbers:
+            return False
+        return all(backup.position <= begin for begin in self.begins[self.numbers.index(number) + 1 :])
+
+    def reach(self, backup: Backup) -> int:
+        """Returns the number of the last segment before the first gap after the backup has begun."""
+        segment = number_of(backup.first_wal)
+        while segment in self.segments:
+            segment += 1
+        return segment - 1
+
+
+def choose_newest(databases: list[Database], whole: bool) -> tuple[Choice, list[str]]:
+    """Chooses the backup that leads furthest. `databases` has the current one last."""
+    database = next((database for database in reversed(databases) if database.backups), None)
+    if database is None:
+        raise NoBackup("there is no backup yet")
+    timeline = Timeline(database, latest_timeline(database, database.backups))
+    fitting = [backup for backup in database.backups if timeline.descends_from(backup)]
+    usable = [backup for backup in fitting if timeline.reach(backup) >= number_of(backup.last_wal)]
+    if not usable:
+        raise NoBackup("no backup leads to the newest timeline in the archive")
+    backup = max(usable, key=lambda backup: (timeline.reach(backup), not backup.is_marked, backup.end))
+    choice = _choice(databases, database, timeline, backup)
+    loss = _loss(databases, database, timeline, choice)
+    if loss and whole:
+        raise MissingWal(loss)
+    return choice, [*_marks(backup, usable), *([loss] if loss else [])]
+
+
+def _loss(databases: list[Database], database: Database, timeline: Timeline, choice: Choice) -> str:
+    """Says what the archive has beyond the reach of this choice."""
+    since = f"what was committed after {describe(choice.archived)} cannot be restored"
+    if any(later.segments for later in databases[databases.index(database) + 1 :]):
+        return f"no backup was finished after the last restore: {since}"
+    is_cut_off = any(timeline_of(name) > timeline.numbers[-1] for name in database.segments)
+    if is_cut_off or max(timeline.segments) > number_of(choice.last_segment):
+        return f"WAL is missing after segment {choice.last_segment}: {since}"
+    return ""
+
+
+def choose_before(
+    databases: list[Database], moment: float, ended: int | None = None, is_undo: bool = False
+) -> tuple[Choice, list[str]]:
+    """Chooses the newest backup that leads to the moment. `ended` is the timeline that a later restore has ended."""
+    nothing = NoBackup(f"no backup leads to {describe(moment)}")
+    database = next((database for database in reversed(databases) if database.begin <= moment), None)
+    earlier = [backup for backup in database.backups if backup.end <= moment] if database else []
+    if database is None or not earlier:
+        raise nothing
+    is_given_up = database is not databases[-1] and not is_undo
+    if is_given_up or not ended:
+        # The servers know nothing of restores before a total loss, nor of those that could not be undone.
+        ended = _ended_after(database, moment)
+    timeline = Timeline(database, ended or latest_timeline(database, earlier))
+    fitting = [backup for backup in database.backups if timeline.descends_from(backup)]
+    candidates = [backup for backup in fitting if backup in earlier]
+    if not candidates:
+        raise nothing
+    # Only a later backup tells in which segment the moment lies at most.
+    later = (number_of(backup.last_wal) for backup in fitting if backup.end > moment)
+    needed = min(later, default=max(timeline.segments, default=0))
+    usable = [backup for backup in candidates if timeline.reach(backup) >= max(needed, number_of(backup.last_wal))]
+    if not usable:
+        raise MissingWal("WAL is missing between the last backup and this moment")
+    backup = max(usable, key=lambda backup: (not backup.is_marked, backup.end))
+    choice = _choice(databases, database, timeline, backup)
+    if is_given_up and choice.archived + 1 < moment:
+        raise NoBackup(f"{nothing}: the archive of that time ends at {describe(choice.archived)}")
+    return choice, _marks(backup, usable)
+
+
+def _ended_after(database: Database, moment: float) -> int | None:
+    """Returns the timeline that the first restore after the moment has ended, if there was such a restore."""
+    for number, archived in sorted(database.histories.items()):
+        if archived > moment and not database.read_history(number).rstrip().endswith(FAILOVER):
+            running = (timeline_of(name) for name, written in database.segments.items() if written > moment)
+            if ended := max((timeline for timeline in running if timeline < number), default=None):
+                return ended
+    return None
+
+
+def latest_timeline(database: Database, backups: list[Backup]) -> int:
+    return max([*database.histories, *(timeline_of(backup.last_wal) for backup in backups)])
+
+
+def _choice(databases: list[Database], database: Database, timeline: Timeline, backup: Backup) -> Choice:
+    number, last = timeline.numbers[-1], timeline.segments[timeline.reach(backup)]
+    name = "current" if number == timeline_of(backup.last_wal) else str(number)
+    name = "latest" if number >= max(database.histories, default=0) else name
+    age = "current" if database is databases[-1] else "earlier"
+    return Choice(backup.repository, backup.label, name, last, database.segments[last], age)
+
+
+def _marks(chosen: Backup, usable: list[Backup]) -> list[str]:
+    if chosen.is_marked:
+        return [f"backup {chosen.label} has a corrupt page, and no other backup leads there"]
+    newer = (backup for backup in usable if backup.is_marked and backup.end > chosen.end)
+    return [f"backup {backup.label} has a corrupt page, so {chosen.label} is restored" for backup in newer][-1:]
+
+
+def timeline_of(segment: str) -> int:
+    return int(segment[:8], 16)
+
+
+def number_of(segment: str) -> int:
+    return int(segment[8:16], 16) << (32 - SEGMENT_BITS) | int(segment[16:24], 16)
+
+
+def position_of(text: str) -> int:
+    high, low = text.split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+def describe(moment: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(moment))
+
+
+class Repositories:
+    """Reads all repositories that this server knows. A restore takes each segment from whichever has it."""
+
+    def __init__(self, stanza: str) -> None:
+        self.stanza = stanza
+        self.warnings: list[str] = []
+        self._histories: dict[tuple[int, int], tuple[int, str]] = {}
+
+    def databases(self) -> list[Database]:
+        """Returns the databases, the current one last."""
+        with open(CONFIG) as file:
+            repositories = sorted({int(number) for number in re.findall(r"(?m)^repo(\d+)-", file.read())})
+        databases: dict[int, Database] = {}
+        self.warnings = []
+        for repository in repositories:
+            try:
+                self._read(repository, databases)
+            except (subprocess.SubprocessError, Unreadable) as error:
+                reason = str(getattr(error, "stderr", None) or error).strip().partition("\n")[0]
+                self.warnings.append(f"repository {repository} cannot be read: {reason}")
+        if len(self.warnings) == len(repositories):
+            raise NoBackup("the backups cannot be read")
+        return list(databases.values())
+
+    def _read(self, repository: int, databases: dict[int, Database]) -> None:
+        # Asked for all repositories at once, pgBackRest 2.55 does not decrypt the second one if another server has it.
+        (info,) = json.loads(self._ask("info", f"--repo={repository}", "--output=json"), strict=False)
+        if info["status"]["code"] == OTHER_ERROR:
+            raise Unreadable(info["repo"][0]["status"]["message"])
+        for entry in sorted(info["db"], key=lambda entry: entry["id"]):
+            identifier = entry["system-id"]
+            databases[identifier] = database = databases.pop(identifier, None) or self._empty(identifier)
+            own = (backup for backup in info["backup"] if backup["database"]["id"] == entry["id"])
+            database.backups.extend(map(_backup, own))
+            self._list_archive(database, entry)
+
+    def _empty(self, identifier: int) -> Database:
+        def read_history(timeline: int) -> str:
+            repository, path = self._histories[identifier, timeline]
+            return self._ask("repo-get", f"--repo={repository}", path)
+
+        return Database([], {}, {}, read_history)
+
+    def _list_archive(self, database: Database, entry: dict) -> None:
+        repository, folder = entry["repo-key"], f"archive/{self.stanza}/{entry['version']}-{entry['id']}"
+        listing = self._ask("repo-ls", f"--repo={repository}", "--recurse", "--output=json", folder)
+        for path, file in json.loads(listing).items():
+            name = path.rpartition("/")[2]
+            if name.endswith(".history"):
+                database.histories.setdefault(timeline_of(name), file["time"])
+                self._histories[entry["system-id"], timeline_of(name)] = repository, f"{folder}/{name}"
+            elif name[24:25] == "-" and not name.endswith(".tmp"):
+                database.segments.setdefault(name[:24], file["time"])
+
+    def _ask(self, command: str, *options: str) -> str:
+        words = ("pgbackrest", f"--stanza={self.stanza}", "--log-level-stderr=error", command, *options)
+        return subprocess.run(words, capture_output=True, errors="replace", timeout=PATIENCE, check=True).stdout
+
+
+def _backup(entry: dict) -> Backup:
+    wal, position = entry["archive"], position_of(entry["lsn"]["stop"])
+    # It has ended within this second.
+    end = entry["timestamp"]["stop"] + 1
+    repository = entry["database"]["repo-key"]
+    return Backup(repository, entry["label"], end, wal["start"], wal["stop"], position, bool(entry.get("error")))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("stanza")
+    parser.add_argument("--whole", action="store_true")
+    parser.add_argument("--moment", type=float)
+    parser.add_argument("--ended", type=int)
+    parser.add_argument("--undo", action="store_true")
+    request = parser.parse_args()
+    repositories = Repositories(request.stanza)
+
+    def choose() -> tuple[Choice, list[str]]:
+        if request.moment is None:
+            return choose_newest(repositories.databases(), request.whole)
+        return choose_before(repositories.databases(), request.moment, request.ended, request.undo)
+
+    try:
+        try:
+            choice, warnings = choose()
+        except MissingWal:
+            time.sleep(LATE_SEGMENT)
+            choice, warnings = choose()
+    except NoBackup as error:
+        sys.exit("; ".join([str(error), *repositories.warnings]))
+    except subprocess.SubprocessError as error:
+        sys.exit(f"the backups cannot be read: {getattr(error, 'stderr', None) or error}")
+    print(*choice)
+    for warning in (*repositories.warnings, *warnings):
+        print(f"warning: {warning}")
