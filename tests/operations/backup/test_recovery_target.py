@@ -8,7 +8,8 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.postgres import DEFAULT
-from colonnade.operations.backup.recovery_target import PastRestore, goal_at, goal_before, parse_target, restore_to_undo
+from colonnade.onhost.steps.choose_backup import Choice
+from colonnade.operations.backup.recovery_target import PastRestore, goal_at, goal_before, restore_to_undo, target_of
 from colonnade.operations.restore.replace_database import empty_command, restore_commands
 from tests.sites import example
 
@@ -31,13 +32,13 @@ def test_a_moment_is_on_the_timeline_that_the_next_restore_has_ended() -> None:
 
 def test_undo_returns_to_the_end_of_the_timeline_before() -> None:
     goal = goal_before(RESTORE)
-    assert goal.request[1:] == ("--ended=3", "--undo")
-    found = parse_target("1 at-9 3 SEGMENT 0 current\n", goal)
+    assert goal.request[1:] == (3, True)
+    found = target_of(Choice(1, "at-9", "3", "SEGMENT", 0, "current"), (), goal)
     assert found.options == ("--repo=1", "--set=at-9", "--target-timeline=3", "--type=lsn", "--target=0/A000060")
 
 
 def test_a_database_from_before_a_total_loss_gets_a_new_identity() -> None:
-    target = parse_target("1 at-9 latest SEGMENT 0 earlier\n", goal_at((), at(10)))
+    target = target_of(Choice(1, "at-9", "latest", "SEGMENT", 0, "earlier"), (), goal_at((), at(10)))
     commands = restore_commands(DEFAULT, "ab", "a", target)
     assert "/restore --new-identity " in commands["a"] and commands["b"] == empty_command(DEFAULT)
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import json
 import os
-import shlex
 import subprocess
 import time
 from collections.abc import Iterator
@@ -20,7 +20,8 @@ from colonnade.lab import cgroups, nspawn, processes
 from colonnade.lab.host import environment
 from colonnade.lab.spec import Machine
 from colonnade.onhost.steps.apply import carry_out
-from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
+from colonnade.onhost.steps.choose_backup import Choice, choose_backup
+from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, target_of
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
 from tests.apply.machine import Machine as EmptyServer
@@ -104,8 +105,10 @@ class Server:
         self.run(f"{ROOT}/archive")
 
     def target(self, goal: Goal | None) -> RecoveryTarget:
-        request = shlex.join(goal.request if goal else ())
-        return parse_target(self.run(f"{AS_POSTGRES} {ROOT}/choose-backup {STANZA} {request}").stdout, goal)
+        answer = json.loads(self.run(COMMAND, payload(choose_backup, STANZA, *(goal.request if goal else ()))).stdout)
+        assert "answer" in answer, answer
+        fields, warnings = answer["answer"]
+        return target_of(Choice(*fields), warnings, goal)
 
 
 @contextmanager

@@ -8,6 +8,9 @@ import pwd
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups")
+"""The first words of a command that runs as the user postgres."""
+
 
 def user_name(number: int) -> str:
     try:

@@ -1,24 +1,20 @@
-"""Chooses the backup and the timeline for a restore. pgBackRest would take the newest backup, whatever it is worth.
-
-`choose-backup STANZA` chooses for the end of the archive. With `--whole` it fails if a part of the archive is out of
-reach, and otherwise it warns. `--moment UNIX_TIME` chooses for an earlier state.
-
-The first line of the output has the fields of `Choice`. Each further line is a warning.
-"""
+"""Chooses the backup and the timeline for a restore. pgBackRest would take the newest, whatever it is worth."""
 
 from __future__ import annotations
 
-import argparse
 import json
+import os
 import re
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 from typing import NamedTuple
 
+from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.users import AS_POSTGRES
+from colonnade.onhost.lib.wal import Lineage, number_of, parse_position, timeline_of
+
 CONFIG = "/etc/pgbackrest.conf"
-SEGMENT_BITS = 24
 # pgBackRest's status for any other error than missing backups.
 OTHER_ERROR = 99
 # Seconds. Several processes archive at once, so a segment can arrive after the next one.
@@ -49,7 +45,7 @@ class Backup(NamedTuple):
     first_wal: str
     last_wal: str
     position: int
-    """Of its end in the WAL."""
+    """Where the backup ends in the WAL."""
     is_marked: bool = False
     """pgBackRest has found a page with a wrong checksum."""
 
@@ -87,23 +83,17 @@ class Timeline:
     """A timeline with its ancestors, and the segments on that way."""
 
     def __init__(self, database: Database, number: int) -> None:
-        text = database.read_history(number) if number in database.histories else ""
-        forks = [line.split("\t") for line in text.splitlines() if "\t" in line]
-        self.numbers = [*(int(fork[0]) for fork in forks), number]
-        self.begins = [0, *(position_of(fork[1]) for fork in forks)]
+        lineage = Lineage.parse(number, database.read_history(number) if number in database.histories else "")
+        self.number, self.begins = number, dict(lineage.begins)
         self.segments = {
-            number_of(name): name for name in database.segments if timeline_of(name) == self._writer(number_of(name))
+            number_of(name): name for name in database.segments if name == lineage.segment(number_of(name))
         }
 
-    def _writer(self, segment: int) -> int:
-        """Returns the timeline from which PostgreSQL reads this segment."""
-        pairs = zip(self.numbers, self.begins, strict=True)
-        return max(number for number, begin in pairs if begin >> SEGMENT_BITS <= segment)
-
     def descends_from(self, backup: Backup) -> bool:
-        if (number := timeline_of(backup.last_wal)) not in self.numbers:
-            return False
-        return all(backup.position <= begin for begin in self.begins[self.numbers.index(number) + 1 :])
+        """Returns whether the backup is of this timeline, or of an ancestor before the next timeline began."""
+        own = timeline_of(backup.last_wal)
+        later_begins = (begin for number, begin in self.begins.items() if number > own)
+        return own in self.begins and all(backup.position <= begin for begin in later_begins)
 
     def reach(self, backup: Backup) -> int:
         """Returns the number of the last segment before the first gap after the backup has begun."""
@@ -136,7 +126,7 @@ def _loss(databases: list[Database], database: Database, timeline: Timeline, cho
     since = f"what was committed after {describe(choice.archived)} cannot be restored"
     if any(later.segments for later in databases[databases.index(database) + 1 :]):
         return f"no backup was finished after the last restore: {since}"
-    is_cut_off = any(timeline_of(name) > timeline.numbers[-1] for name in database.segments)
+    is_cut_off = any(timeline_of(name) > timeline.number for name in database.segments)
     if is_cut_off or max(timeline.segments) > number_of(choice.last_segment):
         return f"WAL is missing after segment {choice.last_segment}: {since}"
     return ""
@@ -188,7 +178,7 @@ def latest_timeline(database: Database, backups: list[Backup]) -> int:
 
 
 def _choice(databases: list[Database], database: Database, timeline: Timeline, backup: Backup) -> Choice:
-    number, last = timeline.numbers[-1], timeline.segments[timeline.reach(backup)]
+    number, last = timeline.number, timeline.segments[timeline.reach(backup)]
     name = "current" if number == timeline_of(backup.last_wal) else str(number)
     name = "latest" if number >= max(database.histories, default=0) else name
     age = "current" if database is databases[-1] else "earlier"
@@ -202,19 +192,6 @@ def _marks(chosen: Backup, usable: list[Backup]) -> list[str]:
     return [f"backup {backup.label} has a corrupt page, so {chosen.label} is restored" for backup in newer][-1:]
 
 
-def timeline_of(segment: str) -> int:
-    return int(segment[:8], 16)
-
-
-def number_of(segment: str) -> int:
-    return int(segment[8:16], 16) << (32 - SEGMENT_BITS) | int(segment[16:24], 16)
-
-
-def position_of(text: str) -> int:
-    high, low = text.split("/")
-    return int(high, 16) << 32 | int(low, 16)
-
-
 def describe(moment: float) -> str:
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(moment))
 
@@ -222,8 +199,9 @@ def describe(moment: float) -> str:
 class Repositories:
     """Reads all repositories that this server knows. A restore takes each segment from whichever has it."""
 
-    def __init__(self, stanza: str) -> None:
+    def __init__(self, stanza: str, config: str | None) -> None:
         self.stanza = stanza
+        self.environment = {**os.environ, "PGBACKREST_CONFIG": config} if config else None
         self.warnings: list[str] = []
         self._histories: dict[tuple[int, int], tuple[int, str]] = {}
 
@@ -262,7 +240,7 @@ class Repositories:
 
         return Database([], {}, {}, read_history)
 
-    def _list_archive(self, database: Database, entry: dict) -> None:
+    def _list_archive(self, database: Database, entry: Document) -> None:
         repository, folder = entry["repo-key"], f"archive/{self.stanza}/{entry['version']}-{entry['id']}"
         listing = self._ask("repo-ls", f"--repo={repository}", "--recurse", "--output=json", folder)
         for path, file in json.loads(listing).items():
@@ -275,31 +253,43 @@ class Repositories:
 
     def _ask(self, command: str, *options: str) -> str:
         words = ("pgbackrest", f"--stanza={self.stanza}", "--log-level-stderr=error", command, *options)
-        return subprocess.run(words, capture_output=True, errors="replace", timeout=PATIENCE, check=True).stdout
+        return subprocess.run(
+            (*AS_POSTGRES, *words) if os.getuid() == 0 else words,
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            errors="replace",
+            timeout=PATIENCE,
+            check=True,
+        ).stdout
 
 
-def _backup(entry: dict) -> Backup:
-    wal, position = entry["archive"], position_of(entry["lsn"]["stop"])
+def _backup(entry: Document) -> Backup:
+    wal, position = entry["archive"], parse_position(entry["lsn"]["stop"])
     # It has ended within this second.
     end = entry["timestamp"]["stop"] + 1
     repository = entry["database"]["repo-key"]
     return Backup(repository, entry["label"], end, wal["start"], wal["stop"], position, bool(entry.get("error")))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("stanza")
-    parser.add_argument("--whole", action="store_true")
-    parser.add_argument("--moment", type=float)
-    parser.add_argument("--ended", type=int)
-    parser.add_argument("--undo", action="store_true")
-    request = parser.parse_args()
-    repositories = Repositories(request.stanza)
+def choose_backup(
+    stanza: str,
+    moment: float | None = None,
+    ended: int | None = None,
+    is_undo: bool = False,
+    whole: bool = False,
+    config: str | None = None,
+) -> tuple[Choice, list[str]]:
+    """Returns the choice for a Unix time, or for the end of the archive, and warnings. Raises Failed without a choice.
+
+    With `whole`, it also fails if a part of the archive is out of reach.
+    """
+    repositories = Repositories(stanza, config)
 
     def choose() -> tuple[Choice, list[str]]:
-        if request.moment is None:
-            return choose_newest(repositories.databases(), request.whole)
-        return choose_before(repositories.databases(), request.moment, request.ended, request.undo)
+        if moment is None:
+            return choose_newest(repositories.databases(), whole)
+        return choose_before(repositories.databases(), moment, ended, is_undo)
 
     try:
         try:
@@ -308,9 +298,7 @@ def main() -> None:
             time.sleep(LATE_SEGMENT)
             choice, warnings = choose()
     except NoBackup as error:
-        sys.exit("; ".join([str(error), *repositories.warnings]))
+        raise Failed("; ".join([str(error), *repositories.warnings])) from None
     except subprocess.SubprocessError as error:
-        sys.exit(f"the backups cannot be read: {getattr(error, 'stderr', None) or error}")
-    print(*choice)
-    for warning in (*repositories.warnings, *warnings):
-        print(f"warning: {warning}")
+        raise Failed(f"the backups cannot be read: {getattr(error, 'stderr', None) or error}".strip()) from None
+    return choice, [f"warning: {warning}" for warning in (*repositories.warnings, *warnings)]

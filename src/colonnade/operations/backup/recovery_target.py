@@ -11,6 +11,7 @@ from datetime import UTC, datetime, timedelta
 
 from colonnade.errors import UserError
 from colonnade.model.site import Site
+from colonnade.onhost.steps.choose_backup import Choice
 
 AGAIN = timedelta(days=1)
 """Within this time a restore like one that failed is taken for its next attempt."""
@@ -18,12 +19,12 @@ AGAIN = timedelta(days=1)
 
 @dataclass(frozen=True, slots=True)
 class PastRestore:
-    """One that has replaced the database. What was written between `to` and `at` is missing from then on."""
+    """A restore that has replaced the database. What was written between `to` and `at` is missing from then on."""
 
     at: datetime
     to: datetime
     timeline: int
-    """The one that ended with it."""
+    """The timeline that the restore has ended."""
     position: str
     """The end of that timeline in the WAL, as PostgreSQL writes it: `0/A000060`."""
     is_undo: bool = False
@@ -42,10 +43,9 @@ class Goal:
     """In the WAL, where the state is more exact than the moment."""
 
     @property
-    def request(self) -> tuple[str, ...]:
-        """Return the options for `choose-backup`."""
-        ended = (f"--ended={self.ended}",) if self.ended else ()
-        return (f"--moment={self.moment.timestamp()}", *ended, *(("--undo",) if self.position else ()))
+    def request(self) -> tuple[float, int | None, bool]:
+        """Returns `moment`, `ended` and `is_undo` for the step `choose_backup`."""
+        return self.moment.timestamp(), self.ended, bool(self.position)
 
     @property
     def options(self) -> tuple[str, ...]:
@@ -69,14 +69,12 @@ class RecoveryTarget:
     warnings: tuple[str, ...] = ()
 
 
-def parse_target(output: str, goal: Goal | None) -> RecoveryTarget:
-    """Reads the answer of `choose-backup`."""
-    choice, *warnings = output.splitlines()
-    repository, label, timeline, last_segment, archived, database = choice.split()
-    backup = (f"--repo={repository}", f"--set={label}", f"--target-timeline={timeline}")
+def target_of(choice: Choice, warnings: Iterable[str], goal: Goal | None) -> RecoveryTarget:
+    """Returns the way from a server's choice of a backup to the goal, or to the end of the archive."""
+    backup = (f"--repo={choice.repository}", f"--set={choice.label}", f"--target-timeline={choice.timeline}")
     options = (*backup, *(goal.options if goal else ("--type=default",)))
-    at = datetime.fromtimestamp(int(archived), UTC)
-    return RecoveryTarget(options, last_segment, at, database == "earlier", tuple(warnings))
+    at = datetime.fromtimestamp(choice.archived, UTC)
+    return RecoveryTarget(options, choice.last_segment, at, choice.database == "earlier", tuple(warnings))
 
 
 def goal_at(restores: Iterable[PastRestore], moment: datetime) -> Goal:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import shlex
 from contextlib import closing
 
 from colonnade.components.pgbackrest.api import CONFIG, STANZA
-from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, server_lines
-from colonnade.model.sources import source_text
-from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, parse_target
+from colonnade.onhost.steps.choose_backup import Choice, choose_backup
+from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget, target_of
+from colonnade.remote.agent import StepFailed, ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import WaitLines
 
@@ -19,15 +18,14 @@ PROGRESS, WARNING = "progress: ", "warning: "
 
 async def find_target(remote: Remote, goal: Goal | None, config: str = CONFIG) -> RecoveryTarget:
     """Chooses the backup for a goal, or for the end of the archive. Raises UserError if no backup leads there."""
-    # The program is sent, because a site has no copy of it until this version's first apply.
-    words = shlex.join((STANZA, *(goal.request if goal else ())))
-    command = f"PGBACKREST_CONFIG={config} {AS_POSTGRES} python3 -IS - {words}"
-    result = await remote.run(command, (source_text("colonnade.onhost.steps.choose_backup") + "main()").encode())
-    if result.status:
-        problem = result.errors.decode(errors="replace").strip() or "the connection was lost"
+    moment, ended, is_undo = goal.request if goal else (None, None, False)
+    try:
+        fields, warnings = await ask(remote, choose_backup, STANZA, moment, ended, is_undo, config=config)
+    except StepFailed as error:
         hint = "colonnade backup list; for a moment from now on: colonnade backup now"
-        raise UserError(remote.server.name, problem, hint if goal else "colonnade backup list")
-    return parse_target(result.text, goal)
+        raise UserError(error.where, error.problem, hint if goal else "colonnade backup list") from None
+    # JSON has made a list of the tuple.
+    return target_of(Choice(*fields), warnings, goal)
 
 
 async def run_with_progress(remote: Remote, command: str, log: Log, problem: str, hint: str = "") -> str:

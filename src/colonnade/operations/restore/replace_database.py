@@ -19,6 +19,7 @@ from colonnade.model.probe import Reading
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import apps_with_uploads
 from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.lib.wal import timeline_of
 from colonnade.operations.backup.recovery_target import RecoveryTarget
 from colonnade.operations.backup.server_programs import PROGRESS, WARNING
 from colonnade.operations.database_servers import RESTORE_UNIT
@@ -109,7 +110,7 @@ class DatabaseReplacement:
             hint = "colonnade status; --without-undo discards what is not archived yet"
             raise UserError(error.where, "the last commits cannot be archived", hint, detail=error.detail) from error
         timeline, position = answers[self.primary].decode().split()
-        return Archived(int(timeline, 16), position)
+        return Archived(timeline_of(timeline), position)
 
     async def run(self, commands: Mapping[str, str]) -> None:
         """Replace each server's data with its command, and start the cluster.
