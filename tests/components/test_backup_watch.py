@@ -5,21 +5,22 @@ from __future__ import annotations
 import fcntl
 import os
 from datetime import datetime
+from subprocess import CompletedProcess
 from typing import Any
 
 import pytest
 
+from colonnade.onhost.lib.wal import number_of as number
 from colonnade.onhost.programs.pgbackrest import backup as backup_program
 from colonnade.onhost.programs.pgbackrest import watch_and_prune
 from colonnade.onhost.programs.pgbackrest.backup import choose_type
 from colonnade.onhost.programs.pgbackrest.watch_and_prune import (
     continuous_since,
+    gauges_of,
     is_due,
     is_missing,
-    numbers,
     retention,
 )
-from colonnade.onhost.programs.pgbackrest.watch_and_prune import segment_number as number
 
 HOUR, DAY = 3600, 86400
 FIRST = "0000000100000000000000FE"
@@ -116,7 +117,12 @@ def repository(tmp_path, monkeypatch):
     """Returns a repository with two full backups. `expired` gets the counts of each `pgbackrest expire`."""
     repository = watch_and_prune.Backups("pgbackrest.conf", "colonnade", str(tmp_path))
     repository.backups, repository.archived, repository.expired = lambda: history("FDFD"), lambda: WAL, []
-    monkeypatch.setattr(watch_and_prune.subprocess, "run", lambda words, **_: repository.expired.append(counts(words)))
+
+    def expire(words):
+        repository.expired.append(counts(words))
+        return CompletedProcess(words, 0)
+
+    monkeypatch.setattr(watch_and_prune.subprocess, "run", expire)
     return repository
 
 
@@ -147,18 +153,18 @@ def test_a_marked_backup_is_not_repeated_by_the_watcher() -> None:
     backups, gap_before = history("FDDd"), archived(segment(4), segment(5))
     assert not is_due(backups, gap_before, 0, 4 * DAY + HOUR)
     assert is_due(backups, gap_before, 0, 5 * DAY + 3 * HOUR)
-    gauges = numbers(backups, archived(segment(3), segment(5)), 0)
+    gauges = gauges_of(backups, archived(segment(3), segment(5)), 0)
     assert gauges["colonnade_backup_failed"] and gauges["colonnade_backup_gap"]
     assert gauges["colonnade_backup_newest_timestamp_seconds"] == 3 * DAY
 
 
 def test_a_backup_that_failed_is_tried_again_after_an_hour() -> None:
     backups, failed_at = history("F"), DAY + HOUR
-    assert numbers(backups, WAL, failed_at)["colonnade_backup_failed"]
+    assert gauges_of(backups, WAL, failed_at)["colonnade_backup_failed"]
     assert not is_due(backups, WAL, failed_at, failed_at + 300)
     assert is_due(backups, WAL, failed_at, failed_at + HOUR + 1)
     # With a bucket, another server may have made the next one.
-    assert not numbers(history("FD"), WAL, failed_at)["colonnade_backup_failed"]
+    assert not gauges_of(history("FD"), WAL, failed_at)["colonnade_backup_failed"]
     assert not is_due(history("FD"), WAL, failed_at, 2 * DAY + 2 * HOUR)
 
 

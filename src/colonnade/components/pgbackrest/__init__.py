@@ -27,10 +27,7 @@ from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloa
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program, shell_programs
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component

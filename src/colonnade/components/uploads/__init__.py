@@ -8,11 +8,7 @@ from urllib.parse import urlsplit
 
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.uploads.alerts import alerts
 from colonnade.components.uploads.api import FILES_HEALTH, UPLOADS_CONFIG, file_server_name, uploads_unit
@@ -26,7 +22,6 @@ from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, Package, Program, Resource
-from colonnade.model.resources import File as File
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
 
 VERSION = "1.4.2"

@@ -22,6 +22,7 @@ from colonnade.components.uploads.api import (
 from colonnade.model.app import App, Bucket, Uploads
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Task, Unit
+from colonnade.onhost.programs.uploads.format import Settings
 
 FORMAT = f"{UPLOADS_CONFIG}/format"
 UNIT = "/etc/systemd/system/colonnade-uploads.service"
@@ -35,11 +36,14 @@ def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterab
     keys = keys_path(app) if uploads.bucket else None
     yield Directory(uploads_folder(app), group=f"app-{app.name}", mode=0o750)
     yield from bucket_files
-    storage, options = "s3" if uploads.bucket else "postgres", volume_options(layout, app, uploads)
-    text = json_settings(
-        {"juicefs": executable, "metadata": metadata(app), "keys": keys, "storage": storage, "options": options}
-    )
-    yield File(settings, text)
+    volume: Settings = {
+        "juicefs": executable,
+        "metadata": metadata(app),
+        "keys": keys,
+        "storage": "s3" if uploads.bucket else "postgres",
+        "options": volume_options(layout, app, uploads),
+    }
+    yield File(settings, json_settings(volume))
     yield File(unit, unit_file(app, executable, keys))
     restart_on = (unit, *(file.path for file in bucket_files))
     yield Unit(
@@ -57,13 +61,13 @@ def keys_path(app: App) -> str:
 
 
 def volume_options(layout: Layout, app: App, uploads: Uploads) -> dict[str, str | int]:
-    """Of `juicefs format`."""
+    """Returns the options of `juicefs format`."""
     bucket = uploads.bucket.url if uploads.bucket else f"root@/{app.uploads_database}_blocks?{SOCKET}"
     return {"bucket": bucket, "capacity": uploads.size, "trash-days": days_of_deleted_files(layout.site, uploads)}
 
 
 def files_for_bucket(layout: Layout, app: App, bucket: Bucket) -> Iterable[File]:
-    """Variables, which JuiceFS reads at each start, and the CA.
+    """Yields the variables that JuiceFS reads at each start, and the CA.
 
     In its volume the keys could not be changed without a command line.
     """

@@ -9,7 +9,6 @@ has the page, repeats the backup from another member, and exits with 1.
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import os
 import random
@@ -17,21 +16,30 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.lib.users import AS_POSTGRES
+from colonnade.onhost.programs.pgbackrest.keeper import (
+    DAY,
+    FAILED,
+    LOCKED,
+    NO_REPOSITORY,
+    UNREADABLE,
+    Backup,
+    Settings,
+    current_database,
+    repository_lock,
+)
 
-WATCH = f"{os.path.dirname(launcher())}/watch"
-# Files in the state folder. `watch` reads the first; `colonnade backup now --full` writes the second.
-FAILED, FULL_DUE = "backup-failed", "full-due"
+# In the state folder. `colonnade backup now --full` writes it.
+FULL_DUE = "full-due"
 # Exit statuses of pgBackRest. While the other keeper makes a backup, members are locked: 50, or 56 when the primary is
 # one of them. 56 and 101 also come from a failover.
-OTHER_DATABASE, LOCKED, TEMPORARY = 28, 50, (50, 56, 101)
-# Codes in `pgbackrest info`.
-NO_REPOSITORY, UNREADABLE = 1, 99
+OTHER_DATABASE, TEMPORARY = 28, (LOCKED, 56, 101)
 # The other keeper's backup holds the usual lock, and may wait for WAL that waits for this repository.
 OWN_LOCK = "--lock-path=/var/spool/pgbackrest/creation"
-DAY, SUNDAY = 86400, 6
+SUNDAY = 6
 # The only place in which pgBackRest names the member. A file of this server has no host.
 BAD_PAGE = re.compile(r"WARN: (?:invalid page checksums? found|page misalignment) in file (?:([^/:]+):)?/")
 # How many bad files a message names.
@@ -46,9 +54,8 @@ def main() -> None:
     if sys.argv[1:] not in ([], ["first"], ["full"], ["diff"]):
         sys.exit("usage: backup [first|full|diff]")
     if os.getuid() == 0:
-        os.execvp("setpriv", ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", *sys.argv])  # noqa: S606
-    with open(f"{WATCH}.json") as file:
-        settings = json.load(file)
+        os.execvp(AS_POSTGRES[0], [*AS_POSTGRES, *sys.argv])  # noqa: S606
+    settings: Settings = read_settings(beside_launcher("watch.json"))
     # A bucket has one backup for all: the primary's server makes it.
     if not settings["folder"] and is_replica(settings):
         return
@@ -61,7 +68,7 @@ def main() -> None:
     sys.exit(0 if is_clean else 1)
 
 
-def back_up(settings: dict, wanted: str) -> bool:
+def back_up(settings: Settings, wanted: str) -> bool:
     """Copies one member after the other until a backup is good. Returns whether the first backup was."""
     # `first` runs again when the members change. The primary may be a new member, whose pgBackRest starts after this.
     if wanted == "first" and settings["folder"] and info(settings)["backup"]:
@@ -94,12 +101,12 @@ def back_up(settings: dict, wanted: str) -> bool:
         log("the backup is repeated from another member")
         corrupt, is_clean = corrupt | {source}, False
     # While the other keeper holds pgBackRest's lock, the old backups stay until the next one.
-    if subprocess.run([WATCH, "expire"]).returncode not in (0, LOCKED):
+    if subprocess.run([beside_launcher("watch"), "expire"]).returncode not in (0, LOCKED):
         sys.exit("the backup is made, but older ones could not be deleted")
     return is_clean
 
 
-def choose_type(backups: list, wanted: str, now: float, *, has_source: bool) -> str:
+def choose_type(backups: list[Backup], wanted: str, now: float, *, has_source: bool) -> str:
     """Returns `full` or `diff`. `has_source` says whether any member is not known to be corrupt."""
     fulls = [backup for backup in backups if backup["type"] == "full"]
     if wanted == "full" or not fulls:
@@ -115,7 +122,7 @@ def choose_type(backups: list, wanted: str, now: float, *, has_source: bool) -> 
     return wanted or ("full" if age > (DAY if is_sunday else 8 * DAY) else "diff")
 
 
-def create_repository(settings: dict) -> None:
+def create_repository(settings: Settings) -> None:
     # The primary may have started a moment ago.
     for _ in range(30):
         status, _ = pgbackrest(settings, OWN_LOCK, "stanza-create")
@@ -127,14 +134,14 @@ def create_repository(settings: dict) -> None:
     raise BackupError(f"the repository cannot be created: pgBackRest exited with {status}")
 
 
-def require_writable(settings: dict) -> None:
+def require_writable(settings: Settings) -> None:
     """Tries a write: with a bucket that refuses writes, pgBackRest would wait for the archive for half an hour."""
     put = subprocess.run(command(settings, "--raw", "repo-put", "write-test"), input=b"test")
     if put.returncode or pgbackrest(settings, "repo-rm", "write-test")[0]:
         raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
 
 
-def copy_database(settings: dict, backup_type: str, corrupt: set[str]) -> tuple[dict, str]:
+def copy_database(settings: Settings, backup_type: str, corrupt: set[str]) -> tuple[Backup, str]:
     """Makes one backup. Returns its entry in `pgbackrest info`, and the member on which it found a bad page, if any."""
     for _ in range(60):
         status, output = try_backup(settings, f"--type={backup_type}", *without_replicas(settings, corrupt))
@@ -155,8 +162,8 @@ def copy_database(settings: dict, backup_type: str, corrupt: set[str]) -> tuple[
     return backups[-1], next(sources, "")
 
 
-def try_backup(settings: dict, *options: str) -> tuple[int, str]:
-    status = subprocess.run([WATCH, "room"]).returncode if settings["folder"] else 0
+def try_backup(settings: Settings, *options: str) -> tuple[int, str]:
+    status = subprocess.run([beside_launcher("watch"), "room"]).returncode if settings["folder"] else 0
     if status not in (0, LOCKED):
         raise BackupError("it has no room")
     with repository_lock(settings["state"]) as is_held:
@@ -166,47 +173,32 @@ def try_backup(settings: dict, *options: str) -> tuple[int, str]:
         return pgbackrest(settings, "--no-expire-auto", *options, "backup")
 
 
-@contextlib.contextmanager
-def repository_lock(folder: str) -> Iterator[bool]:
-    """Yields whether it has the lock that `watch` holds while it counts and deletes backups."""
-    descriptor = os.open(folder, os.O_RDONLY)
-    try:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            yield False
-        else:
-            yield True
-    finally:
-        os.close(descriptor)
-
-
-def without_replicas(settings: dict, names: set[str]) -> list[str]:
+def without_replicas(settings: Settings, names: set[str]) -> list[str]:
     """Returns options with which pgBackRest does not reach these members. It must always reach the primary."""
     left_out = names - {primary(settings)}
     numbers = (number for number, member in enumerate(settings["members"], 1) if member["name"] in left_out)
     return [f"--pg{number}-socket-path=/left-out-as-corrupt" for number in numbers]
 
 
-def is_replica(settings: dict) -> bool:
+def is_replica(settings: Settings) -> bool:
     return os.path.exists(f"{settings['data']}/standby.signal")
 
 
-def primary(settings: dict) -> str:
+def primary(settings: Settings) -> str:
     """Returns the name of the member that this server's PostgreSQL follows, or its own. Empty if it follows none."""
     if not is_replica(settings):
-        return str(settings["members"][0]["name"])
+        return settings["members"][0]["name"]
     with open(f"{settings['data']}/postgresql.conf") as file:
         addresses = re.findall(r"^primary_conninfo = .*\bhost=([^\s']+)", file.read(), re.MULTILINE)
     return next((member["name"] for member in settings["members"] if member["address"] in addresses), "")
 
 
-def known_corrupt(settings: dict) -> set[str]:
+def known_corrupt(settings: Settings) -> set[str]:
     """Returns the members that have been reported. Without etcd there are none."""
     return {line.split()[0] for line in corruption(settings, "list").splitlines() if line}
 
 
-def report_damage(settings: dict, label: str, source: str) -> None:
+def report_damage(settings: Settings, label: str, source: str) -> None:
     """Reports the bad files of a marked backup, and notes them in the backup for `backup list`."""
     files = info(settings, f"--set={label}")["backup"][0]["error-list"]
     named = ", ".join(files[:NAMED_FILES]) + (f" and {len(files) - NAMED_FILES} more" if files[NAMED_FILES:] else "")
@@ -220,7 +212,7 @@ def report_damage(settings: dict, label: str, source: str) -> None:
             pgbackrest(settings, OWN_LOCK, f"--set={label}", f"--annotation=damage={damage}", "annotate")
 
 
-def corruption(settings: dict, *arguments: str) -> str:
+def corruption(settings: Settings, *arguments: str) -> str:
     """Runs the program that knows the corrupt members. If that fails, the backup goes on."""
     try:
         return subprocess.run(
@@ -231,19 +223,18 @@ def corruption(settings: dict, *arguments: str) -> str:
         return ""
 
 
-def info(settings: dict, *options: str) -> dict:
-    """Returns the status, and the backups of the newest database: `restore --from-nothing` begins a new one."""
+def info(settings: Settings, *options: str) -> Document:
+    """Returns the repository's status, and the backups of the newest database."""
     words = command(settings, "--output=json", *options, "info")
     # With another passphrase, its message quotes what it took for text.
     output = subprocess.run(words, stdout=subprocess.PIPE, text=True, errors="replace", check=True).stdout
     stanza = json.loads(output, strict=False)[0]
     if stanza["status"]["code"] == UNREADABLE:
         raise BackupError(f"the backups cannot be read: {stanza['repo'][0]['status']['message']!a}")
-    newest = max((database["id"] for database in stanza["db"]), default=0)
-    return {**stanza, "backup": [backup for backup in stanza["backup"] if backup["database"]["id"] == newest]}
+    return {**stanza, "backup": current_database(stanza)[1]}
 
 
-def pgbackrest(settings: dict, *words: str) -> tuple[int, str]:
+def pgbackrest(settings: Settings, *words: str) -> tuple[int, str]:
     """Runs pgBackRest and passes its lines on as they come. Returns its exit status and these lines."""
     lines = []
     with subprocess.Popen(command(settings, *words), stdout=subprocess.PIPE, text=True, errors="replace") as process:
@@ -253,7 +244,7 @@ def pgbackrest(settings: dict, *words: str) -> tuple[int, str]:
     return process.returncode, "".join(lines)
 
 
-def command(settings: dict, *words: str) -> list[str]:
+def command(settings: Settings, *words: str) -> list[str]:
     return ["pgbackrest", f"--config={settings['config']}", f"--stanza={settings['stanza']}", *words]
 
 

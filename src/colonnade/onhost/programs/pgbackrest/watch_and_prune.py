@@ -14,7 +14,6 @@ A backup is good unless pgBackRest has marked it for a corrupt page. None is del
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import os
 import re
@@ -23,19 +22,32 @@ import sys
 import time
 from collections.abc import Callable
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.wal import number_of, timeline_of
+from colonnade.onhost.programs.pgbackrest.keeper import (
+    DAY,
+    FAILED,
+    HEALTHY,
+    LOCKED,
+    NO_BACKUP,
+    NO_REPOSITORY,
+    Backup,
+    Settings,
+    current_database,
+    repository_lock,
+)
 
-# Files in the state folder. `backup` writes FAILED.
-DUE, FAILED, PRUNED, GAP = "backup-due", "backup-failed", "pruned", "gap"
-SETTINGS = f"{launcher()}.json"
+Archived = dict[str, int]
+"""When each WAL segment was archived, by its name."""
+# Files in the state folder.
+DUE, PRUNED, GAP = "backup-due", "pruned", "gap"
 # Of the disk; below the first the oldest backups go, below the second also the WAL before the newest one.
 LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 # Seconds; they are made each day, within 20 minutes of their hour.
 OVERDUE = 26 * 3600
 # Seconds after which a backup that failed is tried again.
 RETRY = 3600
-# pgBackRest's exit status while a backup runs.
-LOCKED = 50
 # Of `verify`, `restore --beside` and `deploy --rehearse`, beside PostgreSQL's own folder.
 COPIES = ("/var/lib/postgresql/verification", "/var/lib/postgresql/beside", "/var/lib/postgresql/rehearsal")
 HELP = {
@@ -61,8 +73,7 @@ class Busy(Exception):
 
 
 def main() -> None:
-    with open(SETTINGS) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings()
     pgbackrest = Backups(settings["config"], settings["stanza"], settings["state"])
     try:
         match sys.argv[1:]:
@@ -72,9 +83,10 @@ def main() -> None:
                 if usable := good(pgbackrest.backups()):
                     print(continuous_since(usable, pgbackrest.archived()))
             case ["room"]:
-                sys.exit(room_for_backup(pgbackrest, settings["folder"], size_of(settings["data"], skip="pg_wal")))
+                if folder := settings["folder"]:
+                    sys.exit(room_for_backup(pgbackrest, folder, size_of(settings["data"], skip="pg_wal")))
             case ["expire"]:
-                limit = time.time() - settings["days"] * 86400
+                limit = time.time() - settings["days"] * DAY
                 pgbackrest.expire(lambda backups, archived: retention(backups, archived, limit))
             case []:
                 watch(pgbackrest, settings)
@@ -84,7 +96,7 @@ def main() -> None:
         sys.exit(LOCKED)
 
 
-def watch(pgbackrest: Backups, settings: dict) -> None:
+def watch(pgbackrest: Backups, settings: Settings) -> None:
     state = settings["state"]
     # First, because a full disk has no room for the report. A failure must not keep the report from the monitors.
     if settings["folder"]:
@@ -101,7 +113,7 @@ def watch(pgbackrest: Backups, settings: dict) -> None:
             request_backup(state)
         return
     failed_at, last_segment = modified(f"{state}/{FAILED}"), last_complete_segment(settings["data"])
-    gauges = numbers(backups, archived, failed_at)
+    gauges = gauges_of(backups, archived, failed_at)
     gauges["colonnade_backup_wal_waits"] = int(bool(last_segment) and last_segment not in archived)
     # The next backup may close a gap before a monitor has seen it.
     if gauges["colonnade_backup_gap"]:
@@ -114,7 +126,7 @@ def watch(pgbackrest: Backups, settings: dict) -> None:
         request_backup(state)
 
 
-def numbers(backups: list, archived: dict, failed_at: int) -> dict:
+def gauges_of(backups: list[Backup], archived: Archived, failed_at: int) -> dict[str, int]:
     usable = good(backups)
     has_failed = backups[-1]["error"] or failed_at >= ended(backups[-1]) if backups else failed_at > 0
     gauges = {
@@ -130,38 +142,33 @@ def numbers(backups: list, archived: dict, failed_at: int) -> dict:
     return gauges
 
 
-def is_due(backups: list, archived: dict, failed_at: int, now: float) -> bool:
+def is_due(backups: list[Backup], archived: Archived, failed_at: int, now: float) -> bool:
     """Decides whether to start a backup. A marked one counts here: the next would copy the same bad page again."""
     if not backups or is_missing(archived, backups[-1]["archive"]["stop"]):
         return True
     return now - ended(backups[-1]) > OVERDUE or ended(backups[-1]) <= failed_at < now - RETRY
 
 
-def good(backups: list) -> list:
+def good(backups: list[Backup]) -> list[Backup]:
     return [backup for backup in backups if not backup["error"]]
 
 
-def continuous_since(backups: list, archived: dict) -> int:
-    """The end of the oldest backup after which no WAL is missing; of the newest one when there is none."""
+def continuous_since(backups: list[Backup], archived: Archived) -> int:
+    """Returns the end of the oldest backup after which no WAL is missing, or else that of the newest backup."""
     whole = (backup for backup in backups if not is_missing(archived, backup["archive"]["stop"]))
     return ended(next(whole, backups[-1]))
 
 
-def ended(backup: dict) -> int:
+def ended(backup: Backup) -> int:
     return int(backup["timestamp"]["stop"])
 
 
-def segment_number(name: str) -> int:
-    """Of `0000000100000002000000A7`: a timeline, and the two halves of the number."""
-    return int(name[8:16], 16) * 256 + int(name[16:24], 16)
-
-
-def is_missing(archived: dict, first: str, last: str = "") -> bool:
-    """Whether there is a gap in the WAL between these segments, or after the first. `archived`: segments by name."""
+def is_missing(archived: Archived, first: str, last: str = "") -> bool:
+    """Returns whether there is a gap in the WAL between these segments, or after the first."""
     # After a restore, the timeline that it left behind has segments with the same numbers.
-    present = {segment_number(name) for name in archived if name[:8] >= first[:8]}
-    begin = segment_number(first)
-    end = segment_number(last) if last else max(present, default=begin - 1)
+    present = {number_of(name) for name in archived if timeline_of(name) >= timeline_of(first)}
+    begin = number_of(first)
+    end = number_of(last) if last else max(present, default=begin - 1)
     return any(number not in present for number in range(begin, end + 1))
 
 
@@ -174,7 +181,7 @@ def last_complete_segment(data: str) -> str:
     return ""
 
 
-def retention(backups: list, archived: dict, limit: float, *, newest_wal: bool = False) -> tuple[str, ...]:
+def retention(backups: list[Backup], archived: Archived, limit: float, *, newest_wal: bool = False) -> tuple[str, ...]:
     """Returns options for `pgbackrest expire` that keep all from the last good full backup that ended by `limit`.
 
     With `newest_wal`, the WAL before the newest good backup goes too. Without such a full backup there are no options.
@@ -194,7 +201,7 @@ def retention(backups: list, archived: dict, limit: float, *, newest_wal: bool =
 
 
 def make_room(pgbackrest: Backups, free: float) -> None:
-    """The database has the same disk, and comes first."""
+    """Deletes old backups if only this share of the disk is free. The database has the same disk, and comes first."""
     if free < LITTLE_ROOM and prune(pgbackrest, newest_wal=free < NO_ROOM):
         print(f"<4>{free:.0%} of the disk is free: older backups are deleted")
 
@@ -210,7 +217,7 @@ def prune(pgbackrest: Backups, *, newest_wal: bool) -> bool:
 
 
 def room_for_backup(pgbackrest: Backups, folder: str, needed: int) -> str | None:
-    """The error, if there is none. A new backup is worth more than all older ones but the last good one."""
+    """Makes room for a backup, or returns an error. A new backup is worth more than all but the last good backup."""
     if free_bytes(folder) + size_of_copies(folder) < needed and prune(pgbackrest, newest_wal=True):
         print("<4>older backups are deleted to make room for a new one")
     if free_bytes(folder) >= needed:
@@ -222,7 +229,7 @@ def room_for_backup(pgbackrest: Backups, folder: str, needed: int) -> str | None
 
 
 def free_share(folder: str) -> float:
-    """A copy of the database counts as free: to verify or read one backup must not cost another."""
+    """Returns the free share of the disk. A copy of the database counts as free: it must not cost a backup."""
     # Before and after the look at the disk, because a copy grows, and is removed.
     before, disk, after = size_of_copies(folder), os.statvfs(folder), size_of_copies(folder)
     return (disk.f_bavail + max(before, after) / disk.f_frsize) / disk.f_blocks
@@ -234,7 +241,7 @@ def free_bytes(folder: str) -> int:
 
 
 def size_of_copies(folder: str) -> int:
-    """Of those on a disk of the same size. Subvolumes and overlays have device numbers of their own on one disk."""
+    """Returns the bytes of the copies on a disk of the same size. Subvolumes of one disk differ in device numbers."""
     size = 0
     for copy in COPIES:
         with contextlib.suppress(FileNotFoundError):
@@ -259,49 +266,41 @@ class Backups:
         self.stanza, self.state = stanza, state
         self.options = (f"--config={config}", f"--stanza={stanza}")
 
-    def info(self) -> tuple[int, list]:
-        """Returns the number of the newest database and its backups. `restore --from-nothing` begins a new one."""
+    def info(self) -> tuple[int, list[Backup]]:
+        """Returns the number of the newest database and its backups."""
         (stanza,) = json.loads(self.ask("info", "--output=json"))
-        # 0: healthy; 1: no repository; 2: no backup yet.
-        if stanza["status"]["code"] == 1:
+        if stanza["status"]["code"] == NO_REPOSITORY:
             raise NoRepository(stanza["status"]["message"])
-        if stanza["status"]["code"] not in (0, 2):
+        if stanza["status"]["code"] not in (HEALTHY, NO_BACKUP):
             raise ValueError(stanza["status"]["message"])
-        newest = max(database["id"] for database in stanza["db"])
-        return newest, [backup for backup in stanza["backup"] if backup["database"]["id"] == newest]
+        return current_database(stanza)
 
-    def backups(self) -> list:
-        """The oldest first, with the marked ones."""
+    def backups(self) -> list[Backup]:
+        """Returns all backups, also those that are marked, the oldest first."""
         return self.info()[1]
 
-    def archived(self) -> dict:
-        """Unix time of each WAL segment, by its name."""
+    def archived(self) -> Archived:
         options = ("--recurse", f"--filter=^[0-9]+-{self.info()[0]}/.*/[0-9A-F]{{24}}-[^/]*$", "--output=json")
         files = json.loads(self.ask("repo-ls", *options, f"archive/{self.stanza}"))
         return {path.rpartition("/")[2][:24]: file["time"] for path, file in files.items()}
 
-    def expire(self, choose: Callable[[list, dict], tuple[str, ...]]) -> bool:
+    def expire(self, choose: Callable[[list[Backup], Archived], tuple[str, ...]]) -> bool:
         """Deletes by the options that `choose` makes of backups and WAL. Returns whether it deleted any of them."""
-        lock = os.open(self.state, os.O_RDONLY)
-        try:
-            # The options count from the newest backup, so `backup` must not add one meanwhile.
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        # The options count from the newest backup, so `backup` must not add one meanwhile.
+        with repository_lock(self.state) as is_held:
+            if not is_held:
+                raise Busy
             backups, archived = self.backups(), self.archived()
             if not (options := choose(backups, archived)):
                 return False
             # No time limit: a bucket takes long to delete a week of WAL, and pgBackRest limits each request.
-            subprocess.run(("pgbackrest", *self.options, "expire", *options), check=True)
+            expired = subprocess.run(("pgbackrest", *self.options, "expire", *options))
+            if expired.returncode == LOCKED:
+                raise Busy
+            expired.check_returncode()
             # WAL from before the oldest backup is of no use, and does not count.
             first = backups[0]["archive"]["start"]
             return self.backups() != backups or any(name >= first for name in archived.keys() - self.archived().keys())
-        except BlockingIOError:
-            raise Busy from None
-        except subprocess.CalledProcessError as error:
-            if error.returncode == LOCKED:
-                raise Busy from None
-            raise
-        finally:
-            os.close(lock)
 
     def ask(self, command: str, *options: str) -> str:
         words = ("pgbackrest", *self.options, command, *options)
@@ -320,10 +319,8 @@ def request_backup(folder: str) -> None:
     open(f"{folder}/{DUE}", "w").close()
 
 
-def report(folder: str, values: dict) -> None:
-    """For node-exporter. The unit copies it, and starts a backup if one is due."""
+def report(folder: str, values: dict[str, int]) -> None:
+    """Writes the metrics, which the unit copies for node-exporter, and withdraws the request for a backup."""
     with contextlib.suppress(FileNotFoundError):
         os.unlink(f"{folder}/{DUE}")
-    with open(f"{folder}/watch.prom", "w") as file:
-        for name, value in values.items():
-            file.write(f"# HELP {name} {HELP[name]}\n# TYPE {name} gauge\n{name} {value}\n")
+    write_metrics(f"{folder}/watch.prom", (Sample(name, value) for name, value in values.items()), HELP)

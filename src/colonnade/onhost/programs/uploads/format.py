@@ -8,15 +8,26 @@ import secrets
 import shlex
 import subprocess
 import sys
+from typing import Any, TypedDict
+
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.own_files import read_settings
 
 PLACES = {"postgres": "the database", "s3": "a bucket"}
+
+
+class Settings(TypedDict):
+    juicefs: str
+    metadata: str
+    keys: str | None
+    storage: str
+    options: dict[str, str | int]
 
 
 def main(path: str) -> None:
     import psycopg2  # Here, because this computer's own Python may not have it.
 
-    with open(path) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings(path)
     cursor = psycopg2.connect(settings["metadata"]).cursor()
     # The app servers begin together, and two would make the same tables. Held until this program ends.
     cursor.execute("SELECT pg_advisory_xact_lock(20)")
@@ -31,7 +42,7 @@ def main(path: str) -> None:
     subprocess.run([*words, settings["metadata"], volume["Name"]], env=environment(settings["keys"]), check=True)
 
 
-def present_volume(cursor) -> dict | None:  # type: ignore[no-untyped-def] # psycopg2's
+def present_volume(cursor: Any) -> Document | None:
     cursor.execute("SELECT to_regclass('jfs_setting')")
     if cursor.fetchone()[0] is None:
         return None
@@ -40,8 +51,8 @@ def present_volume(cursor) -> dict | None:  # type: ignore[no-untyped-def] # psy
     return json.loads(row[0]) if row else None
 
 
-def environment(keys: str | None) -> dict:
-    """With the variables of the file, if there is one."""
+def environment(keys: str | None) -> dict[str, str]:
+    """Returns this program's environment with the variables of the file, if there is a file."""
     if not keys:
         return dict(os.environ)
     with open(keys) as file:
