@@ -5,6 +5,7 @@ One server in a container, with its database and backups on this computer's disk
 
 from __future__ import annotations
 
+import json
 import os
 import shlex
 import tempfile
@@ -51,6 +52,10 @@ def against_release(spec: Path) -> Iterable[Row]:
             Path(folder, part).mkdir()
         with booted(root, Path(folder), *(f"{folder}/{part}:/var/lib/{part}" for part in FOLDERS)) as server:
             moment = _fill(server, megabytes)
+            # The release's script reads the settings as variables.
+            settings = json.loads(server.run(f"cat {ROOT}/settings.json").stdout)
+            variables = (f"{name.upper()}={shlex.quote(str(value))}\n" for name, value in settings.items())
+            server.run(f"cat >>{ROOT}/settings", "".join(variables).encode())
             server.run(f"cat >{ROOT}/release-restore; chmod +x {ROOT}/release-restore", program.stdout)
             server.run(f"cp {CONFIG} {CONFIG}.ours; sed '{WITHOUT_SECTIONS}' {CONFIG} >{CONFIG}.release")
             rounds = [[_seconds(server, moment, version) for version in ("release", "ours")] for _ in range(ROUNDS)]

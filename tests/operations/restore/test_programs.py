@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import base64
+import json
 import re
 import shlex
 import time
@@ -9,9 +11,25 @@ from datetime import datetime
 
 import pytest
 
-from colonnade.components.pgbackrest.api import CONFIG, COPY_SOCKETS, REHEARSAL_PORT, REHEARSAL_SOCKETS, ROOT
+from colonnade.components.pgbackrest.api import (
+    CONFIG,
+    COPY_SOCKETS,
+    FOLLOW,
+    FULL_DUE,
+    KEEP,
+    PARTNER_CONFIG,
+    REHEARSAL_PORT,
+    REHEARSAL_SOCKETS,
+    ROOT,
+)
+from colonnade.components.pgbackrest.partner import SETTINGS
+from colonnade.components.pgbackrest.probes import VERIFICATION
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
+from colonnade.components.shared.programs import python_program
+from colonnade.components.shared.rendering import render
 from colonnade.model.postgres import DEFAULT
+from colonnade.onhost.lib import standby_paths as standby
+from colonnade.onhost.lib.wal import parse_position
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.restore.replace_database import recover_commands, restore_commands
 from tests.golden.test_accepted import root
@@ -32,13 +50,13 @@ TLS = (f"ssl_cert_file = '{KEYS}.crt'", f"ssl_key_file = '{KEYS}.key'")
 @pytest.fixture(scope="module")
 def container(root, tmp_path_factory):
     with booted(root, tmp_path_factory.mktemp("server")) as server:
-        server.run(f"cp {ROOT}/settings /root/settings")
+        server.run(f"cp {ROOT}/settings* /root")
         yield server
 
 
 @pytest.fixture
 def server(container):
-    container.run(f"cp /root/settings {ROOT}/settings")
+    container.run(f"cp /root/settings* {ROOT}")
     container.begin_anew()
     return container
 
@@ -172,6 +190,7 @@ def test_a_gap_in_the_archive_is_not_taken_for_its_end(server):
     server.run(f"rm {three_segments(server)}")
     failed = server.run(VERIFY, check=False)
     assert failed.returncode and "WAL is missing after segment" in failed.stdout
+    assert "colonnade_backup_verified 0" in server.run(f"cat {VERIFICATION}").stdout
     assert "cannot be restored" in server.target(None).warnings[0]
     restore(server, None)
     server.start()
@@ -199,7 +218,7 @@ def test_a_copy_that_makes_no_progress_fails_and_is_removed(server):
     moment = server.write(1)
     server.archive()
     # The restore_command hangs.
-    server.run(f"""echo PATIENCE=15 >>{ROOT}/settings
+    server.run(f"""sed -i 's/"patience": 600/"patience": 15/' {ROOT}/settings.json
         echo 'case $0$1 in *fetch-walserve) exec sleep infinity ;; esac' >>{ROOT}/settings""")
     failed = beside(server, moment, check=False)
     assert failed.returncode and "no progress for 15 s" in failed.stdout and "progress: replays WAL" in failed.stdout
@@ -212,7 +231,13 @@ def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server
     # Nobody reads its output, as after the end of the operator's connection.
     assert server.run(f"{{ {VERIFY} || echo interrupted >&2; }} | true").stdout.endswith("interrupted\n")
     assert server.run("ls /var/lib/postgresql").stdout == "17\n"
-    assert "colonnade_backup_verified 1" in server.run(f". {ROOT}/settings; cat $METRICS").stdout
+    # As `systemctl stop` does it, while the copy waits for WAL.
+    server.run(f"""echo 'case $0$1 in *fetch-walserve) exec sleep infinity ;; esac' >>{ROOT}/settings
+        {VERIFY} & until systemctl -q is-active colonnade-verification; do kill -0 $!; sleep 0.1; done
+        kill -TERM $!; wait $! || [ $? = 141 ]""")
+    assert server.run("ls /var/lib/postgresql").stdout == "17\n"
+    assert server.run("systemctl is-active colonnade-verification", check=False).returncode
+    assert "colonnade_backup_verified 1" in server.run(f"cat {VERIFICATION}").stdout
 
 
 def test_a_copy_reaches_no_other_database(server):
@@ -321,3 +346,91 @@ def test_a_repository_that_takes_no_writes_stops_no_recovery(server):
         server.run("chmod -R u+w /var/lib/pgbackrest")
     server.start()
     assert server.rows() == [1]
+
+
+def change_settings(server: Server, **changes: object) -> None:
+    path = f"{ROOT}/settings.json"
+    server.run(f"cat >{path}", json.dumps(json.loads(server.run(f"cat {path}").stdout) | changes).encode())
+
+
+def test_a_replica_keeps_no_wal_beyond_the_moment(server):
+    moment = server.write(1)
+    segment = server.ask("SELECT pg_walfile_name(pg_current_wal_lsn())")
+    server.write(2)
+    server.archive()
+    target = server.target(Goal(moment))
+    server.stop()
+    server.run(restore_commands(DEFAULT, "ab", "b", target)["a"])
+    assert "shut down in recovery" in server.run(f"{BIN}/pg_controldata {DATA}").stdout
+    assert all(name < segment for name in re.findall(r"(?m)^\w{24}$", server.run(f"ls {DATA}/pg_wal").stdout))
+
+
+def test_a_verification_finds_uploads_without_content(server):
+    change_settings(server, has_uploads=True)
+    server.ask("""CREATE DATABASE web_uploads;\n\\c web_uploads
+        CREATE TABLE jfs_setting AS SELECT 'format' AS name, '{"Name": "files"}' AS value;
+        CREATE TABLE jfs_chunk_ref AS SELECT chunkid, 3 AS size, 1 AS refs FROM generate_series(1, 2) AS chunkid;
+        CREATE TABLE jfs_blob AS SELECT 'files/chunks/0/0/1_0_3'::bytea AS key, 'abc'::bytea AS data""")
+    server.archive()
+    failed = server.run(VERIFY, check=False)
+    assert failed.returncode and "1 pieces of uploaded files have no content" in failed.stdout
+
+
+def test_files_are_kept_beside_the_backups(server):
+    change_settings(server, partner_config=CONFIG)
+    server.run(f"{KEEP} put my-web-1.json; {KEEP} live my-web-1.json; {KEEP} rm my-web-1.json", b"secret")
+    assert server.run(f"{KEEP} ls; {KEEP} partner ls").stdout == "my-web.json\n" * 2
+    assert server.run(f"{KEEP} get my-web.json; {KEEP} partner get my-web.json").stdout == "secret" * 2
+    assert server.run("grep -r secret /var/lib/pgbackrest/releases", check=False).returncode == 1
+    assert server.run(f"{KEEP} get my-web-1.json", check=False).returncode
+    server.run("chmod 0 /var/lib/pgbackrest/backup")
+    assert "cannot be read" in server.run(f"{KEEP} ls", check=False).stdout
+
+
+def install_follower(server: Server) -> None:
+    """Adds what a site with a partner has. The partner's repository is a folder in the server's own."""
+    for file in python_program(FOLLOW, "pgbackrest.follow"):
+        server.run(f"base64 -d >{file.path}; chmod 755 {file.path}", base64.b64encode(file.data))
+    change_settings(server, partner_config=PARTNER_CONFIG)
+    server.run(f"cat >>{ROOT}/settings", "".join(f"{name}={value}\n" for name, value in SETTINGS.items()).encode())
+    unit = f"/etc/systemd/system/{standby.FOLLOWER}"
+    paths = {"stands_by": standby.STANDS_BY, "follows": standby.FOLLOWS, "sockets": standby.FOLLOWER_SOCKETS}
+    server.run(f"cat >{unit}", render("standby", unit, root=standby.STATE, data=DATA, follow=FOLLOW, **paths).encode())
+    server.run(f"""mkdir -p {standby.STATE}; install -m 644 {DATA}/pg_hba.conf {DATA}/pg_ident.conf {standby.STATE}
+        sed 's|=/var/lib/pgbackrest$|&/partner|' {CONFIG} >{PARTNER_CONFIG}""")
+    # The container has no network to wait for.
+    server.run("systemctl mask systemd-networkd-wait-online")
+
+
+def test_a_former_primary_archives_its_last_commit_follows_and_is_promoted(server):
+    install_follower(server)
+    assert server.run(f"{FOLLOW} restore", check=False).stdout == "this site serves\n"
+    server.start("max_connections = 120")
+    server.back_up()
+    server.start("archive_command = 'false'")
+    server.ask("CREATE DATABASE web")
+    server.write(1)
+    committed = parse_position(server.ask("SELECT pg_current_wal_lsn()"))
+    server.run(f"{AS_POSTGRES} {BIN}/pg_ctl -D {DATA} -m immediate stop; touch {standby.STANDS_BY}")
+    try:
+        timeline, end = server.run(f"{FOLLOW} last-wal 2>/dev/null").stdout.split()
+        assert timeline == "1" and int(end) >= committed
+        # The partner has all that. This site's own archive also has a timeline that the partner never knew.
+        server.run(f"""cp -a /var/lib/pgbackrest /tmp/partner; mv /tmp/partner /var/lib/pgbackrest/partner
+            touch {ARCHIVE}/17-1/0000000A.history""")
+
+        assert "progress: exports web" in server.run(f"{FOLLOW} restore").stdout
+        server.run(f"pg_restore --list {standby.EXPORTS}/*Z/web.dump")
+        assert "exports" not in server.run(f"{FOLLOW} restore").stdout
+        deadline = time.monotonic() + 60
+        while (answer := server.ask("SELECT n FROM rows", standby.FOLLOWER_SOCKETS, check=False)) != "1":
+            assert time.monotonic() < deadline, answer
+            time.sleep(0.5)
+        assert server.run(f"{FOLLOW} checkpoint; {FOLLOW} last-wal").stdout == ""
+
+        server.run(f"{FOLLOW} promote 1; rm {FULL_DUE}; [ ! -e {standby.FOLLOWS} ]; [ ! -e {standby.DISPENSABLE} ]")
+        server.start()
+        assert server.rows() == [1]
+        assert server.ask("SELECT pg_is_in_recovery(), timeline_id FROM pg_control_checkpoint()") == "f|11"
+    finally:
+        server.run(f"systemctl stop {standby.FOLLOWER}; rm -r {standby.STANDS_BY} {standby.STATE}")

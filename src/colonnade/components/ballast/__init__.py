@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.programs import shell_programs
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Task, Unit
 from colonnade.model.site import Role, Server
+from colonnade.onhost.programs.ballast.ballast import Settings
 
 FOLDER = "/etc/colonnade/ballast"
 PROGRAM = f"{FOLDER}/ballast"
@@ -26,7 +27,9 @@ SERVICE, TIMER = (f"/etc/systemd/system/colonnade-ballast.{kind}" for kind in ("
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(FOLDER)
-    yield from shell_programs("ballast", FOLDER, "ballast", DISK=DISK, FILES=" ".join(FILES))
+    settings: Settings = {"disk": DISK, "files": list(FILES)}
+    yield File(f"{PROGRAM}.json", json_settings(settings))
+    yield from python_program(PROGRAM, "ballast.ballast")
     yield File(SERVICE, render("ballast", SERVICE, program=PROGRAM, disk=DISK))
     yield File(TIMER, render("ballast", TIMER))
     yield Unit("colonnade-ballast.timer", reload_on=(TIMER,))

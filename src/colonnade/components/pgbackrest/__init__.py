@@ -18,7 +18,7 @@ from colonnade.components.pgbackrest.configuration import (
     backup_configuration,
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
-from colonnade.components.pgbackrest.keeper import keeper_programs
+from colonnade.components.pgbackrest.keeper import FULL_DUE, keeper_programs
 from colonnade.components.pgbackrest.options import STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
@@ -27,7 +27,7 @@ from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloa
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
-from colonnade.components.shared.programs import python_program, shell_programs
+from colonnade.components.shared.programs import json_settings, python_program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
@@ -35,6 +35,8 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
+from colonnade.onhost.lib.wal import segment_at
+from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
 
 ROOT = "/etc/colonnade/backups"
 SERVER = "/etc/systemd/system/colonnade-backup-server.service"
@@ -45,7 +47,7 @@ COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
 REHEARSAL_SOCKETS, REHEARSAL_PORT = "/run/colonnade-rehearsal", 5433
 """Of the copy on which a migration is tried."""
-PROGRAMS = ("sandbox", "beside", "rehearsal", "archive", "restore", "verify", "keep", "push-to-pgbackrest")
+PROGRAMS = ("archive", "beside", "choose-backup", "keep", "rehearsal", "restore", "verify")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 
@@ -74,39 +76,23 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(STORAGE_CA, options.ca)
     singles = list(_single_repositories(layout, server))
     yield from singles
+    # PostgreSQL starts these two for each WAL segment, so they are shell.
     yield from shell_programs(
         "pgbackrest",
         ROOT,
-        "replay",
-        "alone",
         "fetch-wal",
-        *PROGRAMS,
-        *(("verify-uploads",) if apps_with_uploads(layout.site) else ()),
-        *(("follow",) if layout.site.partner else ()),
+        "push-to-pgbackrest",
         STANZA=STANZA,
-        CONFIG=BACKUP_CONFIG,
-        DATA=layout.postgres.data,
-        BIN=layout.postgres.bin,
-        SOCKETS=SOCKETS,
-        MEMBERS=len(layout.with_role(Role.DB)),
-        HBA=HBA,
-        REHEARSAL_PORT=REHEARSAL_PORT,
-        # Not the backup's own: this server may lack the library of an extension that was removed since.
-        PRELOAD=str(with_preloading(layout.site, layout.site.option(PatroniOptions).settings)[PRELOAD]),
-        # Nor its size: the backup may be that of a larger server.
-        SHARED_BUFFERS=f"{memory_parameters(layout, server)['shared_buffers'].value}MB",
-        SPOOL=SPOOL,
-        # Seconds for which replay may make no progress.
-        PATIENCE=600,
-        METRICS=VERIFICATION,
         SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
         CHOICE=f"{SPOOL}/repositories",
         # Segments: a quarter of what may wait.
-        BACKLOG=reserve(layout) // 4 >> 24,
+        BACKLOG=segment_at(reserve(layout) // 4),
         **(partner.SETTINGS if layout.site.partner else {}),
     )
+    yield File(f"{ROOT}/{FILE}", json_settings(_settings(layout, server)))
+    for name in PROGRAMS:
+        yield from python_program(f"{ROOT}/{name}", f"pgbackrest.{name.replace('-', '_')}")
     yield from partner.partner_files(layout, server)
-    yield from python_program(f"{ROOT}/choose-backup", "pgbackrest.choose_backup")
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
     certificates = [layout.certificate(name, server) for name in ("postgres", "patroni")]
@@ -131,8 +117,33 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         )
 
 
+def _settings(layout: Layout, server: Server) -> Settings:
+    site = layout.site
+    return {
+        "stanza": STANZA,
+        "config": CONFIG,
+        "backup_config": BACKUP_CONFIG,
+        "partner_config": partner.PARTNER_CONFIG if site.partner else None,
+        "data": layout.postgres.data,
+        "bin": layout.postgres.bin,
+        "sockets": SOCKETS,
+        "spool": SPOOL,
+        "hba": HBA,
+        # Not the backup's own: this server may lack the library of an extension that was removed since.
+        "preload": str(with_preloading(site, site.option(PatroniOptions).settings)[PRELOAD]),
+        # Nor its size: the backup may be that of a larger server.
+        "shared_buffers": f"{memory_parameters(layout, server)['shared_buffers'].value}MB",
+        "members": len(layout.with_role(Role.DB)),
+        "has_uploads": bool(apps_with_uploads(site)),
+        "rehearsal_port": REHEARSAL_PORT,
+        "patience": 600,
+        "metrics": VERIFICATION,
+        "full_due": FULL_DUE,
+    }
+
+
 def _single_repositories(layout: Layout, server: Server) -> Iterable[File]:
-    """For the archive_command, while one of two repositories does not answer."""
+    """Yields the configurations that the archive_command uses while one of two repositories does not answer."""
     keepers = repositories(layout.site, server)
     for number, keeper in enumerate(keepers if len(keepers) > 1 else (), 1):
         text = archive_configuration(layout, server, only=keeper)

@@ -20,6 +20,7 @@ import time
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.users import AS_POSTGRES
+from colonnade.onhost.programs.pgbackrest.commands import log, remove
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,
@@ -89,8 +90,7 @@ def back_up(settings: Settings, wanted: str) -> bool:
         backup_type = choose_type(info(settings)["backup"], wanted, time.time(), has_source=has_source)
         backup, source = copy_database(settings, backup_type, corrupt)
         for name in (FAILED, *((FULL_DUE,) if backup["type"] == "full" else ())):
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(f"{settings['state']}/{name}")
+            remove(f"{settings['state']}/{name}")
         if not backup["error"]:
             break
         report_damage(settings, backup["label"], source)
@@ -246,7 +246,3 @@ def pgbackrest(settings: Settings, *words: str) -> tuple[int, str]:
 
 def command(settings: Settings, *words: str) -> list[str]:
     return ["pgbackrest", f"--config={settings['config']}", f"--stanza={settings['stanza']}", *words]
-
-
-def log(line: str) -> None:
-    print(line, flush=True)

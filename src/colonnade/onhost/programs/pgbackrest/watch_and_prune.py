@@ -25,6 +25,7 @@ from collections.abc import Callable
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.wal import number_of, timeline_of
+from colonnade.onhost.programs.pgbackrest.commands import remove
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,
@@ -321,6 +322,5 @@ def request_backup(folder: str) -> None:
 
 def report(folder: str, values: dict[str, int]) -> None:
     """Writes the metrics, which the unit copies for node-exporter, and withdraws the request for a backup."""
-    with contextlib.suppress(FileNotFoundError):
-        os.unlink(f"{folder}/{DUE}")
+    remove(f"{folder}/{DUE}")
     write_metrics(f"{folder}/watch.prom", (Sample(name, value) for name, value in values.items()), HELP)

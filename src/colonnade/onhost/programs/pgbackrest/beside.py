@@ -1,0 +1,36 @@
+"""Restores an earlier state beside the running database, to be read.
+
+`beside start OPTIONS` makes the copy, with pgBackRest's options, and prints its moment. `beside stop` removes it.
+"""
+
+from __future__ import annotations
+
+import sys
+
+from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.programs.pgbackrest.commands import call, log
+from colonnade.onhost.programs.pgbackrest.replay import begin_program
+from colonnade.onhost.programs.pgbackrest.sandbox import PAUSED, Copy
+
+MOMENT = (
+    "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'before ' || checkpoint_time) FROM pg_control_checkpoint()"
+)
+
+
+def main(*words: str) -> None:
+    copy = Copy(begin_program(), "beside")
+    match words:
+        case ["start", *options]:
+            copy.lock()
+            # Nobody must read a copy that has not reached its moment.
+            with copy.removed_after_failure():
+                copy.remove()
+                copy.restore(*options, "--target-action=pause")
+                copy.replay_until(PAUSED)
+                # Nobody needs it for longer, and it takes room.
+                call("systemd-run", "--quiet", f"--unit={copy.unit}-end", "--on-active=1d", launcher(), "stop")
+                log(copy.ask(MOMENT))
+        case ["stop"]:
+            copy.remove()
+        case _:
+            sys.exit("usage: beside start OPTIONS|stop")

@@ -1,0 +1,168 @@
+"""Runs the database of a site that stands by: docs/design/standby.md.
+
+`follow restore` replaces the data by the partner's newest backup. Data with commits of its own is exported first.
+`follow run` becomes the PostgreSQL that replays the partner's archive.
+`follow checkpoint` lets that PostgreSQL write what it has replayed.
+`follow promote TIMELINE` and `follow replica` end it, and leave data for the next primary or for a replica.
+`follow last-wal` archives the rest of a former primary's WAL, and prints the timeline and where its commits end.
+"""
+
+from __future__ import annotations
+
+import glob
+import os
+import signal
+import subprocess
+import sys
+import time
+from contextlib import suppress
+
+from colonnade.onhost.lib.files import flush, rename, write_atomically
+from colonnade.onhost.lib.standby_paths import (
+    DISPENSABLE,
+    EXPORTS,
+    FOLLOWER,
+    FOLLOWER_SOCKETS,
+    FOLLOWS,
+    FROZEN,
+    STANDS_BY,
+    STATE,
+)
+from colonnade.onhost.lib.users import AS_POSTGRES
+from colonnade.onhost.lib.wal import history_name, parse_position, timeline_of
+from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
+from colonnade.onhost.programs.pgbackrest.commands import call, log, output, remove, succeeds
+from colonnade.onhost.programs.pgbackrest.replay import LIMITS, begin_program
+
+# The newest timeline in this site's own folder of the bucket, which the partner may never have known.
+OWN_TIMELINE = f"{STATE}/own-timeline"
+DATABASES = "SELECT datname FROM pg_database WHERE NOT datistemplate AND oid <> 5"
+PAGE_HEADER = 40
+
+
+def main(*words: str) -> None:
+    data = OwnData(begin_program())
+    if not os.path.exists(STANDS_BY):
+        sys.exit("this site serves")
+    if words != ("run",):
+        require_no_patroni()
+    match words:
+        case ["restore"]:
+            restore(data)
+        case ["run"]:
+            become_follower(data)
+        case ["checkpoint"]:
+            call(*AS_POSTGRES, "psql", "-qX", "-h", FOLLOWER_SOCKETS, "-c", "CHECKPOINT")
+        case ["promote", timeline]:
+            promote(data, int(timeline))
+        case ["replica"]:
+            stop_following()
+        case ["last-wal"]:
+            archive_last_wal(data)
+        case _:
+            sys.exit("usage: follow restore|run|checkpoint|promote TIMELINE|replica|last-wal")
+
+
+def own_pgbackrest(data: OwnData) -> tuple[str, ...]:
+    """Returns the first words of a command for this site's own archive."""
+    return (*AS_POSTGRES, "pgbackrest", f"--config={data.settings['config']}")
+
+
+def restore(data: OwnData) -> None:
+    choice = data.choose_newest()
+    archive = f"archive/{data.settings['stanza']}"
+    histories = output(*own_pgbackrest(data), "repo-ls", "--recurse", r"--filter=\.history$", archive).split()
+    newest = max(map(os.path.basename, histories), default="")
+    write_atomically(OWN_TIMELINE, newest.removesuffix(".history") + "\n")
+    remove(FOLLOWS)
+    call("systemctl", "stop", FOLLOWER)
+    if os.path.exists(f"{data.folder}/PG_VERSION") and not os.path.exists(DISPENSABLE):
+        export_databases(data)
+    write_atomically(DISPENSABLE, "\n")
+    call(*AS_POSTGRES, "mkdir", "-p", data.folder, cwd="/")
+    os.chmod(data.folder, 0o700)
+    remove(f"{data.folder}/postmaster.pid", FROZEN, f"{STATE}/replayed")
+    data.restore_files("--delta", "--type=standby", "--target-timeline=current", f"--set={choice.label}")
+    # After a takeover they would make a replica read this site's own archive, and Patroni take the partner's settings.
+    call(*AS_POSTGRES, "sed", "-i", r"/^restore_command\|^recovery_target/d", f"{data.folder}/postgresql.auto.conf")
+    remove(f"{data.folder}/patroni.dynamic.json")
+    write_atomically(FOLLOWS, "\n")
+    call("systemctl", "start", FOLLOWER)
+
+
+def export_databases(data: OwnData) -> None:
+    folder = time.strftime(f"{EXPORTS}/%Y-%m-%dT%H%M%SZ", time.gmtime())
+    call("rm", "-rf", *glob.glob(f"{EXPORTS}/*.part"))
+    call("install", "-d", "-o", "postgres", "-g", "postgres", "-m", "700", EXPORTS, f"{folder}.part")
+    end_recovery(data, "latest")
+    limits = {
+        "max_locks_per_transaction": 4096,
+        "max_prepared_transactions": data.demanded("max_prepared_transactions"),
+    }
+    with data.started(signal.SIGINT, autovacuum="off", **limits) as postmaster:
+        if not data.await_replay(postmaster.pid, lambda: succeeds(f"{data.bin}/pg_isready", "-q", "-h", data.folder)):
+            sys.exit("the former database does not start, so it cannot be exported")
+        for database in output(*AS_POSTGRES, "psql", "-AtqX", "-h", data.folder, "-c", DATABASES).splitlines():
+            log(f"progress: exports {database}")
+            dump = f"--file={folder}.part/{database}.dump"
+            call(*AS_POSTGRES, "pg_dump", "-h", data.folder, "--format=custom", dump, database)
+    rename(f"{folder}.part", folder)
+
+
+def end_recovery(data: OwnData, timeline: int | str) -> None:
+    """Lets a replica replay all the WAL that it has, and no more."""
+    write_atomically(FROZEN, "\n")
+    with suppress(FileNotFoundError):
+        os.rename(f"{data.folder}/standby.signal", f"{data.folder}/recovery.signal")
+    remove(f"{data.folder}/postmaster.pid")
+    if os.path.exists(f"{data.folder}/recovery.signal"):
+        data.recover(recovery_target_timeline=timeline)
+
+
+def become_follower(data: OwnData) -> None:
+    command = data.command(
+        hot_standby="on",
+        unix_socket_directories=FOLLOWER_SOCKETS,
+        hba_file=f"{data.folder}/pg_hba.conf",
+        primary_conninfo="",
+        primary_slot_name="",
+        recovery_target_timeline="latest",
+        recovery_min_apply_delay=0,
+        wal_retrieve_retry_interval="10s",
+        # It answers queries only while it allows as much of each limit as the partner's primary did.
+        **{limit: data.demanded(limit) for limit in LIMITS},
+    )
+    os.execvp(command[0], command)  # noqa: S606
+
+
+def stop_following() -> None:
+    remove(DISPENSABLE, FOLLOWS)
+    flush(STATE)
+    call("systemctl", "stop", FOLLOWER)
+
+
+def promote(data: OwnData, timeline: int) -> None:
+    stop_following()
+    # PostgreSQL takes the first timeline without a history file, and that must be new in this site's own folder too.
+    with suppress(FileNotFoundError), open(OWN_TIMELINE) as file:
+        for taken in range(timeline + 1, timeline_of(file.read().strip() or "0") + 1):
+            call(*AS_POSTGRES, "touch", f"{data.folder}/pg_wal/{history_name(taken)}")
+    end_recovery(data, timeline)
+    call(*AS_POSTGRES, "touch", data.settings["full_due"])
+
+
+def archive_last_wal(data: OwnData) -> None:
+    if os.path.exists(f"{data.folder}/standby.signal"):
+        return
+    os.chdir(data.folder)
+    if data.state() != "shut down":
+        postgres = (f"{data.bin}/postgres", "--single", "-D", data.folder, "-c", "archive_command=", "postgres")
+        call(*AS_POSTGRES, *postgres, stdin=subprocess.DEVNULL, stdout=sys.stderr)
+    for ready in sorted(glob.glob("pg_wal/archive_status/*.ready")):
+        status = ready.removesuffix(".ready")
+        segment = f"{data.folder}/pg_wal/{os.path.basename(status)}"
+        call(*own_pgbackrest(data), data.stanza, "--no-archive-async", "archive-push", segment, stdout=sys.stderr)
+        os.rename(ready, f"{status}.done")
+    # A clean shutdown ends the last segment, and then writes only its checkpoint, behind a page header.
+    timeline = data.control("Latest checkpoint's TimeLineID")
+    log(f"{timeline} {parse_position(data.control('Latest checkpoint location')) - PAGE_HEADER}")
