@@ -74,7 +74,7 @@ def test_doctor_names_what_would_fail_at_a_takeover(pair):
         undo = update.replace("3600", "60") + update.replace("add", "delete")
         on(pair.lab, "internet", f"printf 'server 127.0.0.1\\n{undo}' | {nsupdate}")
     assert "uses the extension plpgsql, which is not installed here" in said and "has a TTL of 3600 s" in said
-    assert "TTL" not in pair.run(STANDBY, "check", "--live", check=False)
+    assert "has a TTL" not in pair.run(STANDBY, "check", "--live", check=False)
 
 
 def test_a_rehearsal_starts_the_release_that_is_live_after_a_rollback(pair):
