@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import partial
+from typing import TYPE_CHECKING
 
 from colonnade.components.etcd.alerts import alerts
 from colonnade.components.etcd.hashes import hashes_command, read_hashes
 from colonnade.components.etcd.probes import HEALTH_URL, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import RESTARTS
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program as python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs
-from colonnade.components.shared.programs import single_file as single_file
+from colonnade.components.shared.programs import json_settings, python_program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority, trusted_path
@@ -28,6 +25,9 @@ from colonnade.model.probe import Reading, Status
 from colonnade.model.recovery import HAS_DATABASE
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, host_port
+
+if TYPE_CHECKING:
+    from colonnade.onhost.programs.etcd.membership import Settings
 
 CLIENT_PORT = 2379
 PEER_PORT = 2380
@@ -73,7 +73,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
     # The package leaves it to root if it exists already, as the mount point of a data disk does.
     yield Directory(HOME, "etcd", "etcd", 0o700)
-    yield from shell_programs("etcd", ROOT, "ask", "join", "before-stop", "forget", **program_settings(layout, server))
+    yield from _programs(layout, server)
     yield Unit(
         "etcd.service",
         # Who the members are is asked at each start. etcd reads its certificate at each handshake, but CAs only once.
@@ -83,22 +83,26 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     )
 
 
-def program_settings(layout: Layout, server: Server) -> dict[str, str]:
-    members, certificate = layout.with_role(Role.ETCD), layout.certificate("etcd", server)
-    return {
-        "SERVER": server.name,
-        "PEER_URL": peer_url(server),
-        "CLIENT_URL": client_url(server),
-        "OTHERS": " ".join(client_url(member) for member in members if member != server),
-        "INITIAL_CLUSTER": ",".join(f"{member.name}={peer_url(member)}" for member in members),
-        "CA": certificate.ca_path,
-        "CERTIFICATE": certificate.certificate_path,
-        "KEY": certificate.key_path,
-        "DATA": DATA,
-        "HAS_DATABASE": HAS_DATABASE,
-        "MEMBERS_FILE": FOUND,
-        "REMOVED": f"/colonnade/{layout.site.name}/left",
+def _programs(layout: Layout, server: Server) -> Iterable[File]:
+    members, tls = layout.with_role(Role.ETCD), layout.certificate("etcd", server)
+    settings: Settings = {
+        "server": server.name,
+        "peer_url": peer_url(server),
+        "client_url": client_url(server),
+        "others": [client_url(member) for member in members if member != server],
+        "initial_cluster": ",".join(f"{member.name}={peer_url(member)}" for member in members),
+        "ca": tls.ca_path,
+        "certificate": tls.certificate_path,
+        "key": tls.key_path,
+        "data": DATA,
+        "has_database": HAS_DATABASE,
+        "members_file": FOUND,
+        "removed": f"/colonnade/{layout.site.name}/left",
     }
+    yield File(f"{ROOT}/settings.json", json_settings(settings))
+    for path, program in ((JOIN, "join"), (BEFORE_STOP, "before_stop"), (FORGET, "forget_member")):
+        yield from python_program(path, f"etcd.{program}")
+    yield from shell_programs("etcd", ROOT, "ask", CA=tls.ca_path, CERTIFICATE=tls.certificate_path, KEY=tls.key_path)
 
 
 def client_url(server: Server) -> str:
@@ -120,7 +124,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:
-    """Taken off the list of members while it still runs, so that the others are never short of one that is counted."""
+    """Removes the member while it still runs, so that the quorum never counts a member that has stopped."""
     members = layout.with_role(Role.ETCD)
     left = f"etcd member {server.name} is removed, {len(members)} stay"
     command = f"{FORGET} {server.name} {peer_url(server)}"
@@ -132,7 +136,7 @@ def survives(site: Site, alive: frozenset[str]) -> Tier:
 
 
 def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], server: Server) -> Objection | None:
-    """A member may stop only while the rest still are a majority."""
+    """Objects unless the other members still are a majority."""
     if stop_ends_tier(survives, site, healthy_servers("etcd", readings, server, (Status.OK,)), server):
         return Objection(f"stopping etcd on {server.name} would end the quorum")
     return None
