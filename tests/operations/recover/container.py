@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import subprocess
+from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from gzip import compress
 from pathlib import Path
 
 from colonnade.lab.host import environment
+from colonnade.operations.recover.in_unit import step_program
 from tests.golden.test_accepted import CONTAINER
 
 # Files instead of pipes: a daemon that a script starts keeps them open.
@@ -39,6 +42,12 @@ class Container:
 
     def write(self, path: str, text: str) -> None:
         self.run(f"mkdir -p {Path(path).parent}; cat >{path} <<'END_OF_FILE'\n{text}\nEND_OF_FILE\nchmod 755 {path}")
+
+
+def step_command(step, argument) -> str:
+    """Returns a command that runs the step from its zip file, as the unit of a recovery does."""
+    packed = b64encode(compress(step_program(step, argument))).decode()
+    return f"zip=$(mktemp); echo {packed} | base64 -d | gunzip >$zip; /usr/bin/python3 -IS $zip"
 
 
 @contextmanager

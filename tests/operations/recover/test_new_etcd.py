@@ -4,20 +4,26 @@ from __future__ import annotations
 
 import json
 import shlex
+from base64 import b64encode
 
 import pytest
 
 from colonnade.components.etcd.hashes import compare_hashes, hashes_command, read_hashes
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.programs import script as script_text
 from colonnade.model.diagnostic import Answer
+from colonnade.model.resources import ARCHIVES
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.steps.new_etcd import make_new_cluster
 from tests.lab.waiting import until
+from tests.operations.recover.container import step_command
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 ADDRESSES = {"a": "127.0.0.11", "b": "127.0.0.12", "c": "127.0.0.13"}
 URLS = {name: f"https://{address}:2379" for name, address in ADDRESSES.items()}
 PEERS = {name: f"https://{address}:2380" for name, address in ADDRESSES.items()}
 ASK = "/etc/colonnade/etcd/ask"
+PROGRAMS = ("join", "forget_member", "before_stop")
 AS_ETCD = "setpriv --reuid=etcd --regid=etcd --init-groups"
 
 
@@ -33,16 +39,23 @@ class Members:
         server.write(ASK, script_text("etcd", "ask.sh"))
         server.write("/etc/colonnade/etcd/settings", tls)
         for name in ADDRESSES:
-            for script in ("ask", "join"):
-                server.write(f"/etc/{name}/{script}", script_text("etcd", f"{script}.sh"))
-            others = " ".join(url for other, url in URLS.items() if other != name)
-            cluster = ",".join(f"{member}={url}" for member, url in PEERS.items())
-            server.write(
-                f"/etc/{name}/settings",
-                f"{tls} SERVER={name} PEER_URL={PEERS[name]} CLIENT_URL={URLS[name]} "
-                f"OTHERS='{others}' INITIAL_CLUSTER={cluster} "
-                f"DATA=/var/lib/etcd/{name} HAS_DATABASE=/none MEMBERS_FILE=/tmp/{name}.env REMOVED=/left",
-            )
+            for archive, launcher in (python_program(f"/etc/{name}/{it}", f"etcd.{it}") for it in PROGRAMS):
+                packed = b64encode(archive.data).decode()
+                server.run(f"mkdir -p {ARCHIVES}; echo {packed} | base64 -d >{archive.path}")
+                server.write(launcher.path, launcher.content)
+            settings = {
+                "server": name,
+                "peer_url": PEERS[name],
+                "client_url": URLS[name],
+                "others": [url for other, url in URLS.items() if other != name],
+                "initial_cluster": ",".join(f"{member}={url}" for member, url in PEERS.items()),
+                **{"ca": "/etc/crt", "certificate": "/etc/crt", "key": "/etc/key"},
+                "data": f"/var/lib/etcd/{name}",
+                "has_database": "/tmp/has-database",
+                "members_file": f"/tmp/{name}.env",
+                "removed": "/left",
+            }
+            server.write(f"/etc/{name}/settings.json", json.dumps(settings))
             files = " ".join(
                 f"ETCD_{side}CERT_FILE=/etc/crt ETCD_{side}KEY_FILE=/etc/key ETCD_{side}TRUSTED_CA_FILE=/etc/crt"
                 for side in ("", "PEER_")
@@ -99,7 +112,7 @@ class Members:
         self.stop(survivor, *others)
         return survivor, *others
 
-    def new_cluster_script(self, name):
+    def new_cluster_script(self, name, *, fails=False):
         keys = shell_script(
             "operations/recover",
             "write-keys",
@@ -109,16 +122,17 @@ class Members:
             SYSTEM_ID="7",
             CONFIG="{}",
         )
-        script = shell_script(
-            "operations/recover",
-            "new-etcd-cluster",
-            ASK=ASK,
-            DATA=f"/var/lib/etcd/{name}",
-            ENVIRONMENT=f"/etc/{name}/environment",
-            MEMBER=f"{name}={PEERS[name]}",
-            WRITE_KEYS=keys,
-        )
-        return f"{AS_ETCD} sh -c {shlex.quote(script)}"
+        cluster = {
+            "ask": ASK,
+            "data": f"/var/lib/etcd/{name}",
+            "environment": f"/etc/{name}/environment",
+            "member": f"{name}={PEERS[name]}",
+            "write_keys": keys.replace("ask del --prefix", "false") if fails else keys,
+        }
+        return f"{AS_ETCD} sh -c {shlex.quote(step_command(make_new_cluster, cluster))}"
+
+    def leader(self):
+        return next(name for name in ADDRESSES if self.ask(name, "endpoint status").split(", ")[4] == "true")
 
     def hashes(self):
         return self.server.run(hashes_command(URLS))
@@ -157,7 +171,7 @@ def test_a_new_cluster_that_was_interrupted_serves_no_old_key(members):
     survivor, *_ = members.lose_all_but_a_follower()
     script = members.new_cluster_script(survivor)
     before = members.server.run(f"cat /var/lib/etcd/{survivor}/member/*/* | md5sum")
-    assert members.server.attempt(script.replace("ask del --prefix", "false"))[0]
+    assert members.server.attempt(members.new_cluster_script(survivor, fails=True))[0]
     assert members.server.run(f"cat /var/lib/etcd/{survivor}/member/*/* | md5sum") == before
     for _ in range(2):
         members.server.run(script)
@@ -188,3 +202,32 @@ def test_doctor_finds_the_member_that_force_new_cluster_alone_leaves_divergent_a
     members.server.run(f"mv /var/lib/etcd/{survivor} /var/lib/etcd/{survivor}.removed")
     members.start(survivor)
     assert problems() == {}
+
+
+def test_a_leader_hands_over_a_removed_member_stays_out_and_a_blank_member_returns_as_a_learner(members):
+    server, old = members.server, members.leader()
+    blank, removed = (name for name in ADDRESSES if name != old)
+    for command in (f"/etc/{old}/before_stop", f"MAINPID=1 /etc/{blank}/before_stop"):
+        server.run(command)
+        assert members.leader() == old
+    assert f"{URLS[blank]} is the leader now" == server.run(f"MAINPID=1 /etc/{old}/before_stop")
+    assert members.leader() == blank
+
+    members.stop(blank)
+    server.run(f"rm -r /var/lib/etcd/{blank}")
+    # etcd removes no member within five seconds of a connection. systemd repeats the program too.
+    until(lambda: not server.attempt(f"{AS_ETCD} /etc/{blank}/join")[0], "it does not join", 60)
+    assert f"unstarted, , {PEERS[blank]}, , true" in members.ask(old, "member list")
+    members.start(blank)
+    assert "true" not in members.ask(old, "member list")
+
+    for _ in range(2):
+        server.run(f"/etc/{old}/forget_member {removed} {PEERS[removed]}")
+    assert len(members.ask(old, "member list").splitlines()) == 2
+    until(lambda: not members.is_running(removed), "the removed member still runs")
+    assert "does not join it again" in server.attempt(f"{AS_ETCD} /etc/{removed}/join")[2]
+
+    members.stop(blank)
+    server.run(f"touch /tmp/has-database; {AS_ETCD} /etc/{blank}/join; rm -r /var/lib/etcd/{blank}")
+    status, _, errors = server.attempt(f"{AS_ETCD} /etc/{blank}/join")
+    assert status == 1 and "colonnade recover" in errors

@@ -13,12 +13,15 @@ from colonnade.components.patroni.api import ROOT
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.model.postgres import DEFAULT
 from colonnade.model.site import Role, Server
-from colonnade.operations.recover.promote import keys_script, new_etcd_script, replay_script
+from colonnade.onhost.steps.new_etcd import make_new_cluster
+from colonnade.onhost.steps.replay_wal import replay_wal
+from colonnade.operations.recover.promote import keys_script, new_cluster_of, replay_of
 from colonnade.operations.recover.survey import Survey
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.daemons.database import ETCD, database
 from tests.lab.waiting import until
+from tests.operations.recover.container import step_command
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
@@ -52,9 +55,10 @@ def test_only_the_survivor_is_elected_and_a_lost_primary_of_an_unknown_timeline_
         server = Server(survivor.name, survivor.address, frozenset({Role.DB}))
         fleet = Fleet({server.name: InContainer(server, None, sudo=False)})
         promotion = asyncio.run(Survey(DEFAULT, fleet, [server.name], ()).promotion())
-        survivor.run(f"cd /; {AS_POSTGRES} sh -c {shlex.quote(replay_script(DEFAULT, promotion))}")
+        replay = step_command(replay_wal, replay_of(DEFAULT, promotion))
+        survivor.run(f"cd /; {AS_POSTGRES} sh -c {shlex.quote(replay)}")
         keys = keys_script("shop", server, promotion.survivor.system_id, survivor.run(f"cat {ROOT}/dynamic.json"))
-        survivor.run(new_etcd_script(server, keys))
+        survivor.run(step_command(make_new_cluster, new_cluster_of(server, keys)))
         replica.run(f"rm -r {etcd.DATA}")
         for member in (survivor, replica, successor):
             start_etcd(member)

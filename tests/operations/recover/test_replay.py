@@ -13,12 +13,14 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.postgres import DEFAULT
 from colonnade.model.site import Role, Server
-from colonnade.operations.recover.promote import replay_script
+from colonnade.onhost.steps.replay_wal import replay_and_promote, replay_wal
+from colonnade.operations.recover.promote import replay_of
 from colonnade.operations.recover.promotion import SKIPPED_TIMELINES, describe_loss
 from colonnade.operations.recover.survey import Survey
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.lab.waiting import until
+from tests.operations.recover.container import step_command
 from tests.postgres_paths import BIN, DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
@@ -117,7 +119,7 @@ class Scene:
 
     def recover(self, promotion):
         """Returns the rows that the survivor has afterwards."""
-        self.run(replay_script(DEFAULT, promotion))
+        self.run(step_command(replay_wal, replay_of(DEFAULT, promotion)))
         self.start(DATA)
         assert int(self.sql(DATA, "SELECT timeline_id FROM pg_control_checkpoint()")) == promotion.new_timeline
         return self.read(DATA)
@@ -202,7 +204,7 @@ def test_a_replica_that_is_ahead_of_the_archive_keeps_its_own_commits_through_se
     first = scene.survey()
     assert (first.route, first.has_gap) == (None, False)
     # It ends after the promotion, before it has written the history files of the skipped numbers.
-    scene.run(replay_script(DEFAULT, first).replace('cd "$folder/pg_wal"', "exit"))
+    scene.run(step_command(replay_and_promote, replay_of(DEFAULT, first)))
     second = scene.survey()
     assert second.end.commit == first.end.commit
     assert scene.recover(second) == [1, 2]

@@ -19,21 +19,19 @@ from colonnade.model.recovery import UNFINISHED_RECOVERY
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, apps_with_uploads
 from colonnade.onhost.lib.wal import format_position
+from colonnade.onhost.steps.new_etcd import NewCluster, make_new_cluster
+from colonnade.onhost.steps.replay_wal import Replay, replay_wal
 from colonnade.operations.recover.decide import STARTING
+from colonnade.operations.recover.in_unit import UNIT, run_in_unit, step_program
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
 from colonnade.operations.uploads.mounts import SKIP_NUMBERS
-from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, waiting_for
 
 WORK = "/var/lib/postgresql/recover"
 DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
-UNIT = "colonnade-recover"
-JOURNAL = f"journalctl --quiet -I -u {UNIT} -o cat --no-pager"
-# Seconds without a line in the journal. A checkpoint after a long replay logs nothing.
-SILENCE = 900.0
 
 
 def hold_script(postgres: Postgres) -> str:
@@ -47,23 +45,20 @@ def release_script(postgres: Postgres) -> str:
     )
 
 
-def replay_script(postgres: Postgres, promotion: Promotion) -> str:
+def replay_of(postgres: Postgres, promotion: Promotion) -> Replay:
     end, backup = promotion.end, promotion.backup
-    return shell_script(
-        "operations/recover",
-        "replay",
-        DATA=postgres.data,
-        BIN=postgres.bin,
-        WORK=WORK,
-        STANZA=STANZA,
-        TIMELINE=end.timeline,
-        NEW_TIMELINE=promotion.new_timeline,
-        ARCHIVED_TIMELINES=" ".join(map(str, sorted(promotion.archive.timelines))),
-        COMMIT=format_position(end.commit.position if end.commit else 0),
-        TARGET=format_position(end.position) if promotion.route else "",
-        FETCH=fetch_script(promotion.archive.repositories if promotion.route else ()),
-        BACKUP=f"--repo={backup.repository} --set={backup.label}" if backup else "",
-    )
+    return {
+        "data": postgres.data,
+        "programs": postgres.bin,
+        "work": WORK,
+        "timeline": end.timeline,
+        "new_timeline": promotion.new_timeline,
+        "archived_timelines": sorted(promotion.archive.timelines),
+        "commit": end.commit.position if end.commit else 0,
+        "target": format_position(end.position) if promotion.route else "",
+        "fetch": fetch_script(promotion.archive.repositories if promotion.route else ()),
+        "backup": [f"--stanza={STANZA}", f"--repo={backup.repository}", f"--set={backup.label}"] if backup else [],
+    }
 
 
 def keys_script(site: str, candidate: Server, system_id: str, config: str) -> str:
@@ -78,10 +73,14 @@ def keys_script(site: str, candidate: Server, system_id: str, config: str) -> st
     )
 
 
-def new_etcd_script(server: Server, write_keys: str) -> str:
-    member = f"{server.name}={etcd.peer_url(server)}"
-    paths = {"DATA": etcd.DATA, "ENVIRONMENT": etcd.ENVIRONMENT, "ASK": etcd.ASK}
-    return shell_script("operations/recover", "new-etcd-cluster", **paths, MEMBER=member, WRITE_KEYS=write_keys)
+def new_cluster_of(server: Server, write_keys: str) -> NewCluster:
+    return {
+        "data": etcd.DATA,
+        "environment": etcd.ENVIRONMENT,
+        "ask": etcd.ASK,
+        "member": f"{server.name}={etcd.peer_url(server)}",
+        "write_keys": write_keys,
+    }
 
 
 @dataclass(frozen=True)
@@ -102,9 +101,9 @@ class Takeover:
     async def replay(self, promotion: Promotion) -> None:
         name = promotion.survivor.name
         hint = f"run the command again; {WITHOUT_ARCHIVE}; to give up the data of {name}, add --lost {name}"
-        script = replay_script(self.layout.postgres, promotion)
+        program = step_program(replay_wal, replay_of(self.layout.postgres, promotion))
         with waiting_for(server_lines(self.log), name, "the replay of its last commits"):
-            await run_in_unit(self.fleet.remotes[name], "postgres", script, "the replay has failed", hint)
+            await run_in_unit(self.fleet.remotes[name], "postgres", program, "the replay has failed", hint)
         self.log(f"{name} has replayed all WAL that is left, and begins timeline {promotion.new_timeline}")
 
     async def write_keys(self, promotion: Promotion) -> None:
@@ -114,13 +113,14 @@ class Takeover:
 
     async def new_etcd(self, name: str, promotion: Promotion) -> None:
         """Makes this server the only member of etcd. Patroni's old keys are gone before it answers anyone."""
-        script = new_etcd_script(self.layout.site.by_name[name], await self._keys_script(promotion))
+        cluster = new_cluster_of(self.layout.site.by_name[name], await self._keys_script(promotion))
+        program = step_program(make_new_cluster, cluster)
         voters = [voter.name for voter in self.state.voters]
         problem = "etcd does not start as a cluster of one member"
         start = f"[ ! -e {etcd.JOIN} ] || systemctl start --no-block etcd"
         with waiting_for(server_lines(self.log), name, "etcd to start with one member"):
             await self.fleet.require("systemctl stop 'etcd.servic[e]'", "etcd does not stop", voters)
-            await run_in_unit(self.fleet.remotes[name], "etcd", script, problem, "run the command again")
+            await run_in_unit(self.fleet.remotes[name], "etcd", program, problem, "run the command again")
             await self.fleet.require(start, "etcd does not start", voters)
 
     async def start_patroni(self, promotion: Promotion) -> None:
@@ -147,7 +147,7 @@ class Takeover:
                 await remote.require(psql(app.uploads_database), problem, statements)
 
     async def _keys_script(self, promotion: Promotion) -> str:
-        """Return the script that writes Patroni's keys.
+        """Returns the script that writes Patroni's keys.
 
         The configuration is that of the survivor's last apply. The copy in etcd may be older, or paused.
         """
@@ -155,20 +155,3 @@ class Takeover:
         path = f"{patroni.ROOT}/dynamic.json"
         config = await self.fleet.remotes[server.name].require(f"cat {path}", f"{path} cannot be read")
         return keys_script(self.layout.site.name, server, promotion.survivor.system_id, config.decode())
-
-
-async def run_in_unit(remote: Remote, account: str, script: str, problem: str, hint: str) -> None:
-    """Runs the script to its end. Raises UserError if it fails or falls silent."""
-    name = remote.server.name
-    start = shell_script("operations/recover", "start-unit", UNIT=UNIT, ACCOUNT=account)
-    await remote.require(start, problem, stdin=script.encode())
-    wait = Wait(SILENCE, 0.5)
-    while True:
-        answer = await remote.require(f"systemctl show -P SubState {UNIT}; {JOURNAL} -n 1 || true", problem)
-        state, _, line = answer.decode(errors="replace").strip().partition("\n")
-        if state == "exited":
-            await remote.require(f"systemctl stop {UNIT}", problem)
-            return
-        if state in ("failed", "dead") or not await wait.pause({name: line}):
-            detail = (await remote.run(f"{JOURNAL} -n 15; systemctl stop {UNIT}; systemctl reset-failed {UNIT}")).text
-            raise UserError(name, problem, hint, detail=detail)

@@ -64,7 +64,7 @@ async def _compare_etcd(site: Site, fleet: Fleet, names: list[str]) -> etcd.Comp
 
 
 def outvoted(site: Site, serving: Collection[str]) -> list[str]:
-    """Return the servers that stop serving because too few others are left.
+    """Returns the servers that stop serving because too few others are left.
 
     A load balancer that reaches no other server gives up its addresses. Sentinel needs a majority.
     """
@@ -77,7 +77,7 @@ def outvoted(site: Site, serving: Collection[str]) -> list[str]:
 
 
 async def still_running(site: Site, fleet: Fleet, names: Iterable[str]) -> list[str]:
-    """Return the servers whose PostgreSQL, Patroni or etcd accepts connections from a server of the fleet."""
+    """Returns the servers whose PostgreSQL, Patroni or etcd accepts connections from a server of the fleet."""
     questions = {
         name: "; ".join(
             f"timeout 2 bash -c ': </dev/tcp/{site.by_name[name].address}/{port}' 2>/dev/null && echo {port}; true"
@@ -121,7 +121,7 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
 
 
 def _unit_state(unit: str) -> str:
-    """Return a command that prints a unit's state and job.
+    """Returns a command that prints a unit's state and job.
 
     A unit whose start waits for another unit is inactive too, but has a job.
     """

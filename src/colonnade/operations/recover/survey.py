@@ -16,7 +16,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
-from colonnade.onhost.lib.wal import Lineage, history_name, number_of, parse_position, timeline_of
+from colonnade.onhost.lib.wal import Lineage, history_name, number_of, parse_position, start_of, timeline_of
 from colonnade.operations.recover.promotion import (
     Archive,
     Backup,
@@ -88,7 +88,8 @@ async def _read_survivor(postgres: Postgres, remote: Remote) -> Survivor:
     facts: dict[str, list[list[str]]] = {"system": [], "free": [], "segment": [], "history": [], "repository": []}
     for kind, *words in map(str.split, text.splitlines()):
         facts[kind].append(words)
-    segments = {name for (name,) in facts["segment"]}
+    # A file that waits for its reuse has a new name, but still its old position.
+    segments = {name for name, *position in facts["segment"] if _begins_at(name, position)}
     if not segments:
         raise UserError(remote.server.name, "has a database without WAL", _give_up(remote))
     histories = {timeline_of(name): b64decode("".join(content)).decode() for name, *content in facts["history"]}
@@ -106,6 +107,10 @@ async def _read_survivor(postgres: Postgres, remote: Remote) -> Survivor:
         free_bytes=int(facts["free"][0][0]),
         repositories=_repositories(remote.server.name, facts["repository"]),
     )
+
+
+def _begins_at(name: str, position: list[str]) -> bool:
+    return bool(re.fullmatch("[0-9A-F]{24}", name)) and position == [str(start_of(number_of(name)))]
 
 
 def _repositories(server: str, settings: Iterable[list[str]]) -> dict[int, str]:

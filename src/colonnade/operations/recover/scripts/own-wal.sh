@@ -6,9 +6,8 @@ echo "$control" | sed -n 's/^Database system identifier: */system /p'
 echo "free $(df -B1 --output=avail "$DATA" | tail -n 1)"
 cd "$DATA/pg_wal"
 for name in ????????????????????????; do
-    # A file that waits for its reuse has a new name, but still its old position in the header of its first page.
-    position=$(od -A n -j 8 -N 8 -t x8 "$name" 2>/dev/null | tr -d ' ')
-    [ "$position" != "$(echo "$name" | sed -E 's/^.{8}(.{8}).{6}(..)$/\L\1\2000000/')" ] || echo "segment $name"
+    # The position in the header of its first page.
+    echo "segment $name $(od -A n -j 8 -N 8 -t u8 "$name" 2>/dev/null)"
 done
 for name in *.history; do
     [ ! -e "$name" ] || echo "history $name $(base64 -w 0 "$name")"
