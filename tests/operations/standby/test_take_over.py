@@ -119,7 +119,7 @@ def test_a_record_that_another_operator_has_written_meanwhile_is_not_overwritten
     theirs = {"number": 1, "serving": "shop-b", "at": START, "lost": True}
     begun_handover(world)
     world.on_call = lambda _: (
-        "echo hands-over" in world.calls[-1][1] and setattr(world.new.servers["s2"], "takeover", theirs)
+        world.calls[-1][1] == "write_stage" and setattr(world.new.servers["s2"], "takeover", theirs)
     )
     with pytest.raises(UserError, match="another take-over has chosen shop-b meanwhile"):
         world.take_over(world.old)

@@ -19,7 +19,7 @@ from colonnade.model.postgres import DEFAULT
 from colonnade.onhost.lib import standby_paths as paths
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.standby import standby_watch
-from colonnade.onhost.steps import takeover_record
+from colonnade.onhost.steps import takeover_marks, takeover_record
 from colonnade.operations import serving_site
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.operator import Operator
@@ -165,10 +165,6 @@ def run_command(server, command):
     site, files = server.site, server.files
     program, *words = command.split()
     match [program.rpartition("/")[2], *words]:
-        case ["echo", *text, target]:
-            files[target[1:]] = " ".join(text)
-        case ["mv", source, target]:
-            files[target] = files.pop(source)
         case ["touch", path]:
             files[path] = ""
         case ["rm", "-f", path]:
@@ -353,7 +349,9 @@ class World:
                 "follows": paths.FOLLOWS in files,
                 "is_chosen": paths.CHOSEN in files,
             }
-        return self._follower(server) if name == "read_follower" else getattr(takeover_record, name)(**arguments)
+        if name == "read_follower":
+            return self._follower(server)
+        return getattr(takeover_marks if hasattr(takeover_marks, name) else takeover_record, name)(**arguments)
 
     def _follower(self, server):
         is_frozen, partner = paths.FROZEN in server.files, self.other(server.site).name
@@ -407,6 +405,10 @@ def _install_servers(monkeypatch):
         finally:
             World.current.waits.pop()
 
+    def write_mark(path, line, problem):
+        World.current.here.files.pop(path, None)
+        World.current.here.files |= {path: line} if line else {}
+
     def fence(words):
         World.current.here.fence()
         return SimpleNamespace(stdout="")
@@ -424,6 +426,8 @@ def _install_servers(monkeypatch):
         (pair, "partner_session", lambda session: World.current.other(_site(session.site.name)).session),
         (pair, "record_place", lambda *_: PLACE),
         (serving_site, "record_place", lambda *_: PLACE),
+        (takeover_marks, "_write", write_mark),
+        (takeover_marks, "text", lambda path: World.current.here.files.get(path, "")),
         (takeover_record, "send", lambda *request: World.current.send(*request)),
         (takeover_record, "read_local", lambda: World.current.here.takeover),
         (takeover_record, "write_local", lambda record: setattr(World.current.here, "takeover", record)),

@@ -10,11 +10,7 @@ from dataclasses import replace
 from functools import partial
 
 from colonnade.components.app.api import account, worker_probes
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program as python_program
 from colonnade.components.shared.programs import script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Disk
 from colonnade.model.app_disks import DISKS, disk_folder, disk_unit, lock_unit

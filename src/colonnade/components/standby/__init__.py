@@ -2,22 +2,19 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
 from colonnade.components.haproxy.api import route_visitors
 from colonnade.components.patroni.api import pg_hba, pg_ident
 from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.components.shared.haproxy_admin import FOLDER as HAPROXY_STATE
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program, shell_programs
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import single_file as single_file
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.components.standby.alerts import alerts
 from colonnade.components.standby.diagnostics import LOOK_UP, diagnostics
-from colonnade.components.standby.paths import CONDITION, METRICS, PARTNER, ROLE, ROOT, UNITS, WATCH, resting_condition
+from colonnade.components.standby.paths import METRICS, PARTNER, ROLE, ROOT, WATCH, resting_condition
 from colonnade.components.standby.probes import probes
 from colonnade.components.standby.record import applied_digest, record_place
 from colonnade.model.component import Component
@@ -25,10 +22,13 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY, Partner
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.site import Role, Server
-from colonnade.model.sources import source_files as source_files
 from colonnade.model.textfile import FOLDER
 from colonnade.onhost.lib import standby_paths as state
+from colonnade.onhost.lib.standby_paths import UNITS
 from colonnade.onhost.lib.unit_names import AppUnit
+
+if TYPE_CHECKING:
+    from colonnade.onhost.programs.standby import role, standby_watch
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -37,18 +37,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
     # For a checkout that does not know the partner.
     yield File(PARTNER, f"{partner.name}\n{partner.option}\n")
-    yield from shell_programs(
-        STANDBY,
-        ROOT,
-        "role",
-        UNITS=UNITS,
-        CONDITION=CONDITION,
-        STANDS_BY=state.STANDS_BY,
-        DISPENSABLE=state.DISPENSABLE,
-        FOLLOWS=state.FOLLOWS,
-        FROZEN=state.FROZEN,
-        PASS_VISITORS_ON=route_visitors("pass") if server.has(Role.LB) else "",
-    )
+    settings: role.Settings = {"pass_visitors_on": route_visitors("pass") if server.has(Role.LB) else ""}
+    yield File(f"{ROLE}.json", json_settings(settings))
+    yield from python_program(ROLE, "standby.role")
     # The units of a generation are not in the design.
     for app in layout.site.apps if server.has(Role.APP) else ():
         yield resting_condition(AppUnit(app.name, instance="").service)
@@ -65,7 +56,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 def _watch(layout: Layout, server: Server, partner: Partner) -> Iterable[Resource]:
     site = layout.site
     app = min(site.apps, key=lambda app: app.private)
-    settings = {
+    settings: standby_watch.Settings = {
         "site": site.name,
         "place": record_place(site, layout.vault),
         "role": ROLE,
@@ -74,13 +65,13 @@ def _watch(layout: Layout, server: Server, partner: Partner) -> Iterable[Resourc
         "sockets": SOCKETS,
         "spec": applied_digest(partner, layout.vault),
         "metrics": METRICS,
-        "partner_addresses": partner.addresses or [site.host_of(app)],
+        "partner_addresses": list(partner.addresses) or [site.host_of(app)],
         "host": site.host_of(app),
         "health": app.health,
     }
     writes = [state.STATE, FOLDER, *([HAPROXY_STATE] if server.has(Role.LB) else [])]
     files = [
-        File(f"{ROOT}/watch.json", json.dumps(settings, indent=1) + "\n", mode=0o600, secret=True),
+        File(f"{ROOT}/watch.json", json_settings(settings), mode=0o600, secret=True),
         File(f"{UNITS}/{WATCH}", render(STANDBY, f"{UNITS}/{WATCH}", root=ROOT, writes=writes)),
         *python_program(f"{ROOT}/watch", "standby.standby_watch"),
     ]

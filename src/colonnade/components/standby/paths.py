@@ -5,13 +5,11 @@ from __future__ import annotations
 from colonnade.components.shared.rendering import render
 from colonnade.model.resources import File
 from colonnade.onhost.lib.metrics import path_of
-from colonnade.onhost.lib.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import CONDITION, STANDS_BY, UNITS
 
 ROOT = "/etc/colonnade/standby"
 ROLE, PARTNER = f"{ROOT}/role", f"{ROOT}/partner"
-UNITS = "/etc/systemd/system"
 WATCH = "colonnade-standby.service"
-CONDITION = "60-stands-by.conf"
 METRICS = path_of("standby")
 
 

@@ -25,7 +25,7 @@ def read_role(partner: str, output: Output) -> Result:
 
 
 def read_gauges(partner: str, output: Output) -> Result:
-    """From the server's time and the gauges. A site that serves prints nothing."""
+    """Reads the server's time and the gauges. A site that serves prints nothing."""
     if not output.text:
         return Status.OK, "", NO_FACTS
     return describe_follower(partner, *parse_gauges(output.text))

@@ -37,5 +37,5 @@ def read_role(program: str) -> ServerRole:
 
 
 def may_take_writes() -> bool:
-    """The mark only keeps the database from starting. An interrupted handover has set it, and stopped nothing yet."""
+    """Returns whether the database runs or may start. An interrupted handover has marked a site, and not stopped it."""
     return not os.path.exists(STANDS_BY) or run(["systemctl", "--quiet", "is-active", "patroni"]).returncode == 0

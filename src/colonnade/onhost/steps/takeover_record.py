@@ -38,7 +38,7 @@ def read_local() -> Takeover | None:
 
 
 def write_local(takeover: Takeover) -> None:
-    write_atomically(TAKEOVER, json.dumps(takeover).encode(), 0o644)
+    write_atomically(TAKEOVER, json.dumps(takeover))
 
 
 def keep_newest(takeover: Takeover) -> Takeover:

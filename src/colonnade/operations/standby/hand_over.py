@@ -26,7 +26,6 @@ from colonnade.operations.standby.caches import cache_primaries, copy_caches
 from colonnade.operations.standby.following import Pace, await_followers, lacks_wal
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.situation import Stage
-from colonnade.operations.standby.stages import mark_stage
 
 # Seconds for the requests in flight. Visitors wait meanwhile, so streams and WebSockets do not get the app's `drain`.
 IN_FLIGHT = 3
@@ -54,7 +53,7 @@ async def read_systems(old: SiteServers) -> list[str]:
 async def wind_down(old: SiteServers, new: SiteServers) -> None:
     """Does what takes long while visitors are still served: tasks finish, and the followers catch up."""
     await catch_up(old, new)
-    await mark_stage(old.fleet, Stage.HANDS_OVER)
+    await old.mark_stage(Stage.HANDS_OVER)
     if any(app.processes or app.jobs for app in old.site.apps):
         await pause_apps(old.app_servers, old.session.log, finish_jobs=True)
         await catch_up(old, new)
@@ -75,7 +74,7 @@ async def catch_up(old: SiteServers, new: SiteServers) -> None:
 async def stop_serving(old: SiteServers, new: SiteServers) -> None:
     """Stops the old site, and returns once the new site has every commit and every key of Valkey."""
     await new.route("hold")
-    await old.switch("mark")
+    await old.run_role("mark")
     new.session.log("visitors get the maintenance page")
     workers = " ".join(AppUnit(app.name, instance="*").service for app in old.site.apps)
     await _stop_units(old, workers, IN_FLIGHT)
@@ -107,19 +106,19 @@ async def _move_database(old: SiteServers, new: SiteServers) -> None:
 async def release(old: SiteServers) -> None:
     """Notes on the old site that the new site has all its commits, so that `stand-by` exports nothing."""
     old.require_all()
-    await old.switch("stop")
+    await old.run_role("stop")
     await old.databases.require(f"touch {DISPENSABLE}", "cannot note that it has handed all commits over")
-    await mark_stage(old.fleet, None)
+    await old.mark_stage(None)
 
 
 async def call_off(old: SiteServers, new: SiteServers) -> None:
     """Lets the site that has begun to hand over serve again. Servers of the other site may be missing."""
     with old.waiting("the database to start again"):
-        await old.switch("unmark", "start")
+        await old.allow_serving()
         await find_primary(old.session, old.fleet)
         await old.route("serve")
         with suppress(UserError):
             await new.route("pass")
-            await mark_stage(new.fleet, None)
+            await new.mark_stage(None)
     await resume(old.app_servers, old.session.log)
-    await mark_stage(old.fleet, None)
+    await old.mark_stage(None)

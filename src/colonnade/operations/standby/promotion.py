@@ -9,14 +9,16 @@ from colonnade.components.patroni.api import RESET
 from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.errors import UserError
 from colonnade.model.progress import WaitLine
-from colonnade.onhost.lib.standby_paths import CHOSEN, FOLLOWER, FROZEN, STANDS_BY, STATE
+from colonnade.onhost.lib.standby_paths import FOLLOWER, FROZEN, STANDS_BY
 from colonnade.onhost.steps.follower import Follower
+from colonnade.onhost.steps.takeover_marks import Choice, read_choice, write_choice
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
 from colonnade.operations.standby.choices import lacks_segment, most_advanced
 from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_followers, watch_followers
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.uploads.mounts import unmounted_uploads
+from colonnade.remote.agent import ask
 
 AGAIN = "run the same command again"
 RESTORE = "to restore the newest backup: colonnade stand-by"
@@ -73,9 +75,8 @@ async def choose_primary(servers: SiteServers) -> float:
             raise UserError(name, problem, f"{LOGS}; {RESTORE}")
         servers.session.log(f"warning: {name}: {problem}")
     name = most_advanced(followers)
-    words = f"{followers[name]['timeline']} {followers[name]['replayed']}"
-    note = f"echo {words} >{CHOSEN}.new && sync {CHOSEN}.new && mv {CHOSEN}.new {CHOSEN}"
-    await servers.databases.require(f"{note} && sync {STATE}", "cannot be chosen as the primary", [name])
+    choice: Choice = {"timeline": followers[name]["timeline"], "replayed": followers[name]["replayed"]}
+    await ask(servers.databases.remotes[name], write_choice, choice)
     return followers[name]["replayed"]
 
 
@@ -83,28 +84,26 @@ def _still_replays(name: str, follower: Follower) -> str:
     return "" if follower["is_idle"] else "its follower does not finish its last WAL"
 
 
-async def _read_choice(servers: SiteServers) -> tuple[str, list[str]]:
-    """Returns the chosen server, and the words of its note."""
-    answers = await servers.databases.require(f"cat {CHOSEN} 2>/dev/null || true", "cannot be asked")
-    return next(((name, note.decode().split()) for name, note in answers.items() if note), ("", []))
+async def _read_choices(servers: SiteServers) -> list[tuple[str, Choice]]:
+    """Returns the chosen server with its mark, or nothing."""
+    choices = await servers.databases.run_or_raise(lambda remote: ask(remote, read_choice))
+    return [(name, choice) for name, choice in choices.items() if choice]
 
 
 async def replayed_until(servers: SiteServers) -> float:
-    """Returns the Unix time of the partner's last commit that the primary has, or 0 if its note does not say."""
-    _, words = await _read_choice(servers)
-    return float(words[1]) if words[1:] else 0
+    """Returns the Unix time of the partner's last commit that the primary has, or 0 if its mark does not say."""
+    return next((choice["replayed"] for _, choice in await _read_choices(servers)), 0)
 
 
 async def forget_choice(servers: SiteServers) -> None:
-    await servers.databases.require(f"rm -f {CHOSEN}", "cannot be reached")
+    await servers.databases.run_or_raise(lambda remote: ask(remote, write_choice, None))
 
 
 async def start_database(servers: SiteServers) -> None:
     """Promotes the chosen server, and starts Patroni on all. No app has run yet, so this may be repeated."""
-    primary, words = await _read_choice(servers)
-    if not primary:
+    if not (choices := await _read_choices(servers)):
         raise UserError(servers.site.name, "no database server was chosen as the primary", AGAIN)
-    databases = servers.databases
+    (primary, choice), databases = choices[0], servers.databases
 
     def log(line: str) -> None:
         """Leaves out the waits of each server, because the caller shows one line for all."""
@@ -116,8 +115,8 @@ async def start_database(servers: SiteServers) -> None:
     await databases.require(STOP, "the database does not stop", (primary,))
     # A server that no longer stands by has been through this step.
     marked = await databases.require(f"cat {STANDS_BY} 2>/dev/null && echo yes || true", "cannot be asked")
-    verbs = {name: f"promote {words[0]}" if name == primary else "replica" for name in marked if marked[name]}
+    verbs = {name: f"promote {choice['timeline']}" if name == primary else "replica" for name in marked if marked[name]}
     await replacement.replace({name: f"{FOLLOW} {verb}" for name, verb in verbs.items()}, "has stopped following")
-    await servers.switch("unmark")
+    await servers.run_role("unmark")
     async with unmounted_uploads(servers.site, servers.fleet):
         await replacement.start_anew(f"{RESET} config")

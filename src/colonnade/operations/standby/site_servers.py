@@ -12,11 +12,14 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
+from colonnade.onhost.programs.standby.role import Verb
 from colonnade.onhost.steps import takeover_record
 from colonnade.onhost.steps.follower import Follower, read_follower
+from colonnade.onhost.steps.takeover_marks import write_stage
 from colonnade.onhost.steps.takeover_record import Takeover
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.session import Session
+from colonnade.operations.standby.situation import Stage
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -61,10 +64,17 @@ class SiteServers:
             detail = "\n".join(map(str, failures.values()))
             raise UserError(self.site.name, problem, hint, detail=detail, exit_code=Exit.UNREACHABLE)
 
-    async def switch(self, *verbs: str) -> None:
-        """Runs verbs of components/standby/programs/role.sh on all servers."""
+    async def run_role(self, *verbs: Verb) -> None:
+        """Runs verbs of onhost/programs/standby/role.py on all servers."""
         script = " && ".join(f"{ROLE} {verb}" for verb in verbs)
         await self.fleet.require(script, f"failed: {script}")
+
+    async def allow_serving(self) -> None:
+        await self.run_role("unmark", "start")
+
+    async def mark_stage(self, stage: Stage | None) -> None:
+        """Marks on all servers how far a takeover has come, so that the same command goes on. None removes the mark."""
+        await self.fleet.run_or_raise(lambda remote: ask(remote, write_stage, stage))
 
     async def route(self, route: Route) -> None:
         await self.fleet.require(route_visitors(route), "visitors cannot be redirected", self.with_role(Role.LB))

@@ -24,7 +24,6 @@ from colonnade.operations.standby.decide import stage_of_standby
 from colonnade.operations.standby.following import LOGS, Pace, await_followers, lacks_recent_commit
 from colonnade.operations.standby.pair import open_pair
 from colonnade.operations.standby.site_servers import SiteServers
-from colonnade.operations.standby.stages import mark_stage
 from colonnade.remote.fleet import open_fleet
 
 VERB = "stand-by"
@@ -40,9 +39,9 @@ async def stand_by(session: Session, *, yes: bool = False) -> float:
         await _confirm(session, keepers, yes)
         if situation.takeover:
             await servers.remember(situation.takeover)
-        await mark_stage(servers.fleet, stage)
+        await servers.mark_stage(stage)
         with servers.waiting("the database and the apps to stop"):
-            await servers.switch("mark", "stop")
+            await servers.run_role("mark", "stop")
             await _forget_apps(servers)
         await _restore(servers, keepers)
         hint = f"{LOGS}; if {partner.name} is lost, go on with take-over --lost"

@@ -34,7 +34,6 @@ from colonnade.operations.standby.following import (
 from colonnade.operations.standby.pair import Pair, offer_record, open_pair, stop_site
 from colonnade.operations.standby.results import require_answers
 from colonnade.operations.standby.situation import Situation, Stage
-from colonnade.operations.standby.stages import mark_stage
 from colonnade.operations.visit import Visit, visit_apps
 from colonnade.remote.waiting import Wait
 
@@ -151,7 +150,7 @@ class _Run:
         partner = self.situation.partner
         await self._confirm(texts.before_call_off(self.new.site.name, partner.name, partner.silent))
         # An interrupted call-off may have removed the marks already.
-        await mark_stage(self.new.fleet, Stage.HANDS_OVER)
+        await self.new.mark_stage(Stage.HANDS_OVER)
 
     async def _confirm(self, lines: Iterable[str]) -> None:
         self.log("\n".join(lines))
@@ -171,7 +170,7 @@ class _Run:
         await asyncio.gather(empty_caches(self.new), apps.skip_missed_jobs(self.new))
 
     async def begin(self) -> None:
-        await mark_stage(self.new.fleet, Stage.BEGUN)
+        await self.new.mark_stage(Stage.BEGUN)
 
     async def stop_partner(self) -> None:
         await self.new.route("hold")
@@ -222,13 +221,13 @@ class _Run:
     async def promote(self) -> None:
         await self.new.remember(self.record_in_force)
         await promotion.start_database(self.new)
-        await mark_stage(self.new.fleet, Stage.DATABASE_RUNS)
+        await self.new.mark_stage(Stage.DATABASE_RUNS)
 
     async def start_apps(self) -> None:
         """Starts each app that can start. The other apps serve, and a deploy may help."""
         new = self.new
         with new.waiting("the services to start"):
-            await new.switch("start")
+            await new.run_role("start")
             replayed = await promotion.replayed_until(new)
         for shipped in self.shipped:
             migrate = self.record_in_force["lost"] and needs_migration(shipped.saved_at, replayed)
@@ -287,7 +286,7 @@ class _Run:
             await apply_under_lock(new.session)
         for shipped in self.shipped:
             await apps.require_processes(shipped)
-        await mark_stage(new.fleet, None)
+        await new.mark_stage(None)
         await promotion.forget_choice(new)
 
 

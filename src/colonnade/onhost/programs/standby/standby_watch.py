@@ -7,9 +7,7 @@ While the site stands by, it tells the monitors how far the follower is, and whe
 from __future__ import annotations
 
 import http.client
-import json
 import os
-import socket
 import ssl
 import time
 from typing import TypedDict
@@ -17,7 +15,10 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.standby_paths import FOLLOWER, FOLLOWS, FROZEN, STANDS_BY, STATE
+from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.steps import takeover_record
 from colonnade.onhost.steps.follower import HEARTBEAT, psql, read_follower
 from colonnade.onhost.steps.release_state import text
@@ -52,16 +53,17 @@ class Settings(TypedDict):
 
 
 def main(path: str) -> None:
-    with open(path) as file:
-        settings: Settings = json.load(file)
+    settings: Settings = read_settings(path)
     deadline = time.monotonic() + AT_BOOT
     while not obey_bucket(settings) and not os.path.exists(STANDS_BY) and time.monotonic() < deadline:
         time.sleep(1)
-    notify_ready()
+    # Lets systemd start the units that have waited for the first look.
+    notify()
     looked = time.monotonic()
     while True:
         gauges = watch_standby(settings) if os.path.exists(STANDS_BY) else commit_heartbeat(settings)
-        report(settings["metrics"], gauges)
+        samples = [Sample(PREFIX + name, int(value)) for name, value in gauges.items()]
+        write_metrics(settings["metrics"], samples, {sample.name: "" for sample in samples})
         time.sleep(max(0, looked + EVERY - time.monotonic()))
         looked = time.monotonic()
         obey_bucket(settings)
@@ -116,7 +118,7 @@ def watch_standby(settings: Settings) -> dict[str, float]:
     if follower := follows and read_follower(settings["programs"], settings["data"]):
         gauges |= {"diverged": follower["has_diverged"], "outdated": follower["spec"] not in ("", settings["spec"])}
         if follower["replayed"] != float(text(REPLAYED) or 0):
-            write_atomically(REPLAYED, str(follower["replayed"]).encode(), 0o644)
+            write_atomically(REPLAYED, str(follower["replayed"]))
         if follower["is_paused"] and not os.path.exists(FROZEN):
             run(["systemctl", "try-restart", "--no-block", FOLLOWER])
     return gauges | ({"replayed_timestamp_seconds": float(text(REPLAYED) or 0)} if follows else {})
@@ -138,15 +140,3 @@ def partner_answers(settings: Settings) -> bool:
         finally:
             connection.close()
     return False
-
-
-def report(path: str, gauges: dict[str, float]) -> None:
-    lines = "".join(f"# TYPE {PREFIX}{name} gauge\n{PREFIX}{name} {int(value)}\n" for name, value in gauges.items())
-    if text(path) != lines.strip():
-        write_atomically(path, lines.encode(), 0o644)
-
-
-def notify_ready() -> None:
-    """Lets systemd start the units that have waited for the first look."""
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        systemd.sendto(b"READY=1", os.environ["NOTIFY_SOCKET"].replace("@", "\0", 1))
