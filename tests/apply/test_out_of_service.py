@@ -2,6 +2,7 @@
 
 import asyncio
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 import pytest
 
@@ -191,3 +192,13 @@ def test_a_server_that_does_not_answer_is_not_idle(monkeypatch):
     monkeypatch.setattr(Remote, "run", run)
     drains = drains_of(DESIGN.layout, SITE.by_name["app1"])
     assert not asyncio.run(out_of_service.wait_until_idle(fleet_of(DESIGN), drains, 0))
+
+
+def test_a_switchover_may_be_a_step(servers, monkeypatch):
+    async def ask(remote, step, *arguments):
+        raise UserError(remote.server.name, step(*arguments))
+
+    monkeypatch.setattr(out_of_service, "ask", ask)
+    servers.objections = [Objection("db1 is the cache's primary", partial(str.upper, "no replica"))]
+    assert take_out(servers, "db1")
+    assert servers.lines[-1] == "the switchover failed: NO REPLICA"

@@ -6,11 +6,11 @@ import pytest
 
 from colonnade.apply.safety import newly_unhealthy, objection
 from colonnade.components import discover
-from colonnade.components.valkey import hand_over
 from colonnade.model.component import Objection
 from colonnade.model.plan import Change
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Site
+from colonnade.onhost.steps.cache_hand_over import hand_over_caches
 from tests.readings import Readings, all_well, lost, spoiled
 from tests.sites import NAMES, example, without
 
@@ -47,7 +47,8 @@ def test_the_primary_hands_over_first() -> None:
 def test_the_caches_primary_hands_over_first() -> None:
     site = example("guestbook")
     objection = asked(site, all_well(site), "db1", "valkey")
-    assert objection == Objection("db1 is the cache's primary", hand_over(site.by_name["db1"], "web"))
+    assert objection.reason == "db1 is the cache's primary"
+    assert (objection.remedy.func, objection.remedy.args) == (hand_over_caches, (site.by_name["db1"].address, ["web"]))
 
 
 def test_a_cache_of_two_hands_over_too() -> None:

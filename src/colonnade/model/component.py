@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from colonnade.model.cleanup import Cleanup
@@ -46,10 +47,11 @@ class Primary:
 
 @dataclass(frozen=True, slots=True)
 class Objection:
-    """Why a component on a server must not be stopped now; `remedy` is a shell command there for a switchover."""
+    """Why a component on a server must not be stopped now."""
 
     reason: str
-    remedy: str | None = None
+    remedy: str | partial[None] | None = None
+    """The switchover on that server: a shell command, or a step of `onhost/steps/` with its positional arguments."""
 
 
 def no_offers(site: Site, server: Server) -> Iterable[Offer]:

@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.valkey import hand_over
+from colonnade.onhost.steps.cache_hand_over import hand_over_caches
+from colonnade.remote.agent import COMMAND, payload
 from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
@@ -81,7 +82,8 @@ def test_a_switchover_loses_no_write_and_shows_the_app_no_password(site: LabSite
     with subprocess.Popen(command, cwd=site.spec.parent, stdout=subprocess.PIPE, text=True) as counting:
         try:
             assert counting.stdout.readline() == "ready\n"
-            on(site, primary, hand_over(site.session.site.by_name[primary], "web"))
+            step = payload(hand_over_caches, site.session.site.by_name[primary].address, ["web"]).decode()
+            assert json.loads(on(site, primary, f"{COMMAND} <<'END'\n{step}END")) == {"answer": None}
             successor = site.await_verdict()["primary"]["valkey"]
             assert successor != primary
             on(site, successor, "/etc/colonnade/valkey/ask web SET end 1")

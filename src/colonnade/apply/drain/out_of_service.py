@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from functools import partial
 
 from colonnade.apply.drain.execute import drain_servers, wait_until_idle
 from colonnade.apply.safety import stop_objection
@@ -17,6 +18,8 @@ from colonnade.model.progress import Progress
 from colonnade.model.site import Server
 from colonnade.observe.run_probes import run_probes
 from colonnade.onhost.lib.unit_names import ANY_ENDING
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 
@@ -83,14 +86,26 @@ class OutOfService:
         ):
             if objection.remedy and objection.reason not in outputs:
                 self.progress.step(name, f"{objection.reason}: switchover first")
-                result = await fleet.remotes[name].run(objection.remedy)
-                outputs[objection.reason] = result.detail
+                has_failed, output = await _switch_over(fleet.remotes[name], objection.remedy)
+                outputs[objection.reason] = output
                 # It may have begun all the same: the probes decide.
-                if result.status:
-                    self.progress.step(name, f"the switchover failed: {' '.join(result.detail.split())}")
+                if has_failed:
+                    self.progress.step(name, f"the switchover failed: {' '.join(output.split())}")
             hint, detail = "nothing was stopped there; see colonnade status", outputs.get(objection.reason, "")
             problem = UserError(name, objection.reason, hint, detail=detail)
             await wait.pause_or_raise(problem, progress_of(as_primary_sees(readings)))
+
+
+async def _switch_over(remote: Remote, remedy: str | partial[None]) -> tuple[bool, str]:
+    """Runs an objection's remedy. Returns whether it has failed, and its output."""
+    if isinstance(remedy, str):
+        result = await remote.run(remedy)
+        return result.status != 0, result.detail
+    try:
+        await ask(remote, remedy.func, *remedy.args)
+    except UserError as error:
+        return True, f"{error.problem}\n{error.detail or ''}".strip()
+    return False, ""
 
 
 async def wait_until_closed(fleet: Fleet, server: Server, within: float) -> bool:

@@ -5,19 +5,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from functools import partial
 
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, frozen, killed, starved, stopped
 from colonnade.components.shared.journals import RESTARTS
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program as python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs
-from colonnade.components.shared.programs import single_file as single_file
+from colonnade.components.shared.programs import json_settings, python_program, script
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
-from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, DATA, DROP_IN, GUARD, GUARD_UNIT, ROOT
+from colonnade.components.valkey.instance import DATA, DROP_IN, GUARD, GUARD_UNIT
 from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.components.valkey.probes import primaries_on, probes
 from colonnade.model.cleanup import Cleanup
@@ -36,14 +33,21 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
 from colonnade.model.recovery import LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
-from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
+from colonnade.onhost.programs.valkey.settings import Settings
+from colonnade.onhost.steps.cache_hand_over import hand_over_caches
 
 SENTINEL_PORT = 26379
 SENTINEL_CONF = f"{ROOT}/sentinel.conf"
 FORGET = f"{ROOT}/forget"
 WITHOUT_MAJORITY = f"{ROOT}/without-majority"
-PROGRAMS = ("keep-sentinel-state", "forget", "find-primary", "reload", "without-majority", "guard-password")
+PROGRAMS = {
+    f"{ROOT}/keep-sentinel-state": "keep_sentinel_state",
+    f"{ROOT}/find-primary": "find_primary",
+    FORGET: "forget_peers",
+    WITHOUT_MAJORITY: "without_majority",
+}
 STATE = f"{DATA}/sentinel"
 SENTINEL_DROP_IN = "/etc/systemd/system/valkey-sentinel.service.d/50-colonnade.conf"
 JOURNAL = Journal(
@@ -78,7 +82,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from _files(layout, server)
     yield Unit(
         "valkey-sentinel.service",
-        # Scripts that run at each start need none: what they know of the members changes with every server.
+        # Programs that run at each start need no restart: what they know of the members changes with every server.
         restart_on=(SENTINEL_CONF, SENTINEL_DROP_IN, *layout.certificate("valkey", server).paths),
         ready=f"{ASK_SENTINEL} PING | grep -q PONG",
         interrupts=False,
@@ -110,10 +114,20 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
     yield File(ASK, render("valkey", ASK, **context, **passwords(users.OPERATOR)), mode=0o700, secret=True)
     yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
-    members = " ".join(member.address for member in layout.with_role(Role.CACHE))
-    apps = " ".join(app.name for app in site.apps)
-    settings = {"ADDRESS": server.address, "MEMBERS": members, "APPS": apps, "STATE": STATE, "DATA": DATA}
-    yield from shell_programs("valkey", ROOT, *PROGRAMS, **settings, LOST=LOST, ONLY_SERVER=ONLY_SERVER)
+    settings: Settings = {
+        "address": server.address,
+        "members": [member.address for member in layout.with_role(Role.CACHE)],
+        "apps": [app.name for app in site.apps],
+        "state": STATE,
+        "data": DATA,
+        "lost": LOST,
+        "only_server": ONLY_SERVER,
+    }
+    yield File(f"{ROOT}/settings.json", json_settings(settings))
+    for path, program in PROGRAMS.items():
+        yield from python_program(path, f"valkey.{program}")
+    for name in ("reload", "guard-password"):
+        yield File(f"{ROOT}/{name}", script("valkey", f"{name}.sh"), mode=0o755)
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
         yield File(path, render("valkey", path, state=STATE, program=GUARD))
 
@@ -129,7 +143,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:
-    """Sentinels never drop a peer by themselves: they would wait for the vote of a removed one."""
+    """Resets each Sentinel. Sentinels never drop a peer by themselves, and would wait for a removed peer's vote."""
     members = layout.with_role(Role.CACHE)
     for member in members:
         text = f"Sentinel {member.name} counts anew"
@@ -141,7 +155,7 @@ def survives(site: Site, alive: frozenset[str]) -> Tier:
 
 
 def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], server: Server) -> Objection | None:
-    """The primaries hand over first; a Sentinel may stop while the others are a majority."""
+    """Objects while the server has a primary, or unless the other Sentinels are a majority."""
     healthy = healthy_servers("valkey", readings, server, (Status.OK,))
     if stop_ends_tier(survives, site, healthy, server):
         return Objection(f"stopping the cache on {server.name} would leave no majority of Sentinels")
@@ -149,14 +163,8 @@ def stop_objection(site: Site, readings: Mapping[str, tuple[Reading, ...]], serv
     if not apps or not healthy - {server.name}:
         return None
     of = f" of {' and '.join(apps)}" if len(site.apps) > 1 else ""
-    remedy = "; ".join(hand_over(server, app) for app in apps)
+    remedy = partial(hand_over_caches, server.address, list(apps))
     return Objection(f"{server.name} is the cache's primary{of}", remedy)
-
-
-def hand_over(server: Server, app: str) -> str:
-    """Sent with the command: the server may have the programs of an earlier version."""
-    variables = {"APP": app, "ADDRESS": server.address, "ASK": ASK, "ASK_SENTINEL": ASK_SENTINEL}
-    return shell_script("components/valkey", "hand-over", **variables)
 
 
 def loss_budget(reading: Reading, fault: Fault) -> str | None:

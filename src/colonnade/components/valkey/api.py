@@ -1,10 +1,11 @@
 """What other code may import of this component."""
 
 from colonnade.components.valkey import WITHOUT_MAJORITY
-from colonnade.components.valkey.instance import ASK, DATA
+from colonnade.components.valkey.instance import DATA
 from colonnade.components.valkey.memory import memory, shares
 from colonnade.components.valkey.options import MEMORY, CacheSize, Policy, ValkeyOptions
 from colonnade.components.valkey.users import HEALTH, METRICS, purpose
+from colonnade.onhost.lib.valkey import ASK
 
 __all__ = [
     "ASK",

@@ -15,10 +15,8 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Unit, User
 from colonnade.model.site import Server
+from colonnade.onhost.lib.valkey import ASK, ROOT
 
-ROOT = "/etc/colonnade/valkey"
-ASK = f"{ROOT}/ask"
-ASK_SENTINEL = f"{ROOT}/ask-sentinel"
 DATA = "/var/lib/valkey"
 DROP_IN = "/etc/systemd/system/valkey-server@.service.d/50-colonnade.conf"
 GUARD, GUARD_UNIT = f"{ROOT}/guard-password", "/etc/systemd/system/colonnade-cache-guard@.service"
@@ -28,12 +26,12 @@ CONFIG, LIVE, ACL = "valkey.conf", "live.conf", "users.acl"
 
 
 def unit(app: App) -> str:
-    """An instance of Debian's template unit."""
+    """Returns the app's instance of Debian's template unit."""
     return f"valkey-server@{app.name}.service"
 
 
 def hashes(layout: Layout, purpose: str) -> str:
-    """SHA-256 of every password that is accepted, as ACL rules: they need no plain text."""
+    """Returns the SHA-256 of every accepted password as ACL rules, which need no plain text."""
     return " ".join(f"#{hashlib.sha256(password.encode()).hexdigest()}" for password in layout.vault.passwords(purpose))
 
 

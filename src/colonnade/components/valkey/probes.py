@@ -6,15 +6,16 @@ from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
 
-from colonnade.components.valkey.instance import ASK, ASK_SENTINEL, unit
+from colonnade.components.valkey.instance import unit
 from colonnade.model.layout import Layout
 from colonnade.model.plurals import counted
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Reading, Result, Status
 from colonnade.model.site import Server
+from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL
 
 
 def read_server(app: str, several: bool, output: Output) -> Result:
-    """From `INFO replication` of the app's Valkey. Its name is in the text where the site has several apps."""
+    """Reads `INFO replication` of the app's Valkey. The text names the app where the site has several apps."""
     status, text, facts = _replication(output)
     return status, f"{text} ({app})" if several else text, replace(facts, app=app)
 
@@ -51,6 +52,6 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
 
 
 def primaries_on(readings: Iterable[Reading]) -> tuple[str, ...]:
-    """Apps whose cache has its primary on the server of these readings."""
+    """Returns the apps whose cache has its primary on the server of these readings."""
     all_facts = (reading.facts for reading in readings if reading.component == "valkey")
     return tuple(facts.app or "" for facts in all_facts if facts.role == "primary")

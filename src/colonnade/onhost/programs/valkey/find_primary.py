@@ -1,0 +1,97 @@
+"""`find-primary APP` writes the configuration for this start of the app's Valkey.
+
+A server that returns follows the primary on which the Sentinels agree now.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import time
+from collections.abc import Iterable
+
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.valkey import ask_sentinel, has_begun_failover, parse_instances
+from colonnade.onhost.programs.valkey.settings import (
+    Settings,
+    load_settings,
+    read_config,
+    value_of,
+    writes_without_replica,
+)
+
+LARGE_MEGABYTES = 32
+CURRENT_MILLISECONDS = 10_000
+
+
+def main(app: str) -> None:
+    settings = load_settings()
+    primary = find_primary(settings, app)
+    repair_append_only_file(settings, app)
+    config = read_config(app) + read_config(app, "live.conf")
+    if primary != settings["address"]:
+        config += f"replicaof {primary} {value_of('tls-port', config)}\n"
+    if writes_without_replica(settings):
+        config += "min-replicas-to-write 0\n"
+    path = f"/run/valkey-{app}/valkey.conf"
+    write_atomically(path, config, 0o600, durable=False)
+    shutil.chown(path, f"valkey-{app}", f"valkey-{app}")
+
+
+def find_primary(settings: Settings, app: str) -> str:
+    for _ in range(20):
+        if primary := ask_for_primary(settings, app):
+            break
+        time.sleep(0.2)
+    else:
+        # No Sentinel answers: this is the first start of the site.
+        return settings["members"][0]
+    # A primary that has crashed is back within a second, unless it has much to load. Then its replicas would copy it
+    # all, too.
+    if (
+        primary == settings["address"]
+        and is_large(f"{settings['data']}/apps/{app}")
+        and has_current_replica(ask_sentinel("REPLICAS", app))
+        and has_begun_failover(ask_sentinel("FAILOVER", app))
+    ):
+        for _ in range(50):
+            time.sleep(0.2)
+            if (successor := ask_for_primary(settings, app)) not in ("", primary):
+                return successor
+    return primary
+
+
+def ask_for_primary(settings: Settings, app: str) -> str:
+    return newest_primary(ask_sentinel("PRIMARY", app, host=member) for member in settings["members"])
+
+
+def newest_primary(answers: Iterable[str]) -> str:
+    """Returns the address with the highest epoch, or "". A Sentinel that has just started may name an old primary."""
+    primaries = (primary for answer in answers for primary in parse_instances(answer))
+    return max(((int(primary["config-epoch"]), primary["ip"]) for primary in primaries), default=(0, ""))[1]
+
+
+def has_current_replica(answer: str) -> bool:
+    """Returns whether Sentinel's answer to REPLICAS has a healthy replica that has only just lost its primary."""
+    healthy = (replica for replica in parse_instances(answer) if replica["flags"] == "slave")
+    return any(0 <= int(replica["master-link-down-time"]) < CURRENT_MILLISECONDS for replica in healthy)
+
+
+def is_large(folder: str) -> bool:
+    usage = subprocess.run(["du", "-sm", folder], stdout=subprocess.PIPE).stdout.split()
+    return bool(usage) and int(usage[0]) >= LARGE_MEGABYTES
+
+
+def repair_append_only_file(settings: Settings, app: str) -> None:
+    """Cuts off, once after a boot, the zeros that a power cut can leave. Valkey would refuse them at each start.
+
+    They stand for the writes of its last second.
+    """
+    manifest = f"{settings['data']}/apps/{app}/appendonlydir/appendonly.aof.manifest"
+    checked = f"/run/colonnade-valkey-{app}.checked"
+    if os.path.exists(manifest) and not os.path.exists(checked):
+        as_valkey = ["setpriv", f"--reuid=valkey-{app}", f"--regid=valkey-{app}", "--init-groups"]
+        done = subprocess.run([*as_valkey, "valkey-check-aof", "--fix", manifest], input=b"y\n", stdout=subprocess.PIPE)
+        print(done.stdout.decode(errors="replace").rstrip().rpartition("\n")[2])
+    open(checked, "a").close()
