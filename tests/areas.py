@@ -130,7 +130,7 @@ AREAS = {
     ),
     "disasters": Area(
         _in("lab/disasters", "recover"),
-        "operations/recover operations/visit components/etcd/programs/join apply/markers cli/recover",
+        "operations/recover operations/visit onhost/programs/etcd/join apply/markers cli/recover",
     ),
     "drills": Area(
         _in("lab/guestbook", "faults undoing workloads drills"),
@@ -142,8 +142,9 @@ AREAS = {
         "components/haproxy/own_requests components/local_proxy/*private model/private_apps",
     ),
     "extensions": Area(
-        _in("lab/extensions", "extensions valkey"),
-        "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions",
+        _in("daemons", "valkey") + _in("lab/extensions", "extensions valkey"),
+        "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions "
+        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over",
     ),
     "failover": Area(
         _in("lab/guestbook", "watching site fast_failover"),
@@ -265,7 +266,8 @@ AREAS = {
     ),
     "recovery": Area(
         _in("operations/recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
-        "operations/recover components/etcd/hashes components/etcd/scripts",
+        "operations/recover components/etcd/hashes components/etcd/scripts onhost/steps/replay_wal "
+        "onhost/steps/new_etcd onhost/lib/wal",
     ),
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
@@ -289,7 +291,7 @@ AREAS = {
     ),
     "settings": Area(
         _in("lab/healing", "settings full_cache"),
-        "onhost/programs/patroni/apply_dynamic components/valkey/programs/find-primary",
+        "onhost/programs/patroni/apply_dynamic onhost/programs/valkey/find_primary",
     ),
     "standby": Area(
         _in("lab/standby", "operations"),
@@ -298,8 +300,7 @@ AREAS = {
     ),
     "standby-roles": Area(
         _in("operations/standby", "every_fault") + _in("lab/standby", "separate_roles three_members"),
-        "components/standby/programs/role operations/standby/take_over operations/standby/decide "
-        "onhost/steps/server_role",
+        "onhost/programs/standby/role operations/standby/take_over operations/standby/decide onhost/steps/server_role",
     ),
     "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/lib/bucket"),
     "takeovers": Area(
@@ -310,7 +311,7 @@ AREAS = {
     ),
     "trio": Area(
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),
-        "components/etcd design/ports",
+        "components/etcd onhost/programs/etcd design/ports",
     ),
     "try": Area(
         _in("lab/trial", "facts rounds on_host image"),

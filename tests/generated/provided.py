@@ -21,7 +21,6 @@ FOLDERS = {"State": "/var/lib/", "Runtime": "/run/", "Logs": "/var/log/"}
 MADE_AT_RUN_TIME = (*MARKERS, "/etc/colonnade/patroni/conf.d/")
 UNUSED = {
     (BACKUP_CONFIG, "/etc/colonnade/backups/settings"),
-    ("/var/lib/colonnade-standby", "/etc/colonnade/standby/settings"),
 }
 """Paths with the file that names them, although only some of the servers with that file need them."""
 ACCOUNTS = re.compile(
