@@ -92,3 +92,16 @@ def test_programs_ask_etcd_and_patroni_through_the_library(pattern, second_clien
     assert pattern.search(second_client)
     files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
     assert {str(path.relative_to(SOURCE)) for path in files if pattern.search(path.read_text())} == clients
+
+
+# The halves of a position, and the parts of a segment's name.
+COMPUTES_WAL = re.compile(r"(<<|>>) ?32\b|>> ?24\b|08X|\[8:16\]|0x\$\{|SEGMENT_BITS =")
+
+
+@pytest.mark.parametrize(
+    "twin", ["int(high, 16) << 32", "int(name[8:16], 16)", 'printf %08X.history "$1"', "$((0x${end%/*} * 256))"]
+)
+def test_only_the_library_computes_with_wal(twin):
+    assert COMPUTES_WAL.search(twin)
+    files = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sh", ".j2"))
+    assert [str(it.relative_to(SOURCE)) for it in files if COMPUTES_WAL.search(it.read_text())] == ["onhost/lib/wal.py"]

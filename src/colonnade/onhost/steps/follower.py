@@ -7,10 +7,10 @@ import subprocess
 from typing import TypedDict
 
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
+from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import parse_history, parse_position, timeline_of
 from colonnade.onhost.steps.release_state import text
 
-AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups")
 SECONDS = 5
 HEARTBEAT = "colonnade_heartbeat"
 """A table in the database `postgres`. The serving site's primary updates its only row."""
