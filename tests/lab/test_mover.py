@@ -62,9 +62,11 @@ def test_a_pause_of_the_balancer_or_of_its_daemons_moves_no_address(moved: LabSi
 
 
 def test_a_lost_balancer_is_replaced_however_long_the_provider_takes(moved: LabSite) -> None:
+    """Also by a mover that has just died."""
     name, other = holder(moved)
     assert target(moved) == name
     provider(moved, delay=4)
+    on(moved, other, "systemctl kill -s KILL colonnade-mover")
     with asked(moved, moved.network.vip(0, public=True)) as answers, lost(moved, name):
         answers.await_gap(5)
         assert target(moved) == other
@@ -90,15 +92,6 @@ def test_a_provider_that_fails_is_asked_until_it_does_it(moved: LabSite, answer:
 
 def services(site: LabSite) -> list[dict[str, Any]]:
     return [reading for readings in site.status()["servers"].values() for reading in readings]
-
-
-def test_a_dead_mover_is_started_again(moved: LabSite) -> None:
-    name, other = holder(moved)
-    with asked(moved, moved.network.vip(0, public=True)) as answers:
-        on(moved, other, "systemctl kill -s KILL colonnade-mover")
-        with lost(moved, name):
-            answers.await_gap(1)
-            assert target(moved) == other
 
 
 def test_balancers_that_do_not_hear_each_other_do_not_pull_at_the_address(moved: LabSite) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import signal
 import subprocess
 import time
 from collections.abc import Iterator
@@ -12,7 +11,7 @@ from contextlib import contextmanager
 import pytest
 
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from tests.lab.backups.queries import ask, keys
+from tests.lab.backups.queries import ask
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
@@ -100,21 +99,6 @@ def test_a_missing_repository_is_created_while_the_other_keeper_makes_a_backup(s
 
 def can_go_back(site: LabSite, moment: str) -> bool:
     return site.run("restore", "--beside", "-e", "lab", "--to", moment, check=False).returncode == 0
-
-
-def test_a_restore_whose_operator_is_gone_is_finished_by_running_it_again(site: LabSite) -> None:
-    with traffic(site) as running:
-        running.await_writes(20)
-    moment = ask(site, "SELECT clock_timestamp()")
-    ask(site, "DELETE FROM entries")
-    words = [COMMAND, "restore", "-e", "lab", "--to", moment, "--yes"]
-    with subprocess.Popen(words, cwd=site.spec.parent, stderr=subprocess.PIPE, text=True) as operator:
-        assert operator.stderr
-        next(line for line in operator.stderr if "is restored" in line)
-        operator.send_signal(signal.SIGKILL)
-    site.run("restore", "-e", "lab", "--to", moment, "--yes")
-    assert set(running.seen.acknowledged) <= keys(site)
-    site.await_verdict()
 
 
 def test_a_primary_that_is_lost_midway_costs_no_backup_and_no_restore(site: LabSite) -> None:

@@ -1,10 +1,10 @@
-"""The site goes back to a moment before an accident, and forward again."""
+"""Restores across a change of PostgreSQL's limits, and moments that cannot be restored."""
 
 from __future__ import annotations
 
 import pytest
 
-from tests.lab.backups.queries import ask, keys
+from tests.lab.backups.queries import ask
 from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import LabSite
@@ -12,17 +12,6 @@ from tests.lab.traffic import traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
 ON_SERVER = "runuser -u postgres -- psql -Atc"
-
-
-def test_undo_returns_to_the_last_commit_before_the_restore(site: LabSite) -> None:
-    moment = ask(site, "SELECT clock_timestamp()")
-    with traffic(site) as running:
-        running.await_writes(20)
-    site.run("restore", "-e", "lab", "--to", moment, "--yes")
-    assert not keys(site) & set(running.seen.acknowledged)
-    site.run("restore", "-e", "lab", "--undo", "--yes")
-    assert set(running.seen.acknowledged) <= keys(site)
-    site.await_verdict()
 
 
 def test_restores_pass_a_limit_that_was_raised_and_lowered(site: LabSite) -> None:

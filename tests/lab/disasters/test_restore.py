@@ -8,10 +8,11 @@ import subprocess
 
 import pytest
 
-from tests.lab.backups.queries import ask
+from tests.lab.backups.queries import ask, keys
 from tests.lab.disasters.documented import run_documented
 from tests.lab.machines import on
 from tests.lab.sites import COMMAND, LabSite
+from tests.lab.traffic import traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 # Patroni's answers to its own server are lost, as if it were too busy. The others still get theirs.
@@ -22,8 +23,11 @@ SILENT = f"nft 'add table inet test; add chain inet test input {CHAIN}'"
 def test_a_silent_primary_is_archived_and_an_unfinished_restore_blocks_other_commands(site: LabSite):
     primary, spec = site.primary("patroni"), site.spec.read_text()
     site.run("backup", "now", "-e", "lab")
+    with traffic(site) as running:
+        running.await_writes(20)
     moment = ask(site, "SELECT pg_sleep(2), clock_timestamp()").strip("|")
     ask(site, "CREATE TABLE later ()")
+    ask(site, "DELETE FROM entries")
     on(site, primary, SILENT)
     words = [COMMAND, "restore", "-e", "lab", "--to", moment, "--yes"]
     with subprocess.Popen(words, cwd=site.spec.parent, stderr=subprocess.PIPE, text=True) as operator:
@@ -38,6 +42,7 @@ def test_a_silent_primary_is_archived_and_an_unfinished_restore_blocks_other_com
     hint = shlex.split(refused.stderr.partition("try: colonnade ")[2])
     site.run(*hint, "--yes")
     assert ask(site, "SELECT to_regclass('later') IS NULL") == "t"
+    assert set(running.seen.acknowledged) <= keys(site)
 
     run_documented(site, "A restore has failed midway")
     assert ask(site, "SELECT to_regclass('later') IS NULL") == "f"

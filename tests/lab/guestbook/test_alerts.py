@@ -5,6 +5,7 @@ The other alerts are tested with promtool, in tests/rules.
 
 from __future__ import annotations
 
+import asyncio
 import shlex
 import subprocess
 from collections.abc import Awaitable, Callable, Iterable
@@ -36,6 +37,9 @@ class Round:
     """Their names."""
     faults: Callable[[Bench], Awaitable[Iterable[Fault]]]
     within: float
+    later: str = ""
+    """The names of alerts that have `later_within` seconds instead."""
+    later_within: float = 0
     visits: int = 0
     """How many pages are asked for meanwhile."""
     over: float = 180.0
@@ -96,9 +100,10 @@ async def idle(bench: Bench) -> list[Fault]:
     ]
 
 
-async def paused(bench: Bench) -> list[Fault]:
-    """Queries wait, and visitors with them."""
-    return [bench.fault("pgbouncer", "pause", app.name) for app in bench.session.site.with_role(Role.APP)]
+async def waiting(bench: Bench) -> list[Fault]:
+    """Beside the faults of `idle`, queries wait, and visitors with them."""
+    paused = [bench.fault("pgbouncer", "pause", app.name) for app in bench.session.site.with_role(Role.APP)]
+    return [*await idle(bench), *paused]
 
 
 async def tiers(bench: Bench) -> list[Fault]:
@@ -134,17 +139,27 @@ async def split(bench: Bench) -> list[Fault]:
 
 
 PARTS = "WebServerOut UnitDown TargetDown TierAtMinimum DiskFull WorkerOut AddressMoved ReplicaNotStreaming"
+WAITING = "QueriesWait LatencyBudgetBurns:1h"
 TIERS = "TierDown ErrorBudgetBurns:1h EtcdNoLeader FailsafeMode"
 SPLIT = "AddressHeldTwice TwoCachePrimaries PrimaryChanged CachePrimaryChanged"
 ROUNDS = {
-    "parts": Round(f"{PARTS} CacheReplicaAlone", parts, 120),
     "replicas": Round("NoSynchronousStandby", silent_replicas, 60),
-    "paused": Round("QueriesWait LatencyBudgetBurns:1h", paused, 240, visits=45),
-    "idle": Round("ReplicationLag DatabaseConnectionsFull", idle, 120),
+    "waiting": Round("ReplicationLag DatabaseConnectionsFull", waiting, 120, WAITING, 240, visits=45),
     "tiers": Round(TIERS, tiers, 120, visits=25),
     "split": Round(SPLIT, split, 90),
     "leaderless": Round("AddressUnheld NoPrimary NoCachePrimary", leaderless, 60),
 }
+
+
+def test_a_lost_part_is_an_alert_and_so_is_a_message_that_nobody_takes(guestbook: LabSite) -> None:
+    guestbook.await_verdict()
+    # A port where nobody listens.
+    with applied(guestbook, f'[alerts]\nwebhook = "http://{guestbook.network.gateway}:9/alerts"'):
+        with impatient(guestbook, MONITOR):
+            done(played(guestbook, Round(f"{PARTS} CacheReplicaAlone", parts, 120, "AlertsNotSent", 300)))
+        guestbook.await_verdict(within=240)
+    with impatient(guestbook, MONITOR):
+        done(ended(guestbook, {"AlertsNotSent"}, 180))
 
 
 @pytest.mark.parametrize("name", ROUNDS)
@@ -157,15 +172,17 @@ def test_alerts_fire_by_the_fault_they_are_for_and_end_with_it(guestbook: LabSit
 
 async def played(site: LabSite, played: Round) -> None:
     async with bench(site) as own:
-        hold, wanted = played.within + AROUND, set(played.alerts.split())
+        wanted, later = set(played.alerts.split()), set(played.later.split())
+        hold = max(played.within, played.later_within) + AROUND
         async with AsyncExitStack() as stack:
             for fault in await played.faults(own):
                 in_force(await stack.enter_async_context(injected_fault(own.breaker, fault, hold)))
             if played.visits:
                 visited(site, played.visits)
-            await fired(own, MONITOR, wanted, hold)
+            await asyncio.gather(fired(own, MONITOR, wanted, played.within + AROUND), fired(own, MONITOR, later, hold))
     if played.over:
-        await ended(site, wanted, played.over)
+        # Messages fail for as long as the spec has their receiver.
+        await ended(site, (wanted | later) - {"AlertsNotSent"}, played.over)
 
 
 async def ended(site: LabSite, alerts: set[str], within: float) -> None:
@@ -194,22 +211,6 @@ async def half_done(bench: Bench) -> list[Fault]:
     wish = f"{ctl} edit-config --force --quiet -s postgresql.parameters.max_worker_processes=11"
     restored = "for n in 1 2 3; do /etc/colonnade/patroni/apply-dynamic && exit; sleep 1; done"
     return [by_hand(primary, wish, restored), by_hand(primary, f"{ctl} pause --wait", f"{ctl} resume --wait || true")]
-
-
-def test_a_message_that_nobody_takes_is_an_alert(guestbook: LabSite) -> None:
-    async def work() -> None:
-        async with (
-            bench(guestbook) as own,
-            injected_fault(own.breaker, own.fault("exporters", "stop-nginx", "web2"), 400),
-        ):
-            await fired(own, MONITOR, {"AlertsNotSent"}, 400)
-
-    # A port where nobody listens.
-    receiver = f'[alerts]\nwebhook = "http://{guestbook.network.gateway}:9/alerts"'
-    with applied(guestbook, receiver), impatient(guestbook, MONITOR):
-        done(work())
-    with impatient(guestbook, MONITOR):
-        done(ended(guestbook, {"AlertsNotSent"}, 180))
 
 
 def visited(site: LabSite, times: int) -> subprocess.Popen[bytes]:
