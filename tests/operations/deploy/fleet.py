@@ -13,7 +13,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mappin
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import cache, partial
-from itertools import count
+from itertools import count, product
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
@@ -63,6 +63,8 @@ class World:
     steps_left: float = float("inf")
     drained: dict[tuple[str, str], tuple[float, bool]] = field(default_factory=dict)
     """By web server and worker: when the drain ends, and whether it holds a candidate back."""
+    other_drains: list[dict[tuple[str, str], tuple[float, bool]]] = field(default_factory=list)
+    """What `drained` is in other worlds with equal servers. No command reads the drains, so one run stands for all."""
     on_step: Callable[[], None] = lambda: None
     on_flush: Callable[[str], None] = lambda server: None
     """Gets the server that has just made a change durable."""
@@ -82,12 +84,18 @@ class World:
         """Workers that get no requests."""
         return {worker for _, worker in self.drained}
 
+    @property
+    def all_drains(self) -> list[dict[tuple[str, str], tuple[float, bool]]]:
+        return [self.drained, *self.other_drains]
+
     def drain(self, web: str, workers: Iterable[str], seconds: float = math.inf, *, is_hold: bool = False) -> None:
-        self.drained |= {(web, worker): (self.machines[web].now + seconds, is_hold) for worker in workers}
+        new = {(web, worker): (self.machines[web].now + seconds, is_hold) for worker in workers}
+        for drained in self.all_drains:
+            drained.update(new)
 
     def undrain(self, web: str, workers: Iterable[str]) -> None:
-        for worker in workers:
-            self.drained.pop((web, worker), None)
+        for worker, drained in product(workers, self.all_drains):
+            drained.pop((web, worker), None)
 
     def run(self, server: str, step: Callable[..., Any], *arguments: Any) -> Any:
         """Runs a step as the server itself or a reading command would."""
@@ -96,11 +104,12 @@ class World:
 
     def pass_time(self, seconds: float) -> None:
         """Lets the leases end that are due by then."""
-        for name, machine in self.machines.items():
+        for machine in self.machines.values():
             machine.now += seconds
-            self.undrain(
-                name, [worker for (web, worker), (end, _) in self.drained.items() if end <= machine.now and web == name]
-            )
+        for drained in self.all_drains:
+            for (web, worker), (end, _) in list(drained.items()):
+                if end <= self.machines[web].now:
+                    del drained[web, worker]
         for name, machine in self.machines.items():
             if any(end <= machine.now for end in machine.timers.values()):
                 machine.timers.clear()
@@ -108,6 +117,7 @@ class World:
 
     def boot(self, server: str) -> None:
         """Boots a server up to `undrain-after-boot`, and takes that program's steps for drains."""
+        assert not self.other_drains, "a boot reads the drains"
         self.machines[server].boot()
         for (web, worker), (_, is_hold) in list(self.drained.items()):
             if web == server and is_hold:

@@ -106,25 +106,30 @@ class Site(Bench):
         units = (unit for unit in machine.units if "@" in unit and machine.state(unit) == "active")
         return {unit: generation_of(machine.unit_file(unit)) for unit in units}
 
-    def reached(self, web: str) -> list[tuple[str, str]]:
-        """Returns the server and the unit of each worker to which this web server sends visitors."""
-        workers = [
-            (server, unit, f"{server}-{unit.partition('@')[2].removesuffix('.service')}")
+    def reached(self) -> list[set[tuple[str, str]]]:
+        """Returns the server and the unit of each worker that gets visitors, for each web server of each world."""
+        workers = {
+            f"{server}-{unit.partition('@')[2].removesuffix('.service')}": (server, unit)
             for server, machine in self.world.machines.items()
             for unit in machine.units
             if unit.startswith("colonnade-web@") and machine.state(unit) == "active"
+        }
+        # Without a worker in rotation, the backend `any` takes all workers.
+        return [
+            {worker for name, worker in workers.items() if (web, name) not in drained} or set(workers.values())
+            for drained in self.world.all_drains
+            for web in self.world.machines
         ]
-        in_rotation = [worker for worker in workers if (web, worker[2]) not in self.world.drained]
-        # As the backend `any` does.
-        return [(server, unit) for server, unit, _ in in_rotation or workers]
 
     def require_approved(self) -> None:
         """Visitors reach workers, and only workers that have passed the health gate."""
-        for web in self.world.machines:
-            reached = self.reached(web)
-            assert reached, f"{web} has no worker"
-            unchecked = [(server, unit) for server, unit in reached if unit not in self.world.machines[server].checked]
-            assert not unchecked, f"{web} sends visitors to workers that were not approved"
+        approved = {(server, unit) for server, machine in self.world.machines.items() for unit in machine.checked}
+        for reached in self.reached():
+            assert reached, "a web server has no worker"
+            assert reached <= approved, f"visitors reach workers that were not approved: {reached - approved}"
+
+    def require_all_in_rotation(self) -> None:
+        assert {len(reached) for reached in self.reached()} == {2 * len(self.world.machines)}
 
     def require_one_generation(self, server: str) -> tuple[str, ...]:
         """The server runs all workers, processes and jobs of one generation, and nothing else. Returns it."""
@@ -146,7 +151,7 @@ class Site(Bench):
             release, _ = self.require_one_generation(server)
             results.add((release, re.findall('COLOR="(.*)"', machine.runs_with("colonnade-web-tick.service"))[0]))
             assert self.is_whole(server)
-            assert len(self.reached(server)) == 2 * len(self.world.machines)
+        self.require_all_in_rotation()
         assert len(results) == 1, f"the servers differ, and no command is named: {results}"
         return results.pop()
 

@@ -6,10 +6,13 @@ The operator's code and the servers' code are real. systemd, HAProxy's drains an
 from __future__ import annotations
 
 import asyncio
+import os
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import count
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 
@@ -19,8 +22,9 @@ from colonnade.onhost.steps.candidates import LEASE_SECONDS
 from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.health_gate import HealthGate
 from tests.operations.deploy.interrupted_site import make_site
-from tests.operations.deploy.snapshots import restore, save
+from tests.operations.deploy.snapshots import joined, restore, save
 
+IN_MEMORY = "/dev/shm"
 FOUR = ("deploy", "rollback", "restart", "apply")
 COMMANDS = (*FOUR, "restart process", "bad deploy", "key deploy", "key rollback")
 # The gate has one command, and an area has the others.
@@ -32,9 +36,16 @@ CASES = [
 
 
 @pytest.fixture
-def site(servers, tmp_path, monkeypatch):
+def folder(tmp_path):
+    """A folder in memory, where there is one: the commands write many small files."""
+    with TemporaryDirectory(dir=IN_MEMORY if os.access(IN_MEMORY, os.W_OK) else tmp_path) as name:
+        yield Path(name).resolve()
+
+
+@pytest.fixture
+def site(servers, folder, monkeypatch):
     """A site with two releases. From here on, each step checks what visitors reach."""
-    site = make_site(servers, tmp_path, monkeypatch)
+    site = make_site(servers, folder, monkeypatch)
     for version in "12":
         site.write(main=version)
         site.deploy()
@@ -133,11 +144,11 @@ def aftermaths(site, moment):
             yield replace(save(site), step=what)
 
 
-def followers(site, command, number):
-    """Returns the commands that are tried next. On three servers they take turns: all four would need half an hour."""
+def followers(site, command):
+    """Returns the commands that are tried next."""
     if len(site.world.machines) == 1:
         return COMMANDS[:-1] if command in FOUR else (command, "deploy")
-    return [FOUR[number % 4]] if command in FOUR else []
+    return FOUR if command in FOUR else ()
 
 
 def finish(site):
@@ -151,6 +162,15 @@ def finish(site):
     return site.require_finished()
 
 
+def finish_once(site, finished):
+    """Does the same, unless it was done for equal servers and an equal project. Most interruptions leave no trace."""
+    servers = save(site)
+    releases = frozenset(path for path in servers.files if "/releases/" in path)
+    if (state := (servers.key, releases, site.app, (site.folder / "main").read_text())) not in finished:
+        finished.add(state)
+        finish(site)
+
+
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize(("servers", "command"), CASES)
 def test_after_a_kill_at_any_step_visitors_reach_approved_workers_and_the_named_command_finishes(site, command):
@@ -159,8 +179,9 @@ def test_after_a_kill_at_any_step_visitors_reach_approved_workers_and_the_named_
     goal = site.require_finished()
     assert len(moments) > 2 * len(site.world.machines)
     verb = command.removeprefix("key ").removeprefix("bad ").replace("process", "queue")
-    states = distinct([state for moment in moments for state in aftermaths(site, moment)])
-    for number, state in enumerate(states):
+    states = joined([state for moment in moments for state in aftermaths(site, moment)])
+    finished = set()
+    for state in states:
         with named(state.step, "then the named command"):
             restore(site, state)
             site.write(main="3")
@@ -168,12 +189,12 @@ def test_after_a_kill_at_any_step_visitors_reach_approved_workers_and_the_named_
             assert [own.startswith(f"colonnade {verb}") for own in commands] in ([], [True])
             result = finish(site)
             assert command == "bad deploy" or result in ((goal,) if commands else (before, goal))
-        for following in followers(site, command, number):
+        for following in followers(site, command):
             with named(state.step, f"then {following}"):
                 restore(site, state)
                 run(site, following, "4")
                 site.world.pass_time(HOLD_SECONDS)
-                finish(site)
+                finish_once(site, finished)
 
 
 @pytest.mark.parametrize(("servers", "command"), CASES[:5])
@@ -187,7 +208,7 @@ def test_a_power_cut_within_a_step_leaves_one_generation(site, command):
         with named(moment.step, f"write {number}"):
             restore(site, moment)
             site.world.machines["a"].boot()
-            assert all(unit in site.world.machines["a"].checked for _, unit in site.reached("a"))
+            assert all(unit in site.world.machines["a"].checked for _, unit in site.reached()[0])
             site.world.run_leases("a")
             end_leases(site)
             finish(site)
@@ -211,7 +232,7 @@ def test_ctrl_c_at_any_step_withdraws_at_once(site, command):
                 run(site, command, "3")
             for server in site.world.machines:
                 site.require_one_generation(server)
-                assert len(site.reached(server)) == 2 * len(site.world.machines)
+            site.require_all_in_rotation()
             if next(steps) <= step:
                 break
     assert step > 8
