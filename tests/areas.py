@@ -272,8 +272,8 @@ AREAS = {
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
         _in("operations/restore", "programs"),
-        "onhost/programs/pgbackrest/choose_ components/pgbackrest/programs/fetch- "
-        "components/pgbackrest/programs/re components/pgbackrest/programs/sandbox operations/backup/server_programs",
+        "onhost/steps/choose_backup components/pgbackrest/programs/fetch- onhost/programs/pgbackrest "
+        "operations/backup/server_programs",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
@@ -305,7 +305,7 @@ AREAS = {
     "takeover-faults": Area(_in("lab/standby", "worst_days"), "operations/standby onhost/lib/bucket"),
     "takeovers": Area(
         _in("lab/standby", "takeovers"),
-        "operations/standby cli/standby onhost/steps/takeover_ components/pgbackrest/programs/follow "
+        "operations/standby cli/standby onhost/steps/takeover_ onhost/programs/pgbackrest/follow "
         "components/*/partner "
         "operations/deploy/release_copies",
     ),

@@ -105,3 +105,13 @@ def test_only_the_library_computes_with_wal(twin):
     assert COMPUTES_WAL.search(twin)
     files = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sh", ".j2"))
     assert [str(it.relative_to(SOURCE)) for it in files if COMPUTES_WAL.search(it.read_text())] == ["onhost/lib/wal.py"]
+
+
+PIPED_PYTHON = re.compile(r"\bpython3(?: -[A-Z]+)* -(?![-\w])")
+
+
+def test_no_python_is_piped_to_a_server() -> None:
+    """The agent sends steps, and `apply` installs programs. Piped text could import nothing."""
+    assert PIPED_PYTHON.search("python3 -IS - colonnade") and not PIPED_PYTHON.search("python3 -IS -m venv")
+    files = (path for path in SOURCE.rglob("*.*") if path.suffix in (".py", ".sh"))
+    assert [str(path.relative_to(SOURCE)) for path in files if PIPED_PYTHON.search(path.read_text())] == []

@@ -20,7 +20,7 @@ STATE = re.compile(r"/(?:var/lib|var/log|run)/colonnade[\w-]*(?=/)")
 FOLDERS = {"State": "/var/lib/", "Runtime": "/run/", "Logs": "/var/log/"}
 MADE_AT_RUN_TIME = (*MARKERS, "/etc/colonnade/patroni/conf.d/")
 UNUSED = {
-    (BACKUP_CONFIG, "/etc/colonnade/backups/settings"),
+    (BACKUP_CONFIG, "/etc/colonnade/backups/settings.json"),
 }
 """Paths with the file that names them, although only some of the servers with that file need them."""
 ACCOUNTS = re.compile(
