@@ -15,8 +15,8 @@ from typing import Any
 
 import pytest
 
-from colonnade.components.app.ending import CLOSING_UNITS
 from colonnade.components.local_proxy.api import SOCKET
+from colonnade.onhost.lib.unit_names import ending_unit
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.machines import on
@@ -179,7 +179,8 @@ def test_a_drained_server_has_no_connections_left(streams: LabSite) -> None:
     streams.await_verdict()
     streams.run("drain", "b", "-e", "lab")
     streams.run("undrain", "b", "-e", "lab")
-    assert not on(streams, "b", f"systemctl list-units --no-legend --state=active '{CLOSING_UNITS}'")
+    closing = ending_unit("*", None)
+    assert not on(streams, "b", f"systemctl list-units --no-legend --state=active '{closing}'")
     streams.await_verdict()
     # The drain has restarted its worker.
     stats = f"echo show stat -1 4 -1 | socat stdio {SOCKET} | grep ^app-other,"
