@@ -23,6 +23,7 @@ from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import read_certificate
 from colonnade.components.shared.readings import CERTIFICATE_METRIC
 from colonnade.model.probe import Output, Status
+from colonnade.onhost.lib.metrics import as_text
 from colonnade.onhost.programs.public_certificates import metrics, order, renew
 from tests.sites import LETSENCRYPT, VAULT, design_of, designed, example, file_of, with_options
 
@@ -82,10 +83,8 @@ def balancer(authority: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPat
     (tmp_path / "own.pem").write_text(placeholder)
     (tmp_path / "seed").write_text("seed")
     changes = {"folder": str(tmp_path), "placeholder": str(tmp_path / "own.pem"), "haproxy": str(tmp_path / "none")}
-    (tmp_path / "settings.json").write_text(json.dumps({**settings, **changes}))
-    monkeypatch.setattr(renew, "HERE", str(tmp_path))
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", str(tmp_path))
-    balancer = Lab()
+    balancer = Lab(settings | changes)
     balancer.authority = authority
     yield balancer
 
@@ -252,7 +251,7 @@ def test_status_repeats_what_the_ca_said(known: dict[str, object], status: Statu
 
 def test_metrics_name_the_issuer_and_the_error() -> None:
     known = {"start": 1e9, "end": 2e9, "renewal": 1.7e9, "issuer": 'CN="R3"', "error": "no\tDNS\nrecord"}
-    lines = metrics.as_text({NAME: known}).splitlines()
+    lines = as_text(metrics.samples({NAME: known}), metrics.HELP).splitlines()
     assert f'{CERTIFICATE_METRIC}end_timestamp_seconds{{name="{NAME}"}} 2000000000' in lines
     assert lines[-1] == f'{CERTIFICATE_METRIC}info{{name="{NAME}",issuer="CN=\\"R3\\"",error="no DNS record"}} 1'
 

@@ -54,8 +54,9 @@ async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
 
     from colonnade.onhost.programs.public_certificates.dns_record import client, reason
 
-    dns = site.option(CertificateOptions).dns
-    settings = provider_settings(dns, vault) if dns else {}
+    if not (dns := site.option(CertificateOptions).dns):
+        return None
+    settings = provider_settings(dns, vault)
 
     def log_in() -> None:
         with client(settings, name.removeprefix("*.")):

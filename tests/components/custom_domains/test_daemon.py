@@ -54,13 +54,11 @@ class World:
         for key in ("bundle", "site_ca"):
             (folder / key).write_text(file_of(self.design, server, settings[key]))
         moved = {"bundle": f"{folder}/bundle", "site_ca": f"{folder}/site_ca", "haproxy": f"{folder}/none"}
-        (folder / "settings.json").write_text(
-            json.dumps({**settings, **moved, "port": self.port, "metrics": f"{folder}/metrics"})
-        )
+        settings |= {**moved, "port": self.port, "metrics": f"{folder}/metrics"}
         (self.folder / "seed").write_text(seed)
-        account = Account(str(folder))
+        account = Account(settings)
         account.order = lambda name: self._sign(server, account, name)
-        daemon = serve_domains.Daemon(account)
+        daemon = serve_domains.Daemon(settings, account)
         daemon.haproxy.look = lambda: setattr(daemon.haproxy, "configuration", settings["configuration"])
         self.stop(server)
         self.servers[server] = serve_neighbours(ADDRESSES[server], self.port, moved["bundle"], daemon.answer)

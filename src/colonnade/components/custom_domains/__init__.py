@@ -25,9 +25,6 @@ from colonnade.components.public_certificates.api import (
 )
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.components.shared.programs import json_settings, python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.component import Component
@@ -36,6 +33,7 @@ from colonnade.model.layout import ANYWHERE, Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
 from colonnade.model.site import Role, Server, Site, addresses
 from colonnade.onhost.lib import metrics
+from colonnade.onhost.programs.custom_domains.settings import ListingApp, Settings
 
 ROOT = "/etc/colonnade/domains"
 SETTINGS, PROGRAM = f"{ROOT}/settings.json", f"{ROOT}/serve-domains"
@@ -72,7 +70,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     )
     files = (
         *account_files(layout, ROOT),
-        File(SETTINGS, settings(layout, server)),
+        File(SETTINGS, json_settings(settings(layout, server))),
         *python_program(PROGRAM, "custom_domains.serve_domains"),
         File(SERVICE, service),
     )
@@ -85,38 +83,36 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     )
 
 
-def settings(layout: Layout, server: Server) -> str:
+def settings(layout: Layout, server: Server) -> Settings:
     site, tls = layout.site, layout.certificate(NAME, server)
-    apps = {
-        app.name: {"page": app.custom_domains, "host": site.host_of(app), "nginx_host": nginx_host(site, app)}
+    apps: dict[str, ListingApp] = {
+        app.name: {"page": app.custom_domains or "", "host": site.host_of(app), "nginx_host": nginx_host(site, app)}
         for app in apps_with_custom_domains(site)
     }
     # What is in front of the site has addresses that the spec does not know.
     is_direct = ANYWHERE in layout.listeners_of("haproxy", "http")[0].allow
-    return json_settings(
-        dict(
-            apps=apps,
-            site_names=sorted(site.names),
-            site_addresses=site.addresses if is_direct else (),
-            internal=site.internal,
-            web_servers=[(layout.address(listener), listener.port) for listener in layout.listeners_of("nginx", "web")],
-            balancers=addresses(layout.with_role(Role.LB)),
-            address=server.address,
-            port=PORT,
-            bundle=tls.bundle_path,
-            site_ca=tls.ca_path,
-            haproxy=BALANCER,
-            configuration=configuration_digest(layout),
-            folder=FOLDER,
-            crt_list=CRT_LIST,
-            routes=ROUTES,
-            states=STATES,
-            status=STATUS,
-            metrics=METRICS,
-            metric_prefix=METRIC,
-            **account_settings(site.option(CertificateOptions), ROOT),
-        )
-    )
+    return {
+        "apps": apps,
+        "site_names": sorted(site.names),
+        "site_addresses": site.addresses if is_direct else (),
+        "internal": site.internal,
+        "web_servers": [(layout.address(listener), listener.port) for listener in layout.listeners_of("nginx", "web")],
+        "balancers": addresses(layout.with_role(Role.LB)),
+        "address": server.address,
+        "port": PORT,
+        "bundle": tls.bundle_path,
+        "site_ca": tls.ca_path,
+        "haproxy": BALANCER,
+        "configuration": configuration_digest(layout),
+        "folder": FOLDER,
+        "crt_list": CRT_LIST,
+        "routes": ROUTES,
+        "states": STATES,
+        "status": STATUS,
+        "metrics": METRICS,
+        "metric_prefix": METRIC,
+        **account_settings(site.option(CertificateOptions), ROOT),
+    }
 
 
 COMPONENT = Component(

@@ -6,9 +6,6 @@ from collections.abc import Iterable
 
 from colonnade.components.events.lines import RULES
 from colonnade.components.shared.programs import json_settings, python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model import events
 from colonnade.model.component import Component
@@ -17,31 +14,30 @@ from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.rules import Recording, Rule
 from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.metrics import FOLDER, path_of
+from colonnade.onhost.programs.events.record import Settings
 
 ROOT, UNIT = "/etc/colonnade/events", "colonnade-events.service"
 PROGRAM, SETTINGS = f"{ROOT}/record", f"{ROOT}/record.json"
 UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 
 
-def settings(layout: Layout, server: Server) -> str:
-    return json_settings(
-        {
-            "server": server.name,
-            "names": {cache.address: cache.name for cache in layout.with_role(Role.CACHE) if server.has(Role.CACHE)},
-            "file": path_of("journal-events"),
-            "metric": events.METRIC,
-            "help": events.HELP,
-            "days": events.DAYS,
-            "most": events.MOST,
-            "rules": RULES,
-        }
-    )
+def settings(layout: Layout, server: Server) -> Settings:
+    return {
+        "server": server.name,
+        "names": {cache.address: cache.name for cache in layout.with_role(Role.CACHE) if server.has(Role.CACHE)},
+        "file": path_of("journal-events"),
+        "metric": events.METRIC,
+        "help": events.HELP,
+        "days": events.DAYS,
+        "most": events.MOST,
+        "rules": RULES,
+    }
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
     yield from python_program(PROGRAM, "events.record")
-    yield File(SETTINGS, settings(layout, server))
+    yield File(SETTINGS, json_settings(settings(layout, server)))
     yield File(UNIT_FILE, render("events", UNIT_FILE, program=PROGRAM, folder=FOLDER))
     yield Unit(UNIT, restart_on=(PROGRAM, SETTINGS, UNIT_FILE), interrupts=False)
 

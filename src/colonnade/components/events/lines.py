@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from colonnade.components.patroni.api import FENCED, FENCED_ITSELF, KILLING
 from colonnade.components.shared.journals import pattern_of
 from colonnade.model.events import CAUSE
+from colonnade.onhost.programs.events.record import Rule
 
 # Fields that journald sets itself: no app can write such a line.
 PATRONI = {"_SYSTEMD_UNIT": "patroni.service"}
@@ -22,7 +21,7 @@ PATRONI_SAYS = r"^[\d-]+ [\d:,]+ [A-Z]+: "
 DATABASE, CACHE = "database", "cache of {app}"
 
 
-def _rule(fields: dict[str, str], pattern: str, kind: str, subject: str, text: str, cause: str = "") -> dict[str, Any]:
+def _rule(fields: dict[str, str], pattern: str, kind: str, subject: str, text: str, cause: str = "") -> Rule:
     """Texts have `{server}` and the pattern's groups. `cause` is shown where no line gives a better one."""
     labels = {"kind": kind, "subject": subject, "text": text, "cause": cause}
     return {"fields": fields, "pattern": pattern, "labels": labels}

@@ -21,10 +21,7 @@ from colonnade.components.shared.haproxy_admin import (
     NOT_CHECKS,
     nothing_in_flight_anywhere,
 )
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program, shell_programs
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.timeouts import HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER
 from colonnade.model import recovery

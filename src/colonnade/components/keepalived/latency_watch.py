@@ -12,6 +12,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Listener
 from colonnade.model.resources import File, Resource, Unit
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.programs.keepalived.watch_latency import Settings
 
 PROGRAM = "/etc/keepalived/watch-latency"
 SERVICE = "colonnade-latency-watch.service"
@@ -32,18 +33,16 @@ def listener(server: Server) -> Listener:
 
 
 def resources(site: Site, server: Server) -> Iterable[Resource]:
-    settings = json_settings(
-        {
-            "address": server.address,
-            "port": PORT,
-            "peers": [peer.address for peer in site.with_role(Role.LB) if peer != server],
-            "virtual_addresses": [vip.address for vip in site.vips],
-            "alive_port": ALIVE_PORT,
-            "lost_file": LOST,
-            "slow_file": SLOW,
-        }
-    )
-    yield File(f"{PROGRAM}.json", settings)
+    settings: Settings = {
+        "address": server.address,
+        "port": PORT,
+        "peers": [peer.address for peer in site.with_role(Role.LB) if peer != server],
+        "virtual_addresses": [vip.address for vip in site.vips],
+        "alive_port": ALIVE_PORT,
+        "lost_file": LOST,
+        "slow_file": SLOW,
+    }
+    yield File(f"{PROGRAM}.json", json_settings(settings))
     yield from python_program(PROGRAM, "keepalived.watch_latency")
     yield File(UNIT, render("keepalived", UNIT, program=PROGRAM, slow=SLOW))
     yield Unit(SERVICE, restart_on=(UNIT, PROGRAM, f"{PROGRAM}.json"), interrupts=False)

@@ -11,6 +11,7 @@ from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, VirtualAddress
 from colonnade.onhost.lib.metrics import FOLDER as METRICS
+from colonnade.onhost.programs.keepalived.mover_settings import Settings
 
 FOLDER = "/etc/colonnade/mover"
 TOKEN = f"{FOLDER}/token"
@@ -34,22 +35,19 @@ def resources(layout: Layout, server: Server, before: dict[VirtualAddress, list[
     options = layout.site.option(MoverOptions)
     yield Package("iproute2")
     yield Directory(FOLDER)
-    addresses = {
-        vip.address: [{"address": other.address, "public": other.visitor_addresses[0]} for other in others]
-        for vip, others in before.items()
+    settings: Settings = {
+        "provider": options.provider or "",
+        "api": options.url,
+        "metadata": options.metadata,
+        "listen": server.address,
+        "has_public": bool(server.public),
+        "port": PORT,
+        "addresses": {
+            vip.address: [{"address": other.address, "public": other.visitor_addresses[0]} for other in others]
+            for vip, others in before.items()
+        },
     }
-    settings = json_settings(
-        {
-            "provider": options.provider,
-            "api": options.url,
-            "metadata": options.metadata,
-            "listen": server.address,
-            "has_public": bool(server.public),
-            "port": PORT,
-            "addresses": addresses,
-        }
-    )
-    yield File(SETTINGS, settings)
+    yield File(SETTINGS, json_settings(settings))
     yield File(TOKEN, layout.vault.value(options.secret or "") or "", mode=0o600, secret=True)
     claim = "claim_aws" if options.provider == "aws" else "claim"
     yield from python_program(f"{FOLDER}/mover", "keepalived.mover")

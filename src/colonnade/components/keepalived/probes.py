@@ -11,7 +11,8 @@ from colonnade.components.keepalived.mover import SERVICE, is_moved_by_provider
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
-from colonnade.onhost.programs.keepalived.mover import HERE, STATE, YIELDED
+from colonnade.onhost.programs.keepalived.mover import STATE, YIELDED
+from colonnade.onhost.programs.keepalived.mover_settings import HERE
 
 
 def read_addresses(addresses: frozenset[str], output: Output) -> Result:

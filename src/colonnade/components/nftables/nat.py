@@ -12,6 +12,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, is_ipv6
+from colonnade.onhost.programs.nftables import name_servers, nat_route
 
 FOLDER = "/etc/colonnade/nat"
 UNIT = "colonnade-nat.service"
@@ -97,12 +98,9 @@ def _name_servers(addresses: list[str]) -> Iterable[Resource]:
     """Hetzner sets none on a server without a public address."""
     if not addresses:
         return
-    settings, launcher_path, unit = (
-        f"{FOLDER}/addresses.json",
-        f"{FOLDER}/name-servers",
-        f"/etc/systemd/system/{NAMES_UNIT}",
-    )
-    yield File(settings, json_settings({"addresses": addresses}), early=True)
+    settings, launcher_path = f"{FOLDER}/addresses.json", f"{FOLDER}/name-servers"
+    unit = f"/etc/systemd/system/{NAMES_UNIT}"
+    yield File(settings, json_settings(name_servers.Settings(addresses=addresses)), early=True)
     archive, launcher = python_program(launcher_path, "nftables.name_servers")
     yield from (archive, replace(launcher, early=True, prepare="python3 {path} once"))
     yield File(unit, render("nftables", unit, program=launcher_path))
@@ -111,15 +109,13 @@ def _name_servers(addresses: list[str]) -> Iterable[Resource]:
 
 def _route(site: Site, server: Server) -> Iterable[Resource]:
     balancers = {balancer.address: inside(balancer) for balancer in site.with_role(Role.LB)}
-    settings = json_settings(
-        {
-            "link": LINK,
-            "address": server.address,
-            "inside": inside(server),
-            "balancers": balancers,
-            "networks": _networks(site.servers),
-        }
-    )
-    yield File(f"{FOLDER}/balancers.json", settings, early=True)
+    settings: nat_route.Settings = {
+        "link": LINK,
+        "address": server.address,
+        "inside": inside(server),
+        "balancers": balancers,
+        "networks": list(_networks(site.servers)),
+    }
+    yield File(f"{FOLDER}/balancers.json", json_settings(settings), early=True)
     archive, launcher = python_program(f"{FOLDER}/route", "nftables.nat_route")
     yield from (archive, replace(launcher, early=True, prepare=FIRST_ROUTE))

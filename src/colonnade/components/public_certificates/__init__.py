@@ -14,15 +14,13 @@ from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.public_certificates.probes import probes
 from colonnade.components.shared.haproxy_admin import BALANCER
 from colonnade.components.shared.programs import json_settings, python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, addresses
 from colonnade.onhost.lib.metrics import path_of
+from colonnade.onhost.programs.public_certificates.settings import RenewSettings
 
 ROOT = "/etc/colonnade/certificates"
 SETTINGS = f"{ROOT}/settings.json"
@@ -48,7 +46,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield User(USER, groups=("haproxy",))
     yield Directory(ROOT)
     yield Directory(FOLDER, owner=USER, group="haproxy", mode=0o750)
-    yield File(SETTINGS, settings(layout, server, options))
+    yield File(SETTINGS, json_settings(settings(layout, server, options)))
     yield from account_files(layout, ROOT)
     if options.dns:
         yield from dns_resources(options.dns, layout.vault, ROOT, DNS)
@@ -86,19 +84,17 @@ def units(options: CertificateOptions) -> Iterable[Resource]:
     yield Task("certificates that browsers trust", start, on=changes, within=300)
 
 
-def settings(layout: Layout, server: Server, options: CertificateOptions) -> str:
+def settings(layout: Layout, server: Server, options: CertificateOptions) -> RenewSettings:
     balancers = layout.with_role(Role.LB)
-    return json_settings(
-        dict(
-            names=ordered_names(layout.site),
-            folder=FOLDER,
-            placeholder=layout.certificate("haproxy", server).bundle_path,
-            neighbours=addresses(balancer for balancer in balancers if balancer != server),
-            rank=balancers.index(server),
-            haproxy=BALANCER,
-            **account_settings(options, ROOT),
-        )
-    )
+    return {
+        "names": ordered_names(layout.site),
+        "folder": FOLDER,
+        "placeholder": layout.certificate("haproxy", server).bundle_path,
+        "neighbours": addresses(balancer for balancer in balancers if balancer != server),
+        "rank": balancers.index(server),
+        "haproxy": BALANCER,
+        **account_settings(options, ROOT),
+    }
 
 
 COMPONENT = Component(

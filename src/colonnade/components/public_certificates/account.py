@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from colonnade.components.public_certificates.names import account_key
 from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.components.shared.programs import python_program
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File
+from colonnade.onhost.programs.public_certificates.settings import (
+    OrderSettings,
+)
 
 CREDENTIALS = ("account.pem", "seed", "eab")
 """Files that only root may read. systemd hands them to the program."""
@@ -30,7 +31,7 @@ def account_files(layout: Layout, root: str) -> list[File]:
     ]
 
 
-def account_settings(options: CertificateOptions, root: str) -> dict[str, Any]:
+def account_settings(options: CertificateOptions, root: str) -> OrderSettings:
     """Returns what `order` reads from the settings.json in the folder `root`."""
     return {
         "directory": options.directory,

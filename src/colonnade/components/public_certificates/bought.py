@@ -12,8 +12,8 @@ from colonnade.components.shared.programs import json_settings
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.vault import Vault
-from colonnade.onhost.lib.metrics import path_of
-from colonnade.onhost.programs.public_certificates.metrics import as_text as as_metrics
+from colonnade.onhost.lib.metrics import as_text, path_of
+from colonnade.onhost.programs.public_certificates.metrics import HELP, samples
 
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
@@ -25,8 +25,8 @@ def bought_resources(layout: Layout) -> Iterable[Resource]:
     """What `status` and Prometheus read; HAProxy's component has the certificates."""
     if state := {pattern: read_dates(layout, pattern) for pattern in bought_names(layout.site)}:
         yield Directory(BOUGHT)
-        yield File(STATE, json_settings(dict(**state)))
-        yield File(path_of("bought_certificates"), as_metrics(state))
+        yield File(STATE, json_settings(state))
+        yield File(path_of("bought_certificates"), as_text(samples(state), HELP))
 
 
 def read_dates(layout: Layout, pattern: str) -> dict[str, Any]:

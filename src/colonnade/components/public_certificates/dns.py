@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from pathlib import PurePosixPath
-from typing import Any
 
 from colonnade.components.public_certificates.dns_providers import debian_packages, library_sources
 from colonnade.components.public_certificates.options import DnsTable
 from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.model.resources import Directory, File, Package, Resource
 from colonnade.model.vault import Vault
+from colonnade.onhost.programs.public_certificates.settings import (
+    DnsSettings,
+)
 
 # Seconds. These refuse a record with less, and lexicon does not raise it for them.
 LEAST_TTL = {"desec": 3600, "inwx": 300}
@@ -24,10 +26,10 @@ def dns_resources(dns: DnsTable, vault: Vault, root: str, settings: str) -> Iter
     yield from (Directory(path) for path in sorted({str(PurePosixPath(file).parent) for file in files}))
     yield from (File(path, text) for path, text in files.items())
     yield from python_program(f"{root}/dns-record", "public_certificates.dns_record")
-    yield File(settings, json_settings(dict(**provider_settings(dns, vault))), mode=0o600, secret=True)
+    yield File(settings, json_settings(provider_settings(dns, vault)), mode=0o600, secret=True)
 
 
-def provider_settings(dns: DnsTable, vault: Vault) -> dict[str, Any]:
+def provider_settings(dns: DnsTable, vault: Vault) -> DnsSettings:
     secrets = {option: vault.value(name) or "" for option, name in dns.secrets.items()}
     ttl = dns.ttl or LEAST_TTL.get(dns.provider, 60)
     return {"provider": dns.provider, "options": dns.options, "secrets": secrets, "ttl": ttl}

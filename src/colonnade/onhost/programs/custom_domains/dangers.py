@@ -8,6 +8,11 @@ from dataclasses import dataclass
 from colonnade.onhost.programs.custom_domains.registry import DNS_FAILS, Registry
 from colonnade.onhost.programs.custom_domains.schedule import Validity
 
+MEANINGS = {
+    "leaving": "Names that a doubtful list lacks, and that will be removed.",
+    "unrenewed": "Certificates that are overdue for renewal, if not by a customer's fault.",
+}
+
 
 @dataclass(frozen=True)
 class Danger:
@@ -45,16 +50,3 @@ def unrenewed(registry: Registry, app: str, certificates: Mapping[str, Validity]
                 suspects.append(validity.end)
     ends = unexplained + (suspects if len(suspects) > 1 else [])
     return Danger(len(ends), min(ends, default=0))
-
-
-def as_metrics(prefix: str, dangers: Mapping[str, Mapping[str, Danger]]) -> str:
-    """Returns Prometheus' text format. `dangers` are by app."""
-    meanings = {
-        "leaving": "Names that a doubtful list lacks, and that will be removed.",
-        "unrenewed": "Certificates that are overdue for renewal, if not by a customer's fault.",
-    }
-    lines = []
-    for kind, meaning in meanings.items():
-        lines += [f"# HELP {prefix}{kind} {meaning}", f"# TYPE {prefix}{kind} gauge"]
-        lines += [f'{prefix}{kind}{{app="{app}"}} {of_app[kind].names}' for app, of_app in dangers.items()]
-    return "\n".join([*lines, ""])

@@ -12,7 +12,7 @@ import socket
 import ssl
 import time
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import closing
 from http.client import HTTPException, HTTPSConnection
@@ -29,6 +29,7 @@ from colonnade.onhost.programs.custom_domains.schedule import (
     note_failure,
     note_order,
 )
+from colonnade.onhost.programs.custom_domains.settings import ListingApp, Settings
 from colonnade.onhost.programs.custom_domains.store import Store, Stored
 from colonnade.onhost.programs.public_certificates.account import Account
 from colonnade.onhost.programs.public_certificates.certificate import Certificate
@@ -40,10 +41,11 @@ LONGEST_REASON = 300
 
 
 class Leader:
-    def __init__(self, account: Account, store: Store, site_names: SiteNames, trust: ssl.SSLContext) -> None:
+    def __init__(
+        self, settings: Settings, account: Account, store: Store, site_names: SiteNames, trust: ssl.SSLContext
+    ) -> None:
         self.account, self.store, self.site_names, self.trust = account, store, site_names, trust
-        self.settings = account.settings
-        self.apps: dict[str, dict[str, str]] = self.settings["apps"]
+        self.settings, self.apps = settings, settings["apps"]
         self.web_servers = deque(self.settings["web_servers"])
         self.threads = ThreadPoolExecutor(MOST_LOOKUPS + MOST_ORDERS + len(self.apps))
         self.lists: dict[str, Future[list[Any]]] = {}
@@ -85,7 +87,7 @@ class Leader:
         if has_failed:
             self.web_servers.rotate()
 
-    def _read_list(self, app: dict[str, str], address: str, port: int) -> list[Any]:
+    def _read_list(self, app: ListingApp, address: str, port: int) -> list[Any]:
         """Asks a web server, as HAProxy would. HAProxy itself would count each failure as a visitor's."""
         headers = {
             "Host": app["nginx_host"],
@@ -165,7 +167,7 @@ def parse_list(status: int, body: bytes) -> list[Any]:
     return entries
 
 
-def dns_problem(name: str, host: str, site_addresses: list[str]) -> str:
+def dns_problem(name: str, host: str, site_addresses: Sequence[str]) -> str:
     """Returns why the name does not lead to the site. Without `site_addresses` it must lead to where the host does.
 
     Nothing connects to the name's addresses, and the text has none of them: a stranger has chosen the name.

@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 
-from colonnade.onhost.programs.public_certificates.certificate import ask_haproxy, set_certificate, write
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.haproxy import ask_haproxy
+from colonnade.onhost.programs.public_certificates.certificate import FOR_HAPROXY, set_certificate
 
 # Lines of a map in one command, which must fit into HAProxy's buffer of at least 16 kB.
 LINES_AT_ONCE = 12
@@ -79,8 +81,8 @@ class Haproxy:
         return ask_haproxy(self.admin_socket, command)
 
 
-def write_changed(path: str, text: str, mode: int = 0o640) -> None:
+def write_changed(path: str, text: str) -> None:
     with suppress(FileNotFoundError), open(path) as file:
         if file.read() == text:
             return
-    write(path, text, mode)
+    write_atomically(path, text, FOR_HAPROXY)

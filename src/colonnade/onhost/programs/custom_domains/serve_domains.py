@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import socket
 import ssl
 import sys
 import time
@@ -17,12 +16,15 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.custom_domains.dangers import as_metrics, dangers_of
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.lib.systemd import notify
+from colonnade.onhost.programs.custom_domains.dangers import MEANINGS, Danger, dangers_of
 from colonnade.onhost.programs.custom_domains.leader import Leader
 from colonnade.onhost.programs.custom_domains.neighbours import ask_neighbour, serve_neighbours
 from colonnade.onhost.programs.custom_domains.registry import PLAIN_TEXT, Registry, SiteNames
 from colonnade.onhost.programs.custom_domains.running_haproxy import Haproxy, write_changed
+from colonnade.onhost.programs.custom_domains.settings import Settings
 from colonnade.onhost.programs.custom_domains.states import states_of
 from colonnade.onhost.programs.custom_domains.store import Store
 from colonnade.onhost.programs.public_certificates.account import Account
@@ -39,16 +41,16 @@ Report = dict[str, Any]
 
 
 class Daemon:
-    def __init__(self, account: Account) -> None:
-        self.settings = settings = account.settings
+    def __init__(self, settings: Settings, account: Account) -> None:
+        self.settings = settings
         self.site_names = SiteNames(frozenset(settings["site_names"]), settings["internal"])
         self.trust = ssl.create_default_context(cafile=settings["site_ca"])
         self.store, self.haproxy = Store(account), Haproxy(settings["haproxy"])
-        self.leader = Leader(account, self.store, self.site_names, self.trust)
+        self.leader = Leader(settings, account, self.store, self.site_names, self.trust)
         self.registry, self.registry_path = Registry(), f"{account.folder}/registry.json"
         with suppress(FileNotFoundError), open(self.registry_path) as file:
             self.registry = Registry.from_json(json.load(file))
-        balancers: list[str] = settings["balancers"]
+        balancers = settings["balancers"]
         self.neighbours = [address for address in balancers if address != settings["address"]]
         self.predecessors = balancers[: balancers.index(settings["address"])]
         self.leads_from = time.monotonic() + TAKEOVER if self.predecessors else 0
@@ -127,23 +129,25 @@ class Daemon:
             pages |= {f"{name}@{app}": json.dumps(it) for name, it in states.items() if PLAIN_TEXT.fullmatch(name)}
         self.haproxy.set_map(settings["states"], pages)
         write_changed(settings["status"], json.dumps(status))
-        write_changed(settings["metrics"], as_metrics(settings["metric_prefix"], dangers), mode=0o644)
+        self._write_metrics(dangers)
         return served
 
-
-def notify_systemd() -> None:
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        systemd.sendto(b"READY=1", os.environ["NOTIFY_SOCKET"].replace("@", "\0", 1))
+    def _write_metrics(self, dangers: dict[str, dict[str, Danger]]) -> None:
+        prefix = self.settings["metric_prefix"]
+        samples = (
+            Sample(prefix + kind, dangers[app][kind].names, {"app": app}) for app in dangers for kind in MEANINGS
+        )
+        write_metrics(self.settings["metrics"], samples, {prefix + kind: text for kind, text in MEANINGS.items()})
 
 
 def main() -> None:
     sys.stdout.reconfigure(line_buffering=True)  # type: ignore[union-attr]
-    daemon = Daemon(Account(os.path.dirname(launcher())))
-    settings = daemon.settings
+    settings: Settings = read_settings(beside_launcher("settings.json"))
+    daemon = Daemon(settings, Account(settings))
     serve_neighbours(settings["address"], settings["port"], settings["bundle"], daemon.answer)
     # HAProxy waits for this, so a load balancer that is new or was off has all certificates for its first visitor.
     daemon.run_round()
-    notify_systemd()
+    notify()
     while True:
         time.sleep(ROUND)
         daemon.store.delete_expired(daemon.files_in_use, time.time())

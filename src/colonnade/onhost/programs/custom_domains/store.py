@@ -13,9 +13,10 @@ from dataclasses import dataclass
 
 from cryptography import x509
 
+from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.programs.custom_domains.schedule import Validity
 from colonnade.onhost.programs.public_certificates.account import Account
-from colonnade.onhost.programs.public_certificates.certificate import Certificate, parse, write
+from colonnade.onhost.programs.public_certificates.certificate import FOR_HAPROXY, Certificate, parse
 
 
 @dataclass(frozen=True)
@@ -51,7 +52,7 @@ class Store:
 
     def add(self, name: str, certificate: Certificate) -> None:
         path = f"{self.account.folder}/{name}_{certificate.chain[0].serial_number:x}.pem"
-        write(path, certificate.pem().decode())
+        write_atomically(path, certificate.pem(), FOR_HAPROXY)
         self._note(name, path, certificate)
 
     def add_chain(self, name: str, chain: str) -> None:

@@ -6,27 +6,47 @@ It keeps no state: at each start it finds the same events again, with the same l
 from __future__ import annotations
 
 import json
-import os
 import re
 import subprocess
 import sys
 from collections import defaultdict, deque
-from collections.abc import Iterable
-from pathlib import Path
+from collections.abc import Iterable, Sequence
+from typing import Any, TypedDict
+
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+from colonnade.onhost.lib.own_files import read_settings
+
+
+class Rule(TypedDict):
+    fields: dict[str, str]
+    pattern: str
+    labels: dict[str, str]
+
+
+class Settings(TypedDict):
+    server: str
+    names: dict[str, str]
+    """Names of servers, by their addresses."""
+    file: str
+    metric: str
+    help: str
+    days: int
+    most: int
+    rules: Sequence[Rule]
 
 
 def main() -> None:
-    settings = json.loads(Path(f"{sys.argv[0]}.json").read_text())
-    lines: dict[str, deque[str]] = defaultdict(lambda: deque(maxlen=settings["most"]))
+    settings: Settings = read_settings()
+    by_kind: dict[str, deque[dict[str, str]]] = defaultdict(lambda: deque(maxlen=settings["most"]))
     with subprocess.Popen(journalctl(settings), stdout=subprocess.PIPE) as journal:
         for line in journal.stdout or ():
             if labels := event_of(json.loads(line), settings):
-                lines[labels["kind"]].append(as_metric(settings["metric"], labels))
-                write(settings, (text for kind in lines.values() for text in kind))
+                by_kind[labels["kind"]].append(labels)
+                write_events(settings, (event for of_kind in by_kind.values() for event in of_kind))
     sys.exit("journalctl has ended")
 
 
-def journalctl(settings: dict) -> list[str]:
+def journalctl(settings: Settings) -> list[str]:
     rules = settings["rules"]
     sources = dict.fromkeys(tuple(f"{name}={value}" for name, value in rule["fields"].items()) for rule in rules)
     matches = [word for source in sources for word in ("+", *source)][1:]
@@ -36,8 +56,8 @@ def journalctl(settings: dict) -> list[str]:
     return ["journalctl", *options, f"--grep={patterns}", *matches]
 
 
-def event_of(entry: dict, settings: dict) -> dict[str, str] | None:
-    """Its labels. journalctl gives a message that is long, or no text, as null or a list."""
+def event_of(entry: dict[str, Any], settings: Settings) -> dict[str, str] | None:
+    """Returns the labels of an entry that is an event. A long or binary MESSAGE is null or a list."""
     message = entry.get("MESSAGE")
     for rule in settings["rules"] if isinstance(message, str) else ():
         if rule["fields"].items() <= entry.items() and (match := re.search(rule["pattern"], str(message))):
@@ -47,13 +67,8 @@ def event_of(entry: dict, settings: dict) -> dict[str, str] | None:
     return None
 
 
-def as_metric(metric: str, labels: dict[str, str]) -> str:
-    pairs = (f"{name}={json.dumps(text, ensure_ascii=False)}" for name, text in labels.items())
-    return f"{metric}{{{','.join(pairs)}}} {labels['at']}\n"
-
-
-def write(settings: dict, lines: Iterable[str]) -> None:
-    head = f"# HELP {settings['metric']} {settings['help']}\n# TYPE {settings['metric']} gauge\n"
-    part = Path(f"{settings['file']}.part")
-    part.write_text(head + "".join(dict.fromkeys(lines)))
-    os.replace(part, settings["file"])
+def write_events(settings: Settings, events: Iterable[dict[str, str]]) -> None:
+    # node-exporter refuses a file that has the same labels twice.
+    distinct = {tuple(labels.values()): labels for labels in events}.values()
+    samples = (Sample(settings["metric"], float(labels["at"]), labels) for labels in distinct)
+    write_metrics(settings["file"], samples, {settings["metric"]: settings["help"]})

@@ -15,17 +15,16 @@ from abc import ABC, abstractmethod
 from ipaddress import ip_address, ip_network
 from typing import Any
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Settings
 
-HERE, MOVING = "here", "moving"
 SECONDS = 3
 # Hetzner: another action on the address has not ended.
 LOCKED = 423
 
 
 def main() -> None:
-    with open(os.path.join(os.path.dirname(launcher()), "settings.json")) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings(beside_launcher("settings.json"))
     with open(os.path.join(os.environ["CREDENTIALS_DIRECTORY"], "token")) as file:
         provider = PROVIDERS[settings["provider"]](settings["api"], settings["metadata"], file.read().strip())
     try:
@@ -42,7 +41,7 @@ class Provider(ABC):
 
     @abstractmethod
     def claim(self, address: str) -> str:
-        """HERE or MOVING."""
+        """Asks for the address, and returns HERE or MOVING."""
 
     def call(self, method: str, path: str, body: Any = None) -> Any:
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
@@ -52,7 +51,7 @@ class Provider(ABC):
             return json.load(answer)
 
     def own_id(self, path: str) -> int:
-        """The provider's number of this server, which it tells to nobody else."""
+        """Returns the provider's number for this server, from the metadata service."""
         with urllib.request.urlopen(f"{self.metadata}{path}", timeout=SECONDS) as answer:
             return int(answer.read())
 
@@ -73,7 +72,7 @@ class Hetzner(Provider):
         return MOVING
 
     def floating_ip(self, address: str) -> Any:
-        """Of IPv6 it is a /64."""
+        """Returns the floating IP that has the address. A floating IP of IPv6 is a /64."""
         page: int | None = 1
         while page:
             answer = self.call("GET", f"/floating_ips?per_page=50&page={page}")
@@ -102,7 +101,7 @@ PROVIDERS = {"hetzner": Hetzner, "digitalocean": DigitalOcean}
 
 
 def reason(error: urllib.error.HTTPError) -> str:
-    """Both providers say it as `message`, Hetzner inside `error`."""
+    """Returns the provider's `message`, which Hetzner puts inside `error`."""
     try:
         answer = json.load(error)
         return str(answer.get("error", answer)["message"])

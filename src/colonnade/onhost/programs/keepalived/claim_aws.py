@@ -7,7 +7,6 @@ instance's role.
 from __future__ import annotations
 
 import json
-import os
 import socket
 import subprocess
 import sys
@@ -20,17 +19,16 @@ from typing import Any, Protocol
 from xml.etree import ElementTree
 
 from colonnade.onhost.lib.aws import Access, Request, sign
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Settings
 
-HERE, MOVING = "here", "moving"
 SECONDS = 3
 VERSION = "2016-11-15"
 FORM = "application/x-www-form-urlencoded"
 
 
 def main() -> None:
-    with open(os.path.join(os.path.dirname(launcher()), "settings.json")) as file:
-        settings = json.load(file)
+    settings: Settings = read_settings(beside_launcher("settings.json"))
     try:
         print(claim(sys.argv[1], settings))
     except urllib.error.HTTPError as error:
@@ -39,7 +37,7 @@ def main() -> None:
         sys.exit(f"aws: {getattr(error, 'reason', error)}")
 
 
-def claim(address: str, settings: dict) -> str:
+def claim(address: str, settings: Settings) -> str:
     instance = Metadata(settings["metadata"])
     number = list(settings["addresses"]).index(address)
     card, private = interface(instance, settings["listen"], number, settings["has_public"])
@@ -76,9 +74,9 @@ class Metadata:
 
 
 def interface(instance: Instance, primary: str, number: int, has_public: bool) -> tuple[str, str]:
-    """The network interface with this balancer's address, and its private address for the elastic IP of that number.
+    """Returns the network interface that has `primary`, and its private address for the elastic IP of that number.
 
-    AWS takes away the public address that a private one has. So the primary one serves only where it has none.
+    An elastic IP replaces the public address of its private address. So `primary` is used only if it has none.
     """
     for mac in instance.get("network/interfaces/macs/").split():
         folder = f"network/interfaces/macs/{mac.rstrip('/')}"
@@ -92,7 +90,7 @@ def interface(instance: Instance, primary: str, number: int, has_public: bool) -
 
 
 def ensure_address(private: str, primary: str) -> None:
-    """Not every image sets secondary addresses."""
+    """Adds the secondary address to the interface, since not every image does."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as test:
         try:
             test.bind((private, 0))
@@ -102,8 +100,8 @@ def ensure_address(private: str, primary: str) -> None:
             subprocess.run(["ip", "address", "replace", f"{private}/32", "dev", card], check=True)
 
 
-def call(api: str, region: str, credentials: dict, parameters: dict) -> dict[str, Any]:
-    """The answer's innermost fields by name."""
+def call(api: str, region: str, credentials: Mapping[str, str], parameters: Mapping[str, str]) -> dict[str, Any]:
+    """Calls EC2, and returns the innermost fields of the answer by name."""
     body = urllib.parse.urlencode({**parameters, "Version": VERSION}).encode()
     headers = signed(urllib.parse.urlsplit(api).netloc, region, credentials, body, time.time())
     request = urllib.request.Request(f"{api}/", body, headers, method="POST")

@@ -7,7 +7,6 @@ are still here: after a split of the network, or a change by hand, they may be e
 from __future__ import annotations
 
 import json
-import os
 import socket
 import subprocess
 import sys
@@ -15,9 +14,12 @@ import threading
 import time
 from dataclasses import dataclass
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Neighbour, Settings
 
-HERE, MOVING, YIELDED = "here", "moving", "yielded"
+YIELDED = "yielded"
 # Seconds until the next question, by what became of the last one. Providers allow one or more in a second.
 PAUSES = {HERE: 10.0, MOVING: 1.0, YIELDED: 1.0}
 LONGEST_RETRY = 5.0
@@ -25,15 +27,14 @@ LONGEST_RETRY = 5.0
 CLAIM_SECONDS = 15
 YES, NO, SILENT = "yes", "no", "silent"
 ANSWER_SECONDS = 0.3
-FOLDER = os.path.dirname(launcher())
 STATE = "/run/colonnade-mover/state.json"
-METRICS = "/var/lib/colonnade-metrics/mover.prom"
 METRIC = "colonnade_address_sent_here"
+HELP = {METRIC: "Whether the provider sends the address to this balancer, which holds it."}
 
 
 @dataclass(frozen=True)
 class State:
-    """Of one address, since keepalived has given it to this balancer."""
+    """What has happened to an address since keepalived gave it to this balancer."""
 
     due: float = 0.0
     confirmed: bool = False
@@ -43,7 +44,7 @@ class State:
 
 
 def after(state: State, outcome: str, now: float) -> State:
-    """`outcome`: one of the words above, or an error."""
+    """Returns the state after a question to the provider. `outcome` is a key of PAUSES, or an error."""
     if outcome in PAUSES:
         return State(now + PAUSES[outcome], state.confirmed or outcome == HERE, text=outcome)
     pause = min(2.0**state.failures, LONGEST_RETRY)
@@ -51,7 +52,7 @@ def after(state: State, outcome: str, now: float) -> State:
 
 
 def has_to_yield(answer: str, serves: bool, confirmed: bool) -> bool:
-    """To a balancer that comes before this one, and may believe as well that it holds the address.
+    """Returns whether to leave the address to a balancer that comes first, and may believe that it holds it too.
 
     That is so where a firewall drops VRRP. It is asked for its `answer`, and whether it `serves` visitors. One that is
     silent and serves has lost the way to this balancer. If the address went back to it, it has asked for that.
@@ -60,8 +61,7 @@ def has_to_yield(answer: str, serves: bool, confirmed: bool) -> bool:
 
 
 def main() -> None:
-    with open(f"{FOLDER}/settings.json") as file:
-        settings = json.load(file)
+    settings: Settings = read_settings(beside_launcher("settings.json"))
     threading.Thread(target=answer_others, args=(settings["listen"], settings["port"]), daemon=True).start()
     states = {address: State() for address in settings["addresses"]}
     written = None
@@ -75,13 +75,13 @@ def main() -> None:
                 states[address] = after(states[address], outcome, time.monotonic())
         texts = {address: state.text for address, state in states.items()}
         if texts != written:
-            write(texts)
+            report(texts)
             written = texts
         time.sleep(0.2)
 
 
 def holds(address: str) -> bool:
-    """Only an address of this server can be bound."""
+    """Returns whether this server has the address: no other address can be bound."""
     with socket.socket(family(address), socket.SOCK_DGRAM) as test:
         try:
             test.bind((address, 0))
@@ -94,7 +94,7 @@ def family(address: str) -> socket.AddressFamily:
     return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
-def yields(address: str, others: list, port: int, state: State) -> bool:
+def yields(address: str, others: list[Neighbour], port: int, state: State) -> bool:
     for other in others:
         answer = ask(other["address"], port, address)
         serves = answer == SILENT and state.confirmed and is_open(other["public"], 443)
@@ -104,7 +104,7 @@ def yields(address: str, others: list, port: int, state: State) -> bool:
 
 
 def ask(balancer: str, port: int, address: str) -> str:
-    """Whether it holds the address. NO where no mover runs."""
+    """Asks another balancer whether it holds the address. Returns YES, SILENT, or NO, also where no mover runs."""
     with socket.socket(family(balancer), socket.SOCK_DGRAM) as question:
         question.settimeout(ANSWER_SECONDS)
         try:
@@ -134,8 +134,8 @@ def answer_others(listen: str, port: int) -> None:
 
 
 def claim(address: str) -> str:
-    """HERE, MOVING, or what went wrong."""
-    command = [f"{FOLDER}/claim", address]
+    """Runs the program `claim`. Returns HERE, MOVING, or what went wrong."""
+    command = [beside_launcher("claim"), address]
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=CLAIM_SECONDS)
     except subprocess.TimeoutExpired:
@@ -148,19 +148,8 @@ def log(address: str, before: str, outcome: str) -> None:
         print(f"{address}: {outcome}", file=sys.stderr, flush=True)
 
 
-def write(texts: dict) -> None:
-    """For `status` and for the monitors: what became of each address; nothing for those of other balancers."""
-    for path, text in ((STATE, json.dumps(texts)), (METRICS, as_metrics(texts))):
-        with open(f"{path}.new", "w") as file:
-            file.write(text)
-        os.replace(f"{path}.new", path)
-
-
-def as_metrics(texts: dict) -> str:
-    """In Prometheus' text format."""
-    lines = [f"# HELP {METRIC} Whether the provider sends the address to this balancer, which holds it."]
-    lines += [f"# TYPE {METRIC} gauge"]
-    lines += [
-        f'{METRIC}{{address="{address}"}} {int(text in (HERE, YIELDED))}' for address, text in texts.items() if text
-    ]
-    return "\n".join(lines) + "\n"
+def report(texts: dict[str, str]) -> None:
+    """Writes what became of each address, for `status` and the monitors. Addresses of other balancers have no text."""
+    write_atomically(STATE, json.dumps(texts), durable=False)
+    held = (Sample(METRIC, text in (HERE, YIELDED), {"address": address}) for address, text in texts.items() if text)
+    write_metrics(path_of("mover"), held, HELP)

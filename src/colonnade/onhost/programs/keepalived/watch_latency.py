@@ -6,16 +6,14 @@ those of the others, so two that turn slow at the same time never both give up. 
 
 from __future__ import annotations
 
-import json
 import socket
 import subprocess
 import time
 from contextlib import suppress
 from dataclasses import dataclass
+from typing import TypedDict
 
-from colonnade.onhost.lib.own_files import launcher
-
-SETTINGS = f"{launcher()}.json"
+from colonnade.onhost.lib.own_files import read_settings
 
 # All in seconds. Between two requests to HAProxy; after a late answer the next one comes sooner.
 INTERVAL, RETRY = 0.5, 0.1
@@ -31,6 +29,16 @@ BACKOFF = 600
 # The report of a drill finds these messages in the journal.
 GIVING_UP = "HAProxy is slow: giving up the virtual addresses"
 RETURNING = "taking virtual addresses again: {reason}"
+
+
+class Settings(TypedDict):
+    address: str
+    port: int
+    peers: list[str]
+    virtual_addresses: list[str]
+    alive_port: int
+    lost_file: str
+    slow_file: str
 
 
 @dataclass
@@ -54,7 +62,7 @@ class Latency:
 class Balancer:
     """This load balancer, and what it sees of the others."""
 
-    def __init__(self, settings: dict) -> None:
+    def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self.listener: socket.socket | None = None
 
@@ -67,8 +75,10 @@ class Balancer:
         return time.monotonic() - began
 
     def is_healthy(self) -> bool:
-        """By watch-haproxy: not drained, not partitioned, and its HAProxy runs."""
-        return read(self.settings["lost_file"]) == "0"
+        """Returns what watch-haproxy has found: the balancer is not drained or partitioned, and its HAProxy runs."""
+        with suppress(FileNotFoundError), open(self.settings["lost_file"]) as file:
+            return file.read().strip() == "0"
+        return False
 
     def offer_takeover(self) -> None:
         if self.listener is None:
@@ -137,14 +147,8 @@ class Watcher:
         print(f"<4>{message}", flush=True)
 
 
-def read(path: str) -> str:
-    with suppress(FileNotFoundError), open(path) as file:
-        return file.read().strip()
-    return ""
-
-
 def main() -> None:
-    watcher = Watcher(Balancer(json.loads(read(SETTINGS))))
+    watcher = Watcher(Balancer(read_settings()))
     while True:
         watcher.check()
         time.sleep(RETRY if watcher.latency.late_answers and not watcher.has_given_up else INTERVAL)

@@ -7,6 +7,7 @@ import re
 import sys
 import time
 from pathlib import Path
+from typing import TypedDict
 
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
@@ -17,16 +18,20 @@ STUB = "127.0.0.53"
 MARK = "# colonnade: a name server of the load balancers\n"
 
 
+class Settings(TypedDict):
+    addresses: list[str]
+
+
 def main() -> None:
-    addresses = read_settings(beside_launcher("addresses.json"))["addresses"]
-    lend(addresses, RESOLV, RESOLVED)
+    settings: Settings = read_settings(beside_launcher("addresses.json"))
+    lend(settings["addresses"], RESOLV, RESOLVED)
     while "once" not in sys.argv:
         time.sleep(5)
-        lend(addresses, RESOLV, RESOLVED)
+        lend(settings["addresses"], RESOLV, RESOLVED)
 
 
 def lend(addresses: list[str], resolv: Path, resolved: Path) -> None:
-    """They come first: the C library asks only three."""
+    """Adds the addresses to resolv.conf, or removes them. They come first: the C library asks only three servers."""
     present = read(resolv)
     own = re.sub(f"{MARK}.*\n", "", present)
     ipv4 = set(re.findall(r"^nameserver\s+([0-9.]+)(?!\S)", f"{own}\n{read(resolved)}", re.MULTILINE)) - {STUB}

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import TypedDict
 
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
@@ -23,8 +24,17 @@ ALL = "00:00:00:00:00:00"
 ECHO = bytes.fromhex("0800f7ff00000000")
 
 
+class Settings(TypedDict):
+    link: str
+    address: str
+    inside: str
+    balancers: dict[str, str]
+    """The address in the tunnel, by private address."""
+    networks: list[str]
+
+
 def main() -> None:
-    settings = read_settings(beside_launcher("balancers.json"))
+    settings: Settings = read_settings(beside_launcher("balancers.json"))
     link, balancers = settings["link"], settings["balancers"]
     join(link, settings["address"], settings["inside"], list(balancers))
     used = ""
@@ -41,7 +51,7 @@ def main() -> None:
 
 
 def join(link: str, address: str, inside: str, balancers: list[str]) -> None:
-    """A tunnel to every balancer. Packets without a known receiver, as ARP's questions, go to all of them."""
+    """Makes a tunnel to every balancer. Packets without a known receiver, such as ARP's, go to all balancers."""
     if not Path(f"/sys/class/net/{link}").exists():
         tunnel = ("type", "vxlan", "id", "1", "dstport", "4789", "local", address, "dev", card_of(address))
         run("ip", "link", "add", link, *tunnel)
@@ -56,7 +66,7 @@ def join(link: str, address: str, inside: str, balancers: list[str]) -> None:
 
 
 def use(gateway: str, link: str, networks: list[str]) -> None:
-    """`networks` are the site's. At AWS the default route is the only one to the subnets of other zones."""
+    """Routes through the gateway all but the site's `networks`: at AWS only the default route leads to other zones."""
     for default in json.loads(run("ip", "-j", "route", "show", "default"))[:1]:
         way = ("via", default["gateway"], "onlink") if "gateway" in default else ()
         for network in (*PROVIDER, *networks):
@@ -70,7 +80,7 @@ def card_of(address: str) -> str:
 
 
 def is_routed(link: str, table: str) -> bool:
-    """By the kernel's table: interface, destination and gateway in its first columns."""
+    """Returns whether the kernel's table has both routes. Its columns begin with interface, destination, gateway."""
     routes = [line.split()[:3] for line in table.splitlines()]
     return sum(name == link and gateway != "00000000" for name, _, gateway in routes) == len(HALVES)
 

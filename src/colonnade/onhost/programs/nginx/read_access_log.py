@@ -60,7 +60,7 @@ def parse_options() -> argparse.Namespace:
 
 
 def open_files(path: str, opened: dict[int, BinaryIO]) -> dict[int, BinaryIO]:
-    """The files by inode, the older first. Those that are open keep their positions."""
+    """Returns the files by inode, the older first. Files that are open keep their positions."""
     files = {inode: file for inode, file in opened.items() if os.fstat(file.fileno()).st_nlink}
     for name in (f"{path}.1", path):
         with suppress(FileNotFoundError):
@@ -99,13 +99,13 @@ def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float, text
 
 
 def time_after(content: mmap, position: int) -> float:
-    """Of the first line that starts at this position or later."""
+    """Returns the time of the first line that starts at this position or later."""
     match = TIME.search(content, position)
     return float(match[1]) if match else math.inf
 
 
 def entries(inode: int, file: BinaryIO, since: float, text: bytes) -> Iterator[dict[str, str]]:
-    """The complete lines from the file's position on, with the field names of a journal."""
+    """Yields the complete lines from the file's position on, with the field names of a journal."""
     while (line := file.readline()).endswith(b"\n"):
         if text in line and (match := LINE.match(line)) and float(match[2]) >= since:
             yield {
@@ -118,7 +118,7 @@ def entries(inode: int, file: BinaryIO, since: float, text: bytes) -> Iterator[d
 
 
 def output_closes() -> bool:
-    """Waits a moment. True if nothing reads the output any more."""
+    """Waits a moment. Returns True if nothing reads the output any more."""
     poll = select.poll()
     poll.register(sys.stdout, select.POLLERR | select.POLLHUP)
     return bool(poll.poll(POLL_MILLISECONDS))

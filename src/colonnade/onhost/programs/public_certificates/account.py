@@ -19,7 +19,12 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from colonnade.onhost.programs.public_certificates.certificate import DAY, HOUR, Certificate, write
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.own_files import beside_launcher
+from colonnade.onhost.programs.public_certificates.certificate import DAY, FOR_HAPROXY, HOUR, Certificate
+from colonnade.onhost.programs.public_certificates.settings import (
+    AccountSettings,
+)
 
 # A new private key each month.
 MONTH = 30 * DAY
@@ -28,15 +33,8 @@ P256_ORDER = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551
 
 
 class Account:
-    """As the settings.json in the folder `programs` describes it."""
-
-    def __init__(self, programs: str) -> None:
-        with open(f"{programs}/settings.json") as file:
-            self.settings: dict[str, Any] = json.load(file)
-        self.program = f"{programs}/order"
-        self.folder: str = self.settings["folder"]
-        self.directory: str = self.settings["directory"]
-        self.ca: str | None = self.settings["ca"]
+    def __init__(self, settings: AccountSettings) -> None:
+        self.folder, self.directory, self.ca = settings["folder"], settings["directory"], settings["ca"]
         with open(f"{os.environ['CREDENTIALS_DIRECTORY']}/seed", "rb") as file:
             self.seed = file.read()
 
@@ -44,7 +42,7 @@ class Account:
         return f"{self.folder}/{name.replace('*', '_')}.{kind}"
 
     def certificate(self, name: str, chain: list[x509.Certificate]) -> Certificate | None:
-        """The chain with its private key, if it is one that the load balancers derive, and the certificate is valid."""
+        """Returns the chain with its private key, if the load balancers derive that key and the chain is valid."""
         key = self.key_of(name, chain[0]) if chain else None
         certificate = Certificate(chain, key) if key else None
         return certificate if certificate and certificate.is_valid() else None
@@ -56,13 +54,13 @@ class Account:
         return next((key for key in keys if key.public_key() == leaf.public_key()), None)
 
     def private_key(self, name: str, moment: float) -> ec.EllipticCurvePrivateKey:
-        """The CA is part of it: with another CA, all certificates are replaced at once."""
+        """Derives the name's key for a month and a CA. So with another CA, all certificates are replaced at once."""
         purpose = f"{self.directory} {name} {int(moment // MONTH)}"
         value = int.from_bytes(hmac.digest(self.seed, purpose.encode(), "sha384"), "big")
         return ec.derive_private_key(value % (P256_ORDER - 1) + 1, ec.SECP256R1())
 
     def advice(self, name: str, certificate: Certificate) -> dict[str, Any]:
-        """What the CA last said about this certificate: when to renew it, and when to ask again."""
+        """Returns what the CA last said about this certificate: when to renew it, and when to ask again."""
         with suppress(OSError, ValueError), open(self.path(name, "advice")) as file:
             advice: dict[str, Any] = json.load(file)
             if advice["certificate"] == certificate.identifier:
@@ -70,11 +68,11 @@ class Account:
         return {"renewal": certificate.renewal, "ask_at": 0}
 
     def ask_advice(self, name: str, certificate: Certificate) -> None:
-        """ARI (RFC 9773). A CA asks for an early renewal when it revokes a certificate."""
+        """Asks the CA when to renew (RFC 9773), and stores the answer. The CA wants it early after a revocation."""
         if not certificate.identifier or time.time() < self.advice(name, certificate)["ask_at"]:
             return
         try:
-            if not (url := fetch(self.directory, self.ca)[0].get("renewalInfo")):
+            if not (url := fetch(self.directory or "", self.ca)[0].get("renewalInfo")):
                 return
             answer, wait = fetch(f"{url.rstrip('/')}/{certificate.identifier}", self.ca)
             start, end = (
@@ -87,10 +85,10 @@ class Account:
             # Anywhere in the window, but the same on all load balancers.
             renewal = start + (end - start) * (certificate.chain[0].serial_number % 1000) / 1000
             advice = {"certificate": certificate.identifier, "renewal": renewal, "ask_at": time.time() + min(wait, DAY)}
-            write(self.path(name, "advice"), json.dumps(advice))
+            write_atomically(self.path(name, "advice"), json.dumps(advice), FOR_HAPROXY)
 
     def renewal(self, name: str, certificate: Certificate) -> float:
-        """The CA can make it earlier. Not on the first day: a wrong answer would use up its limit of orders."""
+        """Returns when to renew. The CA's advice counts from the second day: wrong advice would use up its limit."""
         advised: float = self.advice(name, certificate)["renewal"]
         return min(certificate.renewal, max(advised, certificate.start + DAY))
 
@@ -103,7 +101,8 @@ class Account:
         request = x509.CertificateSigningRequestBuilder(x509.Name([]))
         request = request.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), critical=False)
         text = request.sign(key, SHA256()).public_bytes(Encoding.PEM)
-        ordered = subprocess.run([self.program, name, self.path(name, "error")], input=text, stdout=subprocess.PIPE)
+        command = [beside_launcher("order"), name, self.path(name, "error")]
+        ordered = subprocess.run(command, input=text, stdout=subprocess.PIPE)
         if ordered.returncode:
             return None
         new = Certificate(x509.load_pem_x509_certificates(ordered.stdout), key)
@@ -112,7 +111,7 @@ class Account:
 
 
 def fetch(url: str, ca: str | None) -> tuple[Any, int]:
-    """The CA's answer, and the seconds for which it holds."""
+    """Returns the CA's answer, and the seconds for which it holds."""
     request = urllib.request.Request(url, headers={"User-Agent": "colonnade"})  # noqa: S310 - the CA's
     trust = ssl.create_default_context(cafile=ca)
     with urllib.request.urlopen(request, timeout=10, context=trust) as answer:  # noqa: S310

@@ -1,10 +1,9 @@
-"""A certificate that browsers trust, with its key, and how it gets to the disk and into a running HAProxy."""
+"""A certificate that browsers trust, with its key, and how it gets into a running HAProxy."""
 
 from __future__ import annotations
 
 import fcntl
 import os
-import socket
 import time
 from base64 import urlsafe_b64encode
 from dataclasses import dataclass, field
@@ -18,7 +17,11 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
+from colonnade.onhost.lib.haproxy import ask_haproxy
+
 HOUR, DAY = 3600, 86400
+FOR_HAPROXY = 0o640
+"""The mode of the files that these programs write. Their group is HAProxy's."""
 
 
 @dataclass(frozen=True)
@@ -40,7 +43,7 @@ class Certificate:
 
     @property
     def age(self) -> tuple[float, int]:
-        """Newest by its start, not by its end: one of six days replaces one of ninety."""
+        """Orders certificates by their start: a new certificate for six days replaces an older one for ninety."""
         return self.start, self.chain[0].serial_number
 
     def is_valid(self) -> bool:
@@ -48,13 +51,13 @@ class Certificate:
 
     @property
     def renewal(self) -> float:
-        """After two thirds of its life, or half of a short one, as Let's Encrypt recommends."""
+        """Returns when to renew: after two thirds of its life, or half of a short life, as Let's Encrypt advises."""
         life = self.end - self.start
         return self.end - life / (2 if DAY < life < 10 * DAY else 3)
 
     @property
     def identifier(self) -> str:
-        """By which the CA is asked about it (RFC 9773, 4.1). Empty if it does not name the CA's key."""
+        """Returns its name in questions to the CA (RFC 9773, 4.1). Empty if it does not name the CA's key."""
         extensions = (extension.value for extension in self.chain[0].extensions)
         key = next(
             (value.key_identifier for value in extensions if isinstance(value, x509.AuthorityKeyIdentifier)), None
@@ -75,25 +78,6 @@ def parse(text: bytes) -> Certificate:
     if not isinstance(key, ec.EllipticCurvePrivateKey):
         raise TypeError("not a key of colonnade's")
     return Certificate(x509.load_pem_x509_certificates(text), key)
-
-
-def write(path: str, text: str, mode: int = 0o640) -> None:
-    descriptor = os.open(f"{path}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
-    with open(descriptor, "w") as file:
-        file.write(text)
-        # HAProxy would not start with a certificate that a power cut has left empty.
-        file.flush()
-        os.fsync(descriptor)
-    os.replace(f"{path}.new", path)
-
-
-def ask_haproxy(admin_socket: str, command: str) -> str:
-    """Returns HAProxy's answer. Raises OSError if it does not run."""
-    with socket.socket(socket.AF_UNIX) as haproxy:
-        haproxy.settimeout(10)
-        haproxy.connect(admin_socket)
-        haproxy.sendall(command.encode() + b"\n")
-        return b"".join(iter(lambda: haproxy.recv(65536), b"")).decode().strip()
 
 
 def set_certificate(admin_socket: str, path: str, text: str) -> str:

@@ -5,17 +5,19 @@ A CA asks for such a record before it signs a wildcard. `add` returns once every
 
 from __future__ import annotations
 
-import json
 import os
 import sys
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import dns.exception
 import dns.resolver
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.own_files import launcher, read_settings
+from colonnade.onhost.programs.public_certificates.settings import (
+    DnsSettings,
+)
 
 if TYPE_CHECKING:
     from lexicon.client import Client
@@ -27,8 +29,7 @@ PATIENCE = 900
 def main() -> int:
     sys.path.append(os.path.dirname(launcher()))  # where the library is
     command, name, value = sys.argv[1:]
-    with open(f"{os.environ['CREDENTIALS_DIRECTORY']}/dns") as file:
-        settings = json.load(file)
+    settings: DnsSettings = read_settings(f"{os.environ['CREDENTIALS_DIRECTORY']}/dns")
     try:
         with client(settings, name) as records:
             if command == "remove":
@@ -43,8 +44,8 @@ def main() -> int:
     return 0
 
 
-def client(settings: dict[str, Any], name: str) -> Client:
-    """Of the provider that has the name's zone. It logs in when it is entered."""
+def client(settings: DnsSettings, name: str) -> Client:
+    """Returns a client of the provider that has the name's zone. It logs in when it is entered."""
     from lexicon.client import Client
     from lexicon.config import ConfigResolver
 
@@ -61,7 +62,7 @@ def zone_of(name: str) -> str:
 
 
 def wait_for_record(name: str, value: str) -> None:
-    """A CA may ask any name server of the zone."""
+    """Waits until each name server of the zone has the record: the CA may ask any of them."""
     deadline = time.monotonic() + PATIENCE
     for record in dns.resolver.resolve(zone_of(name), "NS"):
         server = record.target.to_text()
@@ -79,8 +80,8 @@ def texts(name: str, server: str) -> set[str]:
     return {b"".join(record.strings).decode() for record in answer}
 
 
-def reason(error: Exception, settings: dict[str, Any]) -> str:
-    """Without the secrets: some providers have them in the URL, which errors repeat."""
+def reason(error: Exception, settings: DnsSettings) -> str:
+    """Returns the error without the secrets: some providers have them in the URL, which errors repeat."""
     text = f"{type(error).__name__}: {error}"
     for secret in settings["secrets"].values():
         text = text.replace(secret, "…").replace(quote(secret, safe=""), "…")

@@ -3,36 +3,24 @@
 from __future__ import annotations
 
 import json
-import os
-import sys
+from collections.abc import Iterator
 from typing import Any
 
-PREFIX, HELP = "colonnade_public_certificate_", "Of a certificate that visitors see."
+from colonnade.onhost.lib.metrics import Sample, write_metrics
+
+PREFIX = "colonnade_public_certificate_"
+TIMES = {f"{PREFIX}{kind}_timestamp_seconds": kind for kind in ("start", "end", "renewal")}
+HELP = dict.fromkeys((*TIMES, f"{PREFIX}info"), "Of a certificate that visitors see.")
 
 
-def main() -> None:
-    state, path = sys.argv[1:]
+def main(state: str, path: str) -> None:
     with open(state) as file:
-        text = as_text(json.load(file))
-    with open(f"{path}.new", "w") as file:
-        file.write(text)
-    os.replace(f"{path}.new", path)
+        write_metrics(path, samples(json.load(file)), HELP)
 
 
-def as_text(state: dict[str, dict[str, Any]]) -> str:
-    """In Prometheus' text format; times are 0 where only the site's own CA has signed."""
-    lines = []
-    for kind in ("start", "end", "renewal"):
-        metric = f"{PREFIX}{kind}_timestamp_seconds"
-        lines += [f"# HELP {metric} {HELP}", f"# TYPE {metric} gauge"]
-        lines += [f'{metric}{{name="{name}"}} {known.get(kind, 0):.0f}' for name, known in state.items()]
-    lines += [f"# HELP {PREFIX}info {HELP}", f"# TYPE {PREFIX}info gauge"]
+def samples(state: dict[str, dict[str, Any]]) -> Iterator[Sample]:
+    """Yields the metrics of each name. Its times are 0 where only the site's own CA has signed."""
     for name, known in state.items():
-        issuer, error = (label(known.get(key, "")) for key in ("issuer", "error"))
-        lines.append(f'{PREFIX}info{{name="{name}",issuer={issuer},error={error}}} 1')
-    return "\n".join(lines) + "\n"
-
-
-def label(text: str) -> str:
-    """In quotes. Whitespace other than a space has no place in the format."""
-    return json.dumps(" ".join(text.split()), ensure_ascii=False)
+        yield from (Sample(metric, round(known.get(kind, 0)), {"name": name}) for metric, kind in TIMES.items())
+        texts = {key: " ".join(known.get(key, "").split()) for key in ("issuer", "error")}
+        yield Sample(f"{PREFIX}info", 1, {"name": name, **texts})

@@ -26,9 +26,12 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from josepy.jwa import ES256
 from josepy.jwk import JWKEC
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.programs.public_certificates.settings import (
+    OrderSettings,
+)
 
-HERE = os.path.dirname(launcher())
 HOUR, DAY = 3600, 86400
 # A CA checks the name from several places, and may wait for each.
 PATIENCE = timedelta(minutes=3)
@@ -38,9 +41,8 @@ NONCES = 5
 
 def main() -> int:
     name, memory = sys.argv[1:]
-    path = f"{HERE}/settings.json"
-    with open(path) as file:
-        settings = json.load(file)
+    path = beside_launcher("settings.json")
+    settings: OrderSettings = read_settings(path)
     # With other settings the CA may well agree.
     known = read(memory) if os.path.exists(memory) and os.path.getmtime(memory) > os.path.getmtime(path) else {}
     # systemd names the timer that has started a service.
@@ -61,8 +63,7 @@ def main() -> int:
             wait = max(requested, min(HOUR * 2**failures, DAY))
             state |= {"failures": failures + 1, "retry_at": time.time() + wait}
         print(f"{name}: no certificate: {reason(error)}", file=sys.stderr)
-        with open(memory, "w") as file:
-            json.dump(state, file)
+        write_atomically(memory, json.dumps(state))
         return 1
     if os.path.exists(memory):
         os.unlink(memory)
@@ -70,7 +71,7 @@ def main() -> int:
 
 
 def was_refused(error: Exception, retry_after: int = 0) -> bool:
-    """Whether the CA has heard of it, and may count it. The client turns errors of the network into its own."""
+    """Returns whether the CA may count the failure. The client turns errors of the network into its own."""
     if isinstance(error, errors.IssuanceError):
         return was_refused(error.error, retry_after)
     if isinstance(error, messages.Error):
@@ -81,7 +82,7 @@ def was_refused(error: Exception, retry_after: int = 0) -> bool:
 
 
 def retried(attempt: Callable[[], str]) -> str:
-    """What `attempt` returns; it runs again while the CA refuses its nonces, at most NONCES times."""
+    """Returns the result of `attempt`, which runs again while the CA refuses its nonces, at most NONCES times."""
     for _ in range(NONCES - 1):
         try:
             return attempt()
@@ -97,24 +98,25 @@ def read(path: str) -> dict[str, Any]:
     return content
 
 
-def connect(settings: dict[str, Any], retry_after: list[str]) -> ClientV2:
-    """A client that is logged in. `retry_after` gets what the CA's refusals say in that header."""
+def connect(settings: OrderSettings, retry_after: list[str]) -> ClientV2:
+    """Returns a client that is logged in. `retry_after` gets what the CA's refusals say in that header."""
     account = read_credential("account.pem")
     key = JWKEC(key=load_pem_private_key(account, None))
-    network = ClientNetwork(key, alg=ES256, verify_ssl=settings["ca"] or True, user_agent="colonnade")
+    trust: Any = settings["ca"] or True  # the library hands it to `requests`, which also takes a file
+    network = ClientNetwork(key, alg=ES256, verify_ssl=trust, user_agent="colonnade")
 
     def note(response: requests.Response, *_: Any, **__: Any) -> None:
         if not response.ok:
             retry_after.append(response.headers.get("Retry-After", ""))
 
     network.session.hooks["response"].append(note)
-    client = ClientV2(ClientV2.get_directory(settings["directory"], network), network)
+    client = ClientV2(ClientV2.get_directory(settings["directory"] or "", network), network)
     register(client, key, settings)
     return client
 
 
-def register(client: ClientV2, key: JWKEC, settings: dict[str, Any]) -> None:
-    """The first load balancer registers the account; the others find it by its key."""
+def register(client: ClientV2, key: JWKEC, settings: OrderSettings) -> None:
+    """Registers the account, or finds it by its key if another load balancer has registered it."""
     registration: dict[str, Any] = {"terms_of_service_agreed": True}
     if settings["email"]:
         registration["email"] = settings["email"]
@@ -140,7 +142,7 @@ def order(client: ClientV2, request: bytes, profile: str | None) -> str:
 
 
 def answer(client: ClientV2, authorization: messages.Authorization, records: ExitStack) -> None:
-    """By HTTP wherever the CA allows it. For wildcards it does not."""
+    """Answers the CA's challenge by HTTP, or for a wildcard by DNS."""
     offers = {type(offer.chall): offer for offer in authorization.challenges}
     offer = offers.get(challenges.HTTP01) or offers[challenges.DNS01]
     response, value = offer.response_and_validation(client.net.key)
@@ -152,18 +154,19 @@ def answer(client: ClientV2, authorization: messages.Authorization, records: Exi
 
 @contextmanager
 def dns_record(name: str, value: str) -> Iterator[None]:
-    """The TXT record, until the CA has looked."""
-    added = subprocess.run([f"{HERE}/dns-record", "add", name, value], stderr=subprocess.PIPE, text=True)
+    """Adds the TXT record, and removes it when the CA has looked."""
+    program = beside_launcher("dns-record")
+    added = subprocess.run([program, "add", name, value], stderr=subprocess.PIPE, text=True)
     try:
         if added.returncode:
             raise ValueError(f"no DNS record for the CA: {added.stderr.strip()}")
         yield
     finally:
-        subprocess.run([f"{HERE}/dns-record", "remove", name, value])
+        subprocess.run([program, "remove", name, value])
 
 
 def reason(error: Exception) -> str:
-    """The CA's own words."""
+    """Returns the reason for a failure, in the CA's own words."""
     if isinstance(error, errors.ValidationError):
         failed = [challenge.error for resource in error.failed_authzrs for challenge in resource.body.challenges]
         return "; ".join(reason(problem) for problem in failed if problem)

@@ -18,11 +18,14 @@ from typing import Any
 
 from cryptography import x509
 
-from colonnade.onhost.lib.own_files import launcher
+from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.programs.public_certificates.account import Account
-from colonnade.onhost.programs.public_certificates.certificate import Certificate, parse, set_certificate, write
+from colonnade.onhost.programs.public_certificates.certificate import FOR_HAPROXY, Certificate, parse, set_certificate
+from colonnade.onhost.programs.public_certificates.settings import (
+    RenewSettings,
+)
 
-HERE = os.path.dirname(launcher())
 # Seconds that each load balancer leaves to the one before it, before it orders a certificate of its own.
 TURN = 20
 # For a wildcard: a new DNS record has to reach all name servers first.
@@ -32,17 +35,14 @@ DNS_TURN = 300
 class Balancer(Account):
     """This load balancer, as settings.json describes it."""
 
-    def __init__(self) -> None:
-        super().__init__(HERE)
-        self.names: list[str] = self.settings["names"]
-        self.neighbours: list[str] = self.settings["neighbours"]
-        self.rank: int = self.settings["rank"]
-        self.haproxy: str = self.settings["haproxy"]
-        with open(self.settings["placeholder"], "rb") as file:
+    def __init__(self, settings: RenewSettings) -> None:
+        super().__init__(settings)
+        self.neighbours, self.rank, self.haproxy = settings["neighbours"], settings["rank"], settings["haproxy"]
+        with open(settings["placeholder"], "rb") as file:
             self.placeholder = parse(file.read())
 
     def current(self, name: str) -> Certificate | None:
-        """What HAProxy has for the name. A certificate of the site's own CA stands in until there is another."""
+        """Returns what HAProxy has for the name. Without one, a certificate of the site's own CA stands in."""
         path = self.path(name, "pem")
         if os.path.exists(path):
             with open(path, "rb") as file:
@@ -55,7 +55,7 @@ class Balancer(Account):
         return None
 
     def newest(self, name: str, current: Certificate | None) -> Certificate | None:
-        """Where several load balancers have ordered at the same time, all end with the same certificate."""
+        """Installs and returns the newest certificate of any load balancer. So all end with the same certificate."""
         for address in self.neighbours:
             theirs = self.certificate(name, served_chain(address, name))
             if theirs and (current is None or theirs.age > current.age):
@@ -70,9 +70,10 @@ class Balancer(Account):
         return new
 
     def install(self, name: str, certificate: Certificate) -> None:
-        """In the file for HAProxy's next start, and in the running HAProxy."""
+        """Writes the certificate for HAProxy's next start, and gives it to the running HAProxy."""
         path, text = self.path(name, "pem"), certificate.pem().decode()
-        write(path, text)
+        # HAProxy would not start with a certificate that a power cut has left empty.
+        write_atomically(path, text, FOR_HAPROXY)
         try:
             refusal = set_certificate(self.haproxy, path, text)
         except OSError:
@@ -81,7 +82,7 @@ class Balancer(Account):
             print(f"{name}: HAProxy refuses the certificate: {refusal}")
 
     def describe(self, name: str, certificate: Certificate | None) -> dict[str, Any]:
-        """For `status`: with what the CA has refused since the last certificate."""
+        """Returns the name's state for `status`, with what the CA has refused since the last certificate."""
         state: dict[str, Any] = {"start": 0, "end": 0}
         if certificate:
             state = {"issuer": certificate.issuer, "start": certificate.start, "end": certificate.end}
@@ -95,18 +96,19 @@ class Balancer(Account):
 
 
 def main() -> None:
-    balancer, known = Balancer(), {}
-    for name in balancer.names:
+    settings: RenewSettings = read_settings(beside_launcher("settings.json"))
+    balancer, known = Balancer(settings), {}
+    for name in settings["names"]:
         certificate = balancer.newest(name, balancer.current(name))
         if sys.argv[1:] != ["neighbours"]:
             certificate = renew(balancer, name, certificate)
         known[name] = certificate
     state = {name: balancer.describe(name, certificate) for name, certificate in known.items()}
-    write(f"{balancer.folder}/state.json", json.dumps(state))
+    write_atomically(f"{balancer.folder}/state.json", json.dumps(state), FOR_HAPROXY)
 
 
 def renew(balancer: Balancer, name: str, certificate: Certificate | None) -> Certificate | None:
-    """The certificate of the name; None while there is only the site's own. One of another CA is replaced at once."""
+    """Orders a certificate if one is due. Returns the name's certificate, or None while the site's own stands in."""
     turn = DNS_TURN if name.startswith("*") else TURN
     if certificate and not balancer.is_due(name, certificate):
         balancer.ask_advice(name, certificate)
@@ -120,7 +122,7 @@ def renew(balancer: Balancer, name: str, certificate: Certificate | None) -> Cer
 
 
 def served_chain(address: str, name: str) -> list[x509.Certificate]:
-    """The handshake proves that the neighbour has the private key, which only load balancers can derive."""
+    """Returns the chain that a neighbour serves. The handshake proves that the neighbour has the private key."""
     host = f"[{address}]" if ":" in address else address
     command = ["openssl", "s_client", "-connect", f"{host}:443", "-servername", name, "-showcerts"]
     try:
