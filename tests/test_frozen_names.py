@@ -14,11 +14,11 @@ import pytest
 from colonnade.components import discover
 from colonnade.components.app.api import RELEASES
 from colonnade.components.tls.authorities import signer
-from colonnade.model import postgres, recovery, revision, textfile
+from colonnade.model import postgres, recovery, revision
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
-from colonnade.onhost.lib import manifest, ssh_keys, standby_paths
+from colonnade.onhost.lib import manifest, metrics, ssh_keys, standby_paths
 from colonnade.onhost.lib.document_versions import MIGRATIONS
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.patroni import failover
@@ -127,7 +127,7 @@ STATE = (
     (events.FOLDER, "/var/lib/colonnade-events", "`events` lists no earlier command."),
     (ssh_keys.OPERATOR_KEYS, "/etc/colonnade/operators", "The apply locks out the operators who have only this key."),
     (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
-    (textfile.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),
+    (metrics.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),
     (discover()["haproxy"].state_files[0], "/var/lib/colonnade-drained/edge", "Drained web servers get traffic."),
     (discover()["haproxy"].state_files[1], "/var/lib/colonnade-drained/maintenance", "Maintenance ends by itself."),
     (discover()["endpoints"].state_files[0], "/var/lib/colonnade-drained/endpoints", "Drained workers get traffic."),

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from colonnade.onhost.lib.metrics import FOLDER as FOLDER
-from colonnade.onhost.lib.metrics import path_of
+from colonnade.onhost.lib.metrics import FOLDER, path_of
 
 
 def write_command(name: str) -> str:

@@ -24,8 +24,8 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, host_port
-from colonnade.model.textfile import FOLDER
 from colonnade.model.vault import Login
+from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.onhost.lib.unit_names import SUPERVISED, in_any_generation, supervisor_pattern
 
 CLIENTS = trusted_path(Authority.MONITORING)

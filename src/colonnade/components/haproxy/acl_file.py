@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from colonnade.components.shared.haproxy_admin import FOLDER, admin_command
+from colonnade.model.scripts import durable_write
 
 
 def make_files(*files: str) -> str:
-    """HAProxy refuses to start without them."""
+    """Returns a command that makes the files, without which HAProxy refuses to start."""
     return f"{{ mkdir -p {FOLDER} && touch {' '.join(files)}; }}"
 
 
 def add_entry(file: str, word: str, socket: str) -> str:
-    """A shell script; more than once does no harm."""
+    """Returns a command that adds the word, unless it is there."""
     is_listed = f"{admin_command(socket, f'show acl {file}')} | grep -q ' {word}$'"
     return f"{_write(file, word, added=True)} && {{ {is_listed} || {_run(f'add acl {file} {word}', socket)}; }}"
 
@@ -24,8 +25,7 @@ def _write(file: str, word: str, *, added: bool) -> str:
     """Return a script that replaces the file. Once it has ended, a power cut does not bring the former file back."""
     others = f"grep -vxF {word} {file} || true"
     more = f"; echo {word}" if added else ""
-    replace = f"sync {file}.new && mv {file}.new {file} && sync {FOLDER}"
-    return f"{make_files(file)} && {{ {others}{more}; }} >{file}.new && {replace}"
+    return f"{make_files(file)} && {durable_write(file, f'{{ {others}{more}; }}')}"
 
 
 def _run(words: str, socket: str) -> str:

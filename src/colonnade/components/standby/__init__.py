@@ -22,8 +22,8 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY, Partner
 from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.site import Role, Server
-from colonnade.model.textfile import FOLDER
 from colonnade.onhost.lib import standby_paths as state
+from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.onhost.lib.standby_paths import UNITS
 from colonnade.onhost.lib.unit_names import AppUnit
 
