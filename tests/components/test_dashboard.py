@@ -13,18 +13,21 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.dashboard import LIBRARY, SETTINGS
+from colonnade.apply.plan import make_plan
+from colonnade.components.dashboard import PROGRAM, SETTINGS
 from colonnade.components.dashboard.options import DashboardOptions
 from colonnade.components.dashboard.sources import sources
 from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.outline import from_json
 from colonnade.model.passwords import hashed
+from colonnade.model.plan import RETIRE
 from colonnade.model.resources import File, Unit
 from colonnade.model.sources import source_files
 from colonnade.spec import load
+from tests.apply.world import machines, read
 from tests.observe.dashboard.stories import shape
-from tests.sites import VAULT, design_of, example, with_options
+from tests.sites import VAULT, design_of, example, install_program, with_options
 
 HOST = "status.example.com"
 OPTIONS = DashboardOptions(host=HOST, users={"ada": "DASHBOARD_ADA"})
@@ -38,16 +41,6 @@ def with_dashboard(name: str = "guestbook") -> Design:
 
 def files(design: Design, server: str) -> Mapping[str, File]:
     return {file.path: file for _, file in design.servers[server].all(File)}
-
-
-def unpacked(folder: Path) -> Path:
-    """What a monitor gets, in a folder here."""
-    for path, file in files(with_dashboard(), "mon1").items():
-        if path.startswith(LIBRARY):
-            target = folder / Path(path).relative_to(LIBRARY)
-            target.parent.mkdir(parents=True, exist_ok=True)
-            target.write_text(file.content)
-    return folder
 
 
 def test_it_knows_the_site_and_its_own_monitor_first() -> None:
@@ -91,7 +84,7 @@ def test_what_logs_in_on_servers_stays_with_the_operator() -> None:
 
 def test_it_runs_from_what_it_brings_along(tmp_path: Path) -> None:
     """With nothing else of colonnade: every import is among the files, or Debian's."""
-    unpacked(tmp_path)
+    install_program(with_dashboard(), "mon1", PROGRAM, tmp_path)
     program = (
         "import sys; sys.path.insert(0, sys.argv[1])\n"
         "import colonnade.observe.dashboard.monitor as m\n"
@@ -110,7 +103,7 @@ def test_it_runs_from_what_it_brings_along(tmp_path: Path) -> None:
     settings = tmp_path / "settings.json"
     settings.write_text(files(with_dashboard(), "mon1")[SETTINGS].content)
     done = subprocess.run(
-        [sys.executable, "-P", "-c", program, str(tmp_path), str(settings)],
+        [sys.executable, "-P", "-c", program, next(tmp_path.glob("*.zip")), settings],
         text=True, capture_output=True, env={**os.environ, "PYTHONPATH": ""},
     )  # fmt: skip
     assert (done.stdout.strip(), done.stderr, done.returncode) == ("unknown", "", 0)
@@ -119,7 +112,15 @@ def test_it_runs_from_what_it_brings_along(tmp_path: Path) -> None:
 def test_it_is_started_again_when_any_of_its_files_changed() -> None:
     units = {unit.name: unit for _, unit in with_dashboard().servers["mon1"].all(Unit)}
     watched = set(units["colonnade-dashboard.service"].restart_on)
-    assert {path for path in files(with_dashboard(), "mon1") if path.startswith(LIBRARY)} <= watched
+    assert {PROGRAM, SETTINGS} <= watched
+
+
+def test_the_dashboard_of_an_older_release_keeps_its_page_until_it_is_replaced():
+    old = {f"/usr/local/lib/colonnade-dashboard/{name}" for name in sources()}
+    actual = read(machines(with_dashboard()))
+    actual["mon1"].manifest["files"].update(dict.fromkeys(old, {}))
+    (removal,) = (change for change in make_plan(with_dashboard(), actual).changes if change.action == "remove")
+    assert (removal.component, set(removal.step["paths"])) == (RETIRE, old)
 
 
 @pytest.mark.parametrize(

@@ -32,7 +32,7 @@ from colonnade.onhost.steps.plan_steps import (
 )
 
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
-CODE = (".zip", ".py")
+CODE = (".zip", ".py", ".j2", ".css", ".js", ".svg")
 
 
 def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = False) -> Plan:

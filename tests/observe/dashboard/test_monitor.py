@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 import http.client
 import json
-import os
 import socket
 import ssl
 import subprocess
-import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -23,7 +21,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from colonnade.components.dashboard import settings
+from colonnade.components.dashboard import PROGRAM, settings
 from colonnade.components.tls.authorities import trusted
 from colonnade.components.tls.leaf import issue
 from colonnade.design import lay_out
@@ -32,9 +30,9 @@ from colonnade.model.layout import Certificate
 from colonnade.model.vault import Vault
 from colonnade.observe.dashboard.metrics import NOW
 from colonnade.spec.secrets.generate import create_ca
-from tests.components.test_dashboard import HOST, OPTIONS, unpacked
+from tests.components.test_dashboard import HOST, OPTIONS, with_dashboard
 from tests.observe.dashboard.test_metrics import answers
-from tests.sites import example, measured, with_options
+from tests.sites import example, install_program, measured, with_options
 
 pytestmark = pytest.mark.slow
 
@@ -125,15 +123,14 @@ def running(folder: Path) -> Iterator[Monitor]:
     context(folder, vault, "dashboard-client", ssl.PROTOCOL_TLS_SERVER, Authority.DASHBOARD)
     file = folder / "settings.json"
     file.write_text(json.dumps(settings_of(folder, vault, port, at)))
-    process = subprocess.Popen(
-        [sys.executable, "-P", "-m", "colonnade.observe.dashboard.monitor", str(file)],
-        env={**os.environ, "PYTHONPATH": str(unpacked(folder / "lib"))},
-    )
+    process = subprocess.Popen([install_program(with_dashboard(), "mon1", PROGRAM, folder), file])
     client = ssl.create_default_context(cafile=str(folder / "ca.crt"))
     client.check_hostname = False
     try:
         monitor = Monitor(port, client, prometheus)
         await_port(port, process)
+        # As the next apply does.
+        next(folder.glob("*.zip")).unlink()
         yield monitor
     finally:
         process.terminate()

@@ -12,7 +12,7 @@ from colonnade.model.finding import Finding
 from colonnade.model.probe import Status
 from colonnade.observe.dashboard.charts import ceiling, charts
 from colonnade.observe.dashboard.formatting import number
-from colonnade.observe.dashboard.page import PAGE, PARTS, parts, render_page
+from colonnade.observe.dashboard.page import FILES, PARTS, parts, render_page
 from colonnade.observe.dashboard.snapshot import Event, Link, Observation, Snapshot
 from colonnade.observe.prometheus import Alert
 from tests.drill.report.page import parse
@@ -43,7 +43,7 @@ def test_it_asks_for_nothing_from_elsewhere_and_styles_nothing_inline(snapshot: 
     assert not re.search(r"<style|\sstyle=|\son\w+=|javascript:|<iframe|@import", document)
     assert set(re.findall(r'(?:src|<link[^>]+href)="([^"]+)"', document)) == {"data:,", "dashboard.css", "dashboard.js"}
     # Two assets, no import: what the page runs is what stands here.
-    assert "import " not in (PAGE / "dashboard.js").read_text()
+    assert "import " not in FILES["dashboard.js"]
 
 
 def test_every_link_of_the_picture_leads_to_a_row(snapshot: Snapshot) -> None:

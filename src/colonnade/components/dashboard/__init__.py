@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
 from functools import lru_cache
-from pathlib import Path
-from typing import Any
 
 from colonnade.components import discover
 from colonnade.components.dashboard.options import DashboardOptions
-from colonnade.components.dashboard.sources import sources
+from colonnade.components.dashboard.sources import dashboard_program
 from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
+from colonnade.components.shared.programs import json_settings
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.model.authority import Authority
 from colonnade.model.component import Component
+from colonnade.model.dashboard_settings import DashboardSettings, SiteSettings, Tls
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Certificate, Layout, Listener, Offer
 from colonnade.model.outline import as_json, make_outline
@@ -31,7 +30,7 @@ UNIT = "/etc/systemd/system/colonnade-dashboard.service"
 NAME = "colonnade-dashboard.service"
 ROOT = "/etc/colonnade/dashboard"
 SETTINGS = f"{ROOT}/settings.json"
-LIBRARY = "/usr/local/lib/colonnade-dashboard"
+PROGRAM = f"{ROOT}/serve"
 HEALTH = "/healthz"
 # The certificate that Prometheus sees.
 CLIENT = "dashboard-client"
@@ -49,8 +48,8 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 @lru_cache(maxsize=16)
-def shared(layout: Layout) -> dict[str, Any]:
-    """The same on every monitor: what the site is, who may see it."""
+def shared(layout: Layout) -> SiteSettings:
+    """Returns the settings that all monitors have: what the site is, and who may see it."""
     site, vault = layout.site, layout.vault
     options = site.option(DashboardOptions)
     salts = {name: vault.derive(f"dashboard/salt/{name}", 16) for name in options.users}
@@ -60,7 +59,7 @@ def shared(layout: Layout) -> dict[str, Any]:
         if vault.value(secret)
     }
     return {
-        "host": options.host,
+        "host": options.host or "",
         "outline": as_json(make_outline(site, discover().values(), one_server_warning(site))),
         "units": layout.monitored_units,
         "users": users,
@@ -69,9 +68,9 @@ def shared(layout: Layout) -> dict[str, Any]:
 
 
 def settings(layout: Layout, server: Server) -> str:
-    """This monitor's own Prometheus is asked first."""
+    """Returns a monitor's settings, in which its own Prometheus comes first."""
     monitors = sorted(layout.listeners_of("prometheus", "web"), key=lambda listener: listener.server != server.name)
-    data = {
+    data: DashboardSettings = {
         **shared(layout),
         "address": server.address,
         "port": PORT,
@@ -79,10 +78,10 @@ def settings(layout: Layout, server: Server) -> str:
         "client": _tls(layout.certificate(CLIENT, server)),
         "monitors": [{"name": o.server, "address": layout.address(o), "port": o.port} for o in monitors],
     }
-    return json.dumps(data, indent=1) + "\n"
+    return json_settings(data)
 
 
-def _tls(certificate: Certificate) -> dict[str, str]:
+def _tls(certificate: Certificate) -> Tls:
     return {"certificate": certificate.certificate_path, "key": certificate.key_path, "ca": certificate.ca_path}
 
 
@@ -94,14 +93,12 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield User(USER)
     yield Directory(ROOT)
     yield File(SETTINGS, settings(layout, server), group=USER, mode=0o640, secret=True)
-    files = {f"{LIBRARY}/{name}": text for name, text in sources().items()}
-    yield from (Directory(path) for path in sorted({str(Path(file).parent) for file in files} | {LIBRARY}))
-    yield from (File(path, text) for path, text in files.items())
-    yield File(UNIT, render("dashboard", UNIT, library=LIBRARY, settings=SETTINGS, user=USER))
+    yield from dashboard_program(PROGRAM)
+    yield File(UNIT, render("dashboard", UNIT, program=PROGRAM, settings=SETTINGS, user=USER))
     certificates = (layout.certificate("dashboard", server), layout.certificate(CLIENT, server))
     yield Unit(
         NAME,
-        restart_on=(UNIT, SETTINGS, *files, *(path for certificate in certificates for path in certificate.paths)),
+        restart_on=(UNIT, SETTINGS, PROGRAM, *(path for certificate in certificates for path in certificate.paths)),
         ready=check_page(layout, server),
         effect="the dashboard is unavailable for a second",
     )

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import cache
 
+from colonnade.components.shared.programs import launched
+from colonnade.model.resources import Archive, File
 from colonnade.model.sources import ROOT, source_files
 
 PROGRAM = "colonnade.observe.dashboard.monitor"
@@ -13,8 +15,11 @@ PAGE = ("colonnade/observe/dashboard", "colonnade/observe/html")
 
 
 @cache
+def dashboard_program(path: str) -> tuple[Archive, File]:
+    return launched(path, PROGRAM, sources())
+
+
 def sources() -> Mapping[str, str]:
     """Returns the text of each file by its path, such as `colonnade/errors.py`."""
     page = (path for folder in PAGE for path in (ROOT / folder).rglob("*") if path.suffix not in (".py", ".pyc", ""))
-    files = source_files(PROGRAM) | {path.relative_to(ROOT).as_posix(): path.read_text() for path in page}
-    return dict(sorted(files.items()))
+    return source_files(PROGRAM) | {path.relative_to(ROOT).as_posix(): path.read_text() for path in page}

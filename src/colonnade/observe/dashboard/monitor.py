@@ -1,20 +1,19 @@
-"""Serves the page on a monitor: `python3 -m MODULE SETTINGS`. It asks Prometheus, and logs in nowhere."""
+"""Serves the page on a monitor: `serve SETTINGS`. It asks Prometheus, and logs in nowhere."""
 
 from __future__ import annotations
 
 import asyncio
 import json
 import ssl
-import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 from starlette.applications import Starlette
 from starlette.types import ASGIApp
 
+from colonnade.model.dashboard_settings import DashboardSettings
 from colonnade.model.outline import Outline, from_json
 from colonnade.observe.dashboard import metrics
 from colonnade.observe.dashboard.live_updates import LiveUpdates
@@ -37,7 +36,7 @@ LOAD = load_queries(LIVE_SECONDS)
 class Settings:
     """What the design wrote for this monitor."""
 
-    data: Mapping[str, Any] = field(repr=False)
+    data: DashboardSettings = field(repr=False)
 
     @property
     def outline(self) -> Outline:
@@ -136,5 +135,5 @@ async def serve(settings: Settings) -> None:
                 task.cancel()
 
 
-if __name__ == "__main__":
-    asyncio.run(serve(Settings(json.loads(Path(sys.argv[1]).read_text()))))
+def main(settings: str) -> None:
+    asyncio.run(serve(Settings(json.loads(Path(settings).read_text()))))

@@ -4,24 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import cache
+from importlib.resources import files
 from itertools import groupby
-from pathlib import Path
 from typing import Any
 
-from jinja2 import Environment, FileSystemLoader, StrictUndefined
+from jinja2 import DictLoader, Environment, StrictUndefined
 
 from colonnade.model.finding import merge_servers
 from colonnade.observe.dashboard import formatting as words
 from colonnade.observe.dashboard.charts import charts
 from colonnade.observe.dashboard.diagram import link_title, narrow, wide
 from colonnade.observe.dashboard.snapshot import Snapshot
-from colonnade.observe.html import FOLDER
 from colonnade.observe.html.text import clean
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status_facts import certificate_days, public_certificates, uploaded_files
 
-PAGE = Path(__file__).parent / "page"
+FILES = {
+    file.name: file.read_text(encoding="utf-8")
+    for folder in (files("colonnade.observe.dashboard") / "page", files("colonnade.observe.html"))
+    for file in folder.iterdir()
+    if file.is_file() and not file.name.endswith(".py")
+}
+"""Templates, styles and shapes by name. They are read at the start: a later `apply` removes a monitor's archive."""
 # In the order in which an incident is worked.
 PARTS = ("verdict", "picture", "traffic", "alerts", "timeline", "servers", "slow", "findings", "sources")
 # More are counted and folded away: a page with 500 alerts is unreadable.
@@ -37,7 +42,7 @@ Parts = Mapping[str, str]
 @cache
 def environment() -> Environment:
     environment = Environment(
-        loader=FileSystemLoader((PAGE, FOLDER)),
+        loader=DictLoader(FILES),
         undefined=StrictUndefined,
         autoescape=True,
         trim_blocks=True,

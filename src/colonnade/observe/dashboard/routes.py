@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from pathlib import Path
 
 from starlette.applications import Starlette
 from starlette.requests import Request
@@ -12,8 +11,7 @@ from starlette.routing import BaseRoute, Mount, Route
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from colonnade.observe.dashboard.live_updates import LiveUpdates
-from colonnade.observe.dashboard.page import PAGE, render_page
-from colonnade.observe.html import FOLDER
+from colonnade.observe.dashboard.page import FILES, render_page
 
 HEADERS = {
     "Content-Security-Policy": (
@@ -46,10 +44,10 @@ def routes(hub: LiveUpdates) -> list[BaseRoute]:
 
 
 def assets() -> list[BaseRoute]:
-    css = _text(FOLDER / "base.css") + _text(PAGE / "dashboard.css")
+    css = FILES["base.css"] + FILES["dashboard.css"]
     return [
         _asset("dashboard.css", css, "text/css"),
-        _asset("dashboard.js", _text(PAGE / "dashboard.js"), "text/javascript"),
+        _asset("dashboard.js", FILES["dashboard.js"], "text/javascript"),
     ]
 
 
@@ -58,10 +56,6 @@ def _asset(name: str, content: str, media_type: str) -> BaseRoute:
         return Response(content, media_type=media_type)
 
     return Route(f"/{name}", answer)
-
-
-def _text(path: Path) -> str:
-    return path.read_text(encoding="utf-8")
 
 
 def guarded(app: ASGIApp, hosts: Collection[str]) -> ASGIApp:
