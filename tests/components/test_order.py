@@ -17,11 +17,11 @@ import requests
 from acme import errors, messages
 from acme.client import ClientNetwork
 
-from colonnade.components.public_certificates import ROOT
+from colonnade.components.public_certificates import ROOT, SETTINGS
 from colonnade.components.public_certificates.names import account_key
 from colonnade.components.shared.private_keys import as_pem
 from colonnade.onhost.programs.public_certificates.order import NONCES, reason, retried, was_refused
-from tests.sites import LETSENCRYPT, VAULT, design_of, example, install_program, with_options
+from tests.sites import LETSENCRYPT, VAULT, design_of, example, file_of, install_program, with_options
 
 TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}
 
@@ -135,6 +135,21 @@ def test_a_ca_that_is_down_has_refused_nothing(authority: Authority) -> None:
     authority.status = 503
     assert authority.is_asked(**TIMER)
     assert authority.is_asked(**TIMER)
+
+
+@pytest.mark.slow
+def test_renew_finds_its_settings_and_order_beside_its_launcher(authority):
+    design, folder = design_of(with_options(example("trio"), LETSENCRYPT)), authority.folder
+    renew, metrics = (install_program(design, "a", f"{ROOT}/{name}", folder) for name in ("renew", "metrics"))
+    settings = json.loads(file_of(design, "a", SETTINGS)) | json.loads((folder / "settings.json").read_text())
+    (folder / "own").write_text(file_of(design, "a", settings["placeholder"]))
+    (folder / "seed").write_text("seed")
+    settings |= {"folder": str(folder), "placeholder": f"{folder}/own", "haproxy": f"{folder}/none", "neighbours": []}
+    (folder / "settings.json").write_text(json.dumps(settings))
+    subprocess.run([renew], env={"CREDENTIALS_DIRECTORY": folder}, check=True)
+    subprocess.run([metrics, folder / "state.json", folder / "metrics.prom"], check=True)
+    assert authority.requests == len(settings["names"])
+    assert (folder / "metrics.prom").read_text().endswith(',issuer="",error="no"} 1\n')
 
 
 def test_a_ca_that_takes_no_connection_has_refused_nothing():

@@ -5,9 +5,11 @@ from __future__ import annotations
 import json
 import re
 import subprocess
-import sys
+import sysconfig
 from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from threading import Thread
 
 import pytest
 
@@ -19,7 +21,7 @@ from colonnade.components.public_certificates.options import CertificateOptions
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Site
 from colonnade.onhost.programs.public_certificates.dns_record import reason
-from tests.sites import VAULT, design_of, example, file_of, with_options
+from tests.sites import VAULT, design_of, example, file_of, install_program, with_options
 
 HETZNER = {"provider": "hetzner", "secrets": {"auth_token": "DNS_TOKEN"}}
 OPTIONS = CertificateOptions.model_validate({"from": "letsencrypt", "dns": HETZNER})
@@ -62,19 +64,44 @@ def test_the_token_is_in_one_file_that_only_root_reads(site: Site) -> None:
     assert [(file.path, file.mode, file.secret) for file in files] == [(DNS, 0o600, True)]
 
 
-def test_load_balancers_get_the_library_with_one_provider(site: Site, tmp_path: Path) -> None:
-    """It works there without anything else of the operator's."""
-    server = design_of(site, TOKEN).servers["a"]
-    for _, file in server.all(File):
+def install_dns_record(server_design, folder):
+    """Installs the program and its library. Its Python has the tests' libraries but lexicon, and asks no DNS."""
+    for _, file in server_design.servers["a"].all(File):
         if file.path.startswith(f"{ROOT}/lexicon/"):
-            path = tmp_path / Path(file.path).relative_to(ROOT)
+            path = folder / Path(file.path).relative_to(ROOT)
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(file.content)
-    assert {path.stem for path in (tmp_path / "lexicon/_private/providers").iterdir()} == {"__init__", "hetzner"}
-    program = f"import sys; sys.path.insert(0, {str(tmp_path)!r}); import lexicon.client as c; print(c.__file__)"
-    done = subprocess.run([sys.executable, "-I", "-c", program], capture_output=True, text=True, check=True)
-    assert done.stdout.startswith(str(tmp_path))
+    (debian := folder / "debian").mkdir()
+    for library in Path(sysconfig.get_path("purelib")).iterdir():
+        if "lexicon" not in library.name:
+            (debian / library.name).symlink_to(library)
+    program = install_program(server_design, "a", f"{ROOT}/dns-record", folder)
+    stand_ins = f"import sys\nsys.path.append('{debian}')\nimport dns.resolver\n"
+    stand_ins += "dns.resolver.zone_for_name = lambda name: dns.name.from_text('example.com')\n"
+    program.write_text(program.read_text().replace(" -I\n", " -IS\n").replace("import sys\n", stand_ins))
+    return program
+
+
+def test_load_balancers_get_the_library_with_one_provider(site: Site) -> None:
+    server = design_of(site, TOKEN).servers["a"]
+    providers = {Path(file.path).stem for _, file in server.all(File) if "/lexicon/_private/providers/" in file.path}
+    assert providers == {"__init__", "hetzner"}
     assert "python3-dnspython" in {package.name for _, package in server.all(Package)}
+
+
+@pytest.mark.slow
+def test_the_program_finds_the_library_beside_its_launcher(site, tmp_path):
+    with HTTPServer(("127.0.0.1", 0), BaseHTTPRequestHandler) as provider:
+        Thread(target=provider.serve_forever, args=(0.01,), daemon=True).start()
+        url = f"http://127.0.0.1:{provider.server_port}"
+        dns = {"provider": "directadmin", "options": {"endpoint": url}, "secrets": {"auth_password": "DNS_TOKEN"}}
+        options = CertificateOptions.model_validate({"from": "letsencrypt", "dns": dns})
+        design = design_of(with_options(site, options), TOKEN)
+        (tmp_path / "dns").write_text(file_of(design, "a", DNS))
+        command = [install_dns_record(design, tmp_path), "remove", "_acme-challenge.example.com", "value"]
+        done = subprocess.run(command, env={"CREDENTIALS_DIRECTORY": tmp_path}, capture_output=True, text=True)
+        provider.shutdown()
+    assert done.returncode == 1 and "HTTPError: 501" in done.stderr and url in done.stderr, done.stderr
 
 
 @pytest.mark.parametrize("provider", provider_names())

@@ -3,6 +3,7 @@
 import json
 import re
 import socket
+import subprocess
 import threading
 import time
 from dataclasses import dataclass, field, replace
@@ -11,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.custom_domains import SETTINGS
+from colonnade.components.custom_domains import PROGRAM, SETTINGS
 from colonnade.components.custom_domains.paths import FOLDER
 from colonnade.components.custom_domains.probes import read_lists
 from colonnade.model.diagnostic import Answer
@@ -21,7 +22,7 @@ from colonnade.onhost.programs.custom_domains.running_haproxy import Haproxy
 from colonnade.onhost.programs.public_certificates.account import Account
 from colonnade.onhost.programs.public_certificates.certificate import Certificate
 from tests.components.test_public_certificates import Authority
-from tests.sites import LETSENCRYPT, design_of, example, file_of, with_options
+from tests.sites import LETSENCRYPT, design_of, example, file_of, install_program, with_options
 
 pytestmark = pytest.mark.slow
 
@@ -118,6 +119,25 @@ def test_one_load_balancer_orders_and_all_serve_the_same_certificate(world):
     assert (world.orders, world.served("a")) == ([("a", ADA)], world.served("b"))
     assert world.state("a", ADA)["state"] == world.state("b", ADA)["state"] == "active"
     assert "PRIVATE" not in a.answer([ADA])[ADA]
+
+
+def test_the_installed_daemon_serves_what_it_has_stored_and_tells_systemd(world):
+    settle(a := world.start("a"))
+    world.stop("a")
+    folder = world.folder / "a"
+    for name in ("metrics", "certificates.list"):
+        (folder / name).unlink()
+    (folder / "settings.json").write_text(json.dumps(a.settings))
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(f"\0{folder.parent.name}{world.port}")
+        systemd.settimeout(60)
+        variables = {"CREDENTIALS_DIRECTORY": world.folder, "NOTIFY_SOCKET": f"@{folder.parent.name}{world.port}"}
+        with subprocess.Popen([install_program(world.design, "a", PROGRAM, folder)], env=variables) as daemon:
+            try:
+                assert systemd.recv(64) == b"READY=1"
+            finally:
+                daemon.kill()
+    assert (list(world.served("a")), world.warnings("a")) == ([ADA], ([], []))
 
 
 def test_the_next_one_takes_over_with_the_pauses_and_the_first_one_catches_up(world):
