@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import re
 import socket
 import subprocess
 from dataclasses import replace
 from pathlib import Path
+from socketserver import StreamRequestHandler, UnixStreamServer
 from threading import Thread
 
 import pytest
@@ -50,7 +52,6 @@ def test_of_an_address_that_went_only_connections_with_a_request_in_flight_stay(
     left = f"echo ESTAB; >{tmp_path}/sessions"
     killed = f"printf '%s|' \"$@\" >>{tmp_path}/asked; echo >>{tmp_path}/asked"
     commands = {
-        "socat": f"cat {tmp_path}/sessions",
         "ss": f"if [ $1 = --kill ]; then {killed}; elif [ -s {tmp_path}/sessions ]; then {left}; fi",
         "ip": "exit",
     }
@@ -60,7 +61,19 @@ def test_of_an_address_that_went_only_connections_with_a_request_in_flight_stay(
     by_provider = design_of(with_options(example("guestbook"), MoverOptions(provider="aws")))
     program = install_program(by_provider, "lb1", "/etc/keepalived/close-connections", tmp_path)
     environment = {"PATH": f"{tmp_path}:/usr/bin:/bin"}
-    subprocess.run([str(program), "203.0.113.10"], env=environment, check=True)
+
+    class Haproxy(StreamRequestHandler):
+        def handle(self):
+            if self.rfile.readline() == b"show sess\n":
+                self.wfile.write((tmp_path / "sessions").read_bytes())
+
+    program.with_suffix(".json").write_text(json.dumps({"haproxy": f"{tmp_path}/admin"}))
+    patient = "sys.modules[main.__module__].ANSWER_SECONDS = 50\nsys.exit("
+    program.write_text(program.read_text().replace("sys.exit(", patient))
+    with UnixStreamServer(f"{tmp_path}/admin", Haproxy) as haproxy:
+        Thread(target=haproxy.serve_forever, args=(0.01,), daemon=True).start()
+        subprocess.run([str(program), "203.0.113.10"], env=environment, check=True)
+        haproxy.shutdown()
     kill = "--kill|--tcp|--numeric|state|established|src|203.0.113.10|and|not|"
     stay = "dst 192.0.2.7:5555 or dst 198.51.100.9:5556 or dst [2001:db8::1]:5557"
     # One line each: ss takes a filter of several lines for none, and keeps everything.

@@ -21,7 +21,7 @@ from colonnade.components.shared.haproxy_admin import (
     NOT_CHECKS,
     nothing_in_flight_anywhere,
 )
-from colonnade.components.shared.programs import python_program, shell_programs
+from colonnade.components.shared.programs import json_settings, python_program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.timeouts import HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER
 from colonnade.model import recovery
@@ -33,6 +33,7 @@ from colonnade.model.layout import Facts, Layout, Listener, Offer
 from colonnade.model.probe import Reading
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, VirtualAddress, is_ipv6
+from colonnade.onhost.programs.keepalived import close_connections
 
 PROGRAMS = "/etc/keepalived"
 CONFIG = f"{PROGRAMS}/keepalived.conf"
@@ -111,7 +112,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "DRAINED": HANDED_OVER,
         "NEIGHBOURS": neighbours,
         "LOST_SERVERS": recovery.LOST,
-        "HAPROXY": BALANCER,
         "ANSWER_SECONDS": HAPROXY_ANSWER_WITH_MOVER if is_moved_by_provider(site) else HAPROXY_ANSWER,
         "MARK": MARK,
         "TABLE": TABLE,
@@ -120,7 +120,12 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "RELEASED": f"{PROGRAMS}/{released}",
         "ADDRESSES": " ".join(vip.address for vip in site.vips),
     }
-    names = ("haproxy-alive", "watch-haproxy", "on-release", released)
+    names = ["haproxy-alive", "watch-haproxy", "on-release"]
+    if is_moved_by_provider(site):
+        yield File(f"{PROGRAMS}/{released}.json", json_settings(close_connections.Settings(haproxy=BALANCER)))
+        yield from python_program(f"{PROGRAMS}/{released}", "keepalived.close_connections")
+    else:
+        names.append(released)
     yield from shell_programs("keepalived", PROGRAMS, *names, **settings)
     if peers:
         yield from haproxy_watch.resources()
