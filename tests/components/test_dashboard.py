@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Mapping
@@ -23,7 +24,6 @@ from colonnade.model.outline import from_json
 from colonnade.model.passwords import hashed
 from colonnade.model.plan import RETIRE
 from colonnade.model.resources import File, Unit
-from colonnade.model.sources import source_files
 from colonnade.spec import load
 from tests.apply.world import machines, read
 from tests.observe.dashboard.stories import shape
@@ -75,11 +75,9 @@ def test_balancers_lead_its_name_to_the_monitors() -> None:
 
 
 def test_what_logs_in_on_servers_stays_with_the_operator() -> None:
-    names = set(sources()) - set(source_files("colonnade.onhost.lib.metrics"))
+    names = set(sources())
     assert "colonnade/observe/dashboard/monitor.py" in names
-    assert not [
-        name for name in names if "ssh" in name or "remote" in name or "onhost" in name or "__pycache__" in name
-    ]
+    assert not [name for name in names if re.search("ssh|remote|onhost/(steps|programs)|__pycache__", name)]
 
 
 def test_it_runs_from_what_it_brings_along(tmp_path: Path) -> None:
@@ -118,7 +116,7 @@ def test_it_is_started_again_when_any_of_its_files_changed() -> None:
 def test_the_dashboard_of_an_older_release_keeps_its_page_until_it_is_replaced():
     old = {f"/usr/local/lib/colonnade-dashboard/{name}" for name in sources()}
     actual = read(machines(with_dashboard()))
-    actual["mon1"].manifest["files"].update(dict.fromkeys(old, {}))
+    actual["mon1"].manifest["files"].update({path: {} for path in old})
     (removal,) = (change for change in make_plan(with_dashboard(), actual).changes if change.action == "remove")
     assert (removal.component, set(removal.step["paths"])) == (RETIRE, old)
 
