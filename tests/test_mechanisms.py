@@ -115,3 +115,17 @@ def test_no_python_is_piped_to_a_server() -> None:
     assert PIPED_PYTHON.search("python3 -IS - colonnade") and not PIPED_PYTHON.search("python3 -IS -m venv")
     files = (path for path in SOURCE.rglob("*.*") if path.suffix in (".py", ".sh"))
     assert [str(path.relative_to(SOURCE)) for path in files if PIPED_PYTHON.search(path.read_text())] == []
+
+
+@pytest.mark.parametrize(
+    ("pattern", "second_version", "versions"),
+    [
+        (r"# TYPE |\.prom\b.*\"w", 'file.write(f"# TYPE {name} gauge")', {"onhost/lib/metrics.py"}),
+        (r"aws4_request|--aws-sigv4", "curl --aws-sigv4 aws:amz", {"onhost/lib/aws.py"}),
+        (r"x-amz-content-sha256|\bboto3\b", "import boto3", {"onhost/lib/bucket.py"}),
+    ],
+)
+def test_metrics_signatures_and_requests_to_a_bucket_come_from_the_library(pattern, second_version, versions):
+    assert re.search(pattern, second_version)
+    files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
+    assert {str(path.relative_to(SOURCE)) for path in files if re.search(pattern, path.read_text())} == versions
