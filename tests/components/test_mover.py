@@ -210,3 +210,12 @@ def test_the_providers_own_clients_take_the_double_for_the_provider(tmp_path: Pa
             command = [str(tmp_path / "bin/python"), str(program), provider, url, VIP]
             done = subprocess.run(command, text=True, capture_output=True)
             assert (done.stdout.strip(), double.targets[VIP]) == ("2", 2), done.stderr
+
+
+def test_only_the_addresses_that_a_balancer_holds_have_a_metric(tmp_path, monkeypatch):
+    monkeypatch.setattr(mover, "STATE", f"{tmp_path}/state")
+    monkeypatch.setattr(mover, "path_of", lambda name: f"{tmp_path}/{name}")
+    mover.report(texts := {"a": HERE, "b": "timed out", "c": ""})
+    assert json.loads((tmp_path / "state").read_text()) == texts
+    samples = (tmp_path / "mover").read_text().splitlines()[2:]
+    assert samples == [f'{mover.METRIC}{{address="a"}} 1', f'{mover.METRIC}{{address="b"}} 0']
