@@ -42,6 +42,7 @@ WITHOUT_DEADLINE = {
     "onhost/lib/etcd.py:_first_answer": "ends its threads after the client's seconds",
     "onhost/lib/etcd.py:read": "_first_answer ends it",
     "onhost/steps/collect.py:wait": "the unit has TimeoutStartSec",
+    "onhost/steps/fault_actions.py:fill_disks": "the undo of the fault stops its unit",
     "onhost/steps/migrate.py:run_migration": "the unit has TimeoutStartSec",
     "onhost/steps/pausing.py:stop_app": "each unit has TimeoutStopSec",
     "onhost/steps/packages.py:_report_activity": "reports apt's progress until apt ends",

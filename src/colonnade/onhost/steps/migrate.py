@@ -28,6 +28,7 @@ PAUSE = 0.1
 # Seconds before an answer with new output, and the most bytes in that answer.
 OUTPUT_EVERY, MOST_OUTPUT = 2.0, 4000
 # While the unit $1 runs, a log $2 of more than 64 MB loses all but its last MB and its word on a way back.
+# It runs in a unit of its own, which outlives the agent, and the agent brings no files besides its modules.
 SHORTEN = f"""
 while sleep 1; [ "$(systemctl show -P ActiveState "$1")" = activating ]; do
     [ "$(stat -c %s "$2")" -gt {64 << 20} ] || continue
@@ -134,7 +135,6 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
     done = run([*words, "--expand-environment=no", *property_flags(properties), *unit["command"]])
     if done.returncode:
         raise Failed("the migration could not be started", done.stdout)
-    # A unit of its own, since the caller may go before the migration ends.
     run(["systemd-run", "--quiet", "--collect", "--expand-environment=no", "/bin/sh", "-c", SHORTEN, "sh", name, log])
 
 
