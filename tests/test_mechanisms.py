@@ -25,7 +25,7 @@ OWN_SCRIPTS = {
     "components/deploy_keys/grant.py": "joins two generated scripts",
     "components/exporters/patched.py": "one command, whose text has lines",
     "components/patroni/diagnostics/query.py": "one line before a generated command",
-    "onhost/steps/migrate.py": "reaches a server as one module, without files beside it",
+    "onhost/steps/migrate.py": "for a unit that outlives the agent, which brings only modules",
     "operations/deploy/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
 }
 
@@ -129,3 +129,48 @@ def test_metrics_signatures_and_requests_to_a_bucket_come_from_the_library(patte
     assert re.search(pattern, second_version)
     files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
     assert {str(path.relative_to(SOURCE)) for path in files if re.search(pattern, path.read_text())} == versions
+
+
+# After the app's name, or a pattern for it, comes the @ of a worker or the - of a process or a job.
+APP_UNIT = re.compile(r"colonnade-(_|\*|\{\w+\}|\(.+\)|\[\^.+\]\+)[@-]")
+SHELL_WRITE = re.compile(r"sync \S+ && mv ")
+OWN_WRITES = {
+    "onhost/lib/files.py": "the one write",
+    "onhost/steps/drill_files.py": "tells a failed write from an unknown outcome",
+    "onhost/steps/uploads.py": "copies streams that may be larger than the memory",
+}
+
+
+def has_string(pattern: re.Pattern[str], source: str) -> bool:
+    return any(map(pattern.search, strings(ast.parse(source))))
+
+
+@pytest.mark.parametrize(
+    ("pattern", "second_versions", "owner"),
+    [
+        (
+            APP_UNIT,
+            ('f"colonnade-{app}@1"', 'f"colonnade-{app}-{job}.timer"', r'r"colonnade-(\w+)@"', '"colonnade-*@*"'),
+            "onhost/lib/unit_names.py",
+        ),
+        (SHELL_WRITE, ('f"cat >{path}.new && sync {path}.new && mv {path}.new {path}"',), "model/scripts.py"),
+    ],
+    ids=["the name of an app's unit", "a durable write in shell"],
+)
+def test_one_module_has_the_text(pattern, second_versions, owner):
+    assert all(has_string(pattern, f"A = {text}") for text in second_versions)
+    sources = {str(path.relative_to(SOURCE)): path.read_text() for path in SOURCE.rglob("*.py")}
+    suspects = {name: text for name, text in sources.items() if "colonnade-" in text or "sync " in text}
+    assert {name for name, text in suspects.items() if has_string(pattern, text)} <= {owner}
+
+
+def writes_and_renames(source: str) -> bool:
+    functions = (ast.unparse(node) for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef))
+    writes, renames = r"'wb?'|O_WRONLY|\.write_(text|bytes)\(", r"\bos\.(replace|rename)\(|\bpart\.(replace|rename)\("
+    return any(re.search(writes, function) and re.search(renames, function) for function in functions)
+
+
+def test_servers_replace_files_with_write_atomically():
+    assert writes_and_renames('def save():\n open("a.new", "w").write("")\n os.replace("a.new", "a")')
+    files = (path for path in SOURCE.glob("onhost/**/*.py") if writes_and_renames(path.read_text()))
+    assert {str(path.relative_to(SOURCE)) for path in files} == set(OWN_WRITES)
