@@ -14,11 +14,7 @@ from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import journal_of
-from colonnade.components.shared.programs import json_settings as json_settings
-from colonnade.components.shared.programs import python_program as python_program
-from colonnade.components.shared.programs import script as script
 from colonnade.components.shared.programs import shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer

@@ -21,11 +21,7 @@ from colonnade.components.shared.postgres.clients import (
 )
 from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.options import PatroniOptions
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import pool_clients
 from colonnade.model.component import Component

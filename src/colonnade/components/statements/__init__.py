@@ -4,11 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.programs import json_settings as json_settings
 from colonnade.components.shared.programs import python_program
-from colonnade.components.shared.programs import script as script
-from colonnade.components.shared.programs import shell_programs as shell_programs
-from colonnade.components.shared.programs import single_file as single_file
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
