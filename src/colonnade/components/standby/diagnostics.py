@@ -113,7 +113,7 @@ def takeover_checks(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     extensions = shell_script("components/standby", "missing-extensions", PSQL=psql)
     disk = f"du -sB1 {data} | cut -f 1 && df --output=avail -B1 {data} | tail -n 1"
     heartbeat = f"{psql} -d postgres -c 'SELECT spec FROM {HEARTBEAT}'"  # noqa: S608
-    specs = f"{heartbeat} && grep '^ \"spec\":' {ROOT}/watch.json | cut -d '\"' -f 4"
+    specs = f"{heartbeat} && grep '^ *\"spec\":' {ROOT}/watch.json | cut -d '\"' -f 4"
     yield Diagnostic(STANDBY, FOLLOWER_CHECK, partial(read_follower, partner), READ_GAUGES)
     yield Diagnostic(STANDBY, "the spec", partial(read_specs, partner, applied_digest(partner, layout.vault)), specs)
     yield Diagnostic(STANDBY, "extensions", read_extensions, extensions)

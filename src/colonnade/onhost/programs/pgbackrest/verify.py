@@ -56,7 +56,11 @@ def check(copy: Copy) -> None:
     call_with_progress("checks pages", *AS_POSTGRES, f"{copy.bin}/pg_checksums", "--progress", "-c", "-D", copy.folder)
 
 
-def report(path: str, **gauges: int) -> None:
-    gauges["verification_timestamp_seconds"] = int(time.time())
-    samples = [Sample(f"colonnade_backup_{name}", value) for name, value in gauges.items()]
+def report(path: str, verified: int, recovery_seconds: int, lost_seconds: int) -> None:
+    samples = [
+        Sample("colonnade_backup_verified", verified),
+        Sample("colonnade_backup_verification_timestamp_seconds", int(time.time())),
+        Sample("colonnade_backup_recovery_seconds", recovery_seconds),
+        Sample("colonnade_backup_lost_seconds", lost_seconds),
+    ]
     write_metrics(path, samples, {sample.name: "" for sample in samples}, durable=True)
