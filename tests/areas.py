@@ -169,7 +169,7 @@ AREAS = {
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
-        "onhost/programs/patroni/heal onhost/programs/patroni/progress components/pgbackrest/programs/push-",
+        "onhost/programs/patroni/heal onhost/programs/patroni/progress onhost/programs/pgbackrest/push_wal",
     ),
     "images": Area(
         _in("lab", "images guestbook_image"),
@@ -272,7 +272,7 @@ AREAS = {
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
         _in("operations/restore", "programs"),
-        "onhost/steps/choose_backup components/pgbackrest/programs/fetch- onhost/programs/pgbackrest "
+        "onhost/steps/choose_backup onhost/programs/pgbackrest "
         "operations/backup/server_programs",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),

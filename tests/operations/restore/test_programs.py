@@ -42,6 +42,7 @@ __all__ = ["root"]
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 REHEARSAL = (REHEARSAL_SOCKETS, REHEARSAL_PORT)
 VERIFY = f"{ROOT}/verify now"
+HANG = f"""sed -i '/^import sys/a if sys.argv[1] == "serve": __import__("signal").pause()' {ROOT}/fetch-wal"""
 OLD = "/var/lib/postgresql/old"
 KEYS = "/etc/colonnade/tls/postgres/server"
 TLS = (f"ssl_cert_file = '{KEYS}.crt'", f"ssl_key_file = '{KEYS}.key'")
@@ -50,13 +51,13 @@ TLS = (f"ssl_cert_file = '{KEYS}.crt'", f"ssl_key_file = '{KEYS}.key'")
 @pytest.fixture(scope="module")
 def container(root, tmp_path_factory):
     with booted(root, tmp_path_factory.mktemp("server")) as server:
-        server.run(f"cp {ROOT}/settings* /root")
+        server.run(f"cp {ROOT}/settings* {ROOT}/fetch-wal /root")
         yield server
 
 
 @pytest.fixture
 def server(container):
-    container.run(f"cp /root/settings* {ROOT}")
+    container.run(f"cp /root/settings* /root/fetch-wal {ROOT}")
     container.begin_anew()
     return container
 
@@ -219,7 +220,7 @@ def test_a_copy_that_makes_no_progress_fails_and_is_removed(server):
     server.archive()
     # The restore_command hangs.
     server.run(f"""sed -i 's/"patience": 600/"patience": 15/' {ROOT}/settings.json
-        echo 'case $0$1 in *fetch-walserve) exec sleep infinity ;; esac' >>{ROOT}/settings""")
+        {HANG}""")
     failed = beside(server, moment, check=False)
     assert failed.returncode and "no progress for 15 s" in failed.stdout and "progress: replays WAL" in failed.stdout
     assert server.run("ls /var/lib/postgresql").stdout == "17\n"
@@ -232,7 +233,7 @@ def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server
     assert server.run(f"{{ {VERIFY} || echo interrupted >&2; }} | true").stdout.endswith("interrupted\n")
     assert server.run("ls /var/lib/postgresql").stdout == "17\n"
     # As `systemctl stop` does it, while the copy waits for WAL.
-    server.run(f"""echo 'case $0$1 in *fetch-walserve) exec sleep infinity ;; esac' >>{ROOT}/settings
+    server.run(f"""{HANG}
         {VERIFY} & until systemctl -q is-active colonnade-verification; do kill -0 $!; sleep 0.1; done
         kill -TERM $!; wait $! || [ $? = 141 ]""")
     assert server.run("ls /var/lib/postgresql").stdout == "17\n"

@@ -19,7 +19,7 @@ from colonnade.components.pgbackrest.configuration import (
 )
 from colonnade.components.pgbackrest.diagnostics import diagnostics
 from colonnade.components.pgbackrest.keeper import FULL_DUE, keeper_programs
-from colonnade.components.pgbackrest.options import STANZA, BackupOptions, backup_servers, repositories
+from colonnade.components.pgbackrest.options import PUSH_WAL, STANZA, BackupOptions, backup_servers, repositories
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.postgres.disk import reserve
@@ -36,6 +36,7 @@ from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
 from colonnade.onhost.lib.wal import segment_at
+from colonnade.onhost.programs.pgbackrest.fetch_wal import FAILED
 from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
 
 ROOT = "/etc/colonnade/backups"
@@ -76,12 +77,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield File(STORAGE_CA, options.ca)
     singles = list(_single_repositories(layout, server))
     yield from singles
-    # PostgreSQL starts these two for each WAL segment, so they are shell.
+    # The settings of the next two programs, which start for each WAL segment: JSON would take too long.
     yield from shell_programs(
         "pgbackrest",
         ROOT,
-        "fetch-wal",
-        "push-to-pgbackrest",
         STANZA=STANZA,
         SINGLE_REPOSITORIES=" ".join(file.path for file in singles),
         CHOICE=f"{SPOOL}/repositories",
@@ -89,6 +88,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         BACKLOG=segment_at(reserve(layout) // 4),
         **(partner.SETTINGS if layout.site.partner else {}),
     )
+    yield from python_program(PUSH_WAL, "pgbackrest.push_wal")
+    yield from python_program(f"{ROOT}/fetch-wal", "pgbackrest.fetch_wal", crash_status=FAILED)
     yield File(f"{ROOT}/{FILE}", json_settings(_settings(layout, server)))
     for name in PROGRAMS:
         yield from python_program(f"{ROOT}/{name}", f"pgbackrest.{name.replace('-', '_')}")

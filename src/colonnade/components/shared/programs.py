@@ -28,21 +28,25 @@ LAUNCHER = """#!/usr/bin/python3 {options}
 # {managed}
 import sys
 
-sys.path.insert(0, "{archive}")
+{on_exception}sys.path.insert(0, "{archive}")
 from {module} import main
 
 sys.exit(main({arguments}))
 """
+ON_EXCEPTION = "sys.excepthook = lambda *error: (sys.__excepthook__(*error), sys.exit({status}))\n"
 
 
 @cache
-def python_program(path: str, program: str) -> tuple[Archive, File]:
-    """Returns the archive of a module of `onhost/programs/`, and the launcher that calls its `main`."""
+def python_program(path: str, program: str, crash_status: int = 1) -> tuple[Archive, File]:
+    """Returns the archive of a module of `onhost/programs/`, and the launcher that calls its `main`.
+
+    `crash_status` is the exit status after an uncaught exception, also if the archive is missing or damaged.
+    """
     module = f"{PACKAGE}.{program}"
-    return launched(path, module, source_files(module))
+    return launched(path, module, source_files(module), crash_status)
 
 
-def launched(path: str, module: str, files: Mapping[str, str]) -> tuple[Archive, File]:
+def launched(path: str, module: str, files: Mapping[str, str], crash_status: int = 1) -> tuple[Archive, File]:
     """Returns the archive of these files, and the module's launcher. A `main` with parameters gets the arguments."""
     packed = pack(files)
     name = f"{module.rpartition('.')[2]}-{hashlib.sha256(packed).hexdigest()[:16]}.zip"
@@ -50,7 +54,10 @@ def launched(path: str, module: str, files: Mapping[str, str]) -> tuple[Archive,
     # Without Debian's libraries on its path, Python starts in half the time.
     options = "-I" if _needs_libraries(files) else "-IS"
     arguments = "" if "\ndef main()" in source_text(module) else "*sys.argv[1:]"
-    text = LAUNCHER.format(options=options, managed=MANAGED, archive=archive.path, module=module, arguments=arguments)
+    hook = "" if crash_status == 1 else ON_EXCEPTION.format(status=crash_status)
+    text = LAUNCHER.format(
+        options=options, managed=MANAGED, on_exception=hook, archive=archive.path, module=module, arguments=arguments
+    )
     return archive, File(path, text, mode=0o755)
 
 
