@@ -10,6 +10,7 @@ from colonnade.components.app.sandbox import root
 from colonnade.model.app import App
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.lib.unit_names import AppUnit
 
 
 class OldCopy(NamedTuple):
@@ -21,7 +22,8 @@ class OldCopy(NamedTuple):
 
 
 def old_copies_script(app: App) -> str:
-    return shell_script("components/app", "old-copies", APP=app.name, ROOT=root(app))
+    workers, processes = AppUnit(app.name, instance="").stem, AppUnit(app.name, "*", "[0-9]*").service
+    return shell_script("components/app", "old-copies", ROOT=root(app), WORKER_PREFIX=workers, PROCESS_GLOB=processes)
 
 
 def parse_old_copies(text: str) -> list[OldCopy]:
