@@ -67,7 +67,8 @@ WITHOUT_DEADLINE = {
     "rehearse/watch-locks.sql": "ends with the migration, or with the copy",
     "dumps/refresh-views.sql": "each round refreshes a view, or fails",
     "standby/export-cache.sh": "each round exports a batch of keys, and has a timeout",
-    "valkey/guard-password.sh": DAEMON,
+    "valkey/guard_password.py:main": DAEMON,
+    "valkey/guard_password.py:watch": DAEMON,
 }
 
 

@@ -7,6 +7,7 @@ import json
 import pytest
 
 from colonnade.components.valkey import FORGET, STATE, WITHOUT_MAJORITY
+from colonnade.components.valkey.instance import GUARD
 from colonnade.model.recovery import LOST
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
 from colonnade.onhost.steps.cache_hand_over import hand_over_caches
@@ -44,6 +45,13 @@ def is_primary(server):
     return server.run(f"{ASK} web ROLE").startswith("master")
 
 
+def is_guarded(server):
+    """Returns whether a primary has only the app's permission for CONFIG GET, and a replica only the password."""
+    has_password = len(server.run(f"{ASK} web CONFIG GET primaryauth").split()) == 2
+    may_read = server.run(f"{ASK} web ACL DRYRUN web CONFIG GET maxmemory") == "OK"
+    return (may_read, has_password) == ((True, False) if is_primary(server) else (False, True))
+
+
 def await_primary(members):
     """Returns the primary once all others replicate it, and each Sentinel knows that."""
 
@@ -57,6 +65,7 @@ def await_primary(members):
         )
 
     until(is_whole, "the cache is not whole", 120)
+    until(lambda: all(map(is_guarded, members)), "a Valkey's password or permission does not suit its role")
     return next(filter(is_primary, members))
 
 
@@ -65,6 +74,7 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
     with servers.containers(root, servers.designed_site(tmp_path, "abc")) as started:
         members = list(started.values())
         for member in members:
+            member.start("guard", f"{GUARD} web")
             start(member)
         first = await_primary(members)
         assert first.name == "a"
@@ -109,3 +119,4 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
         assert survivor.run(f"{ASK} web APPEND key !") == "5"
         survivor.run(f"rm {LOST}; {WITHOUT_MAJORITY}")
         assert survivor.run(f"{ASK} web CONFIG GET min-replicas-to-write").split()[1] == "1"
+        assert [member.log("guard") for member in members] == [""] * 3

@@ -35,6 +35,7 @@ from colonnade.model.recovery import LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
+from colonnade.onhost.programs.valkey import guard_password
 from colonnade.onhost.programs.valkey.settings import Settings
 from colonnade.onhost.steps.cache_hand_over import hand_over_caches
 
@@ -46,6 +47,7 @@ PROGRAMS = {
     f"{ROOT}/keep-sentinel-state": "keep_sentinel_state",
     f"{ROOT}/find-primary": "find_primary",
     FORGET: "forget_peers",
+    GUARD: "guard_password",
     WITHOUT_MAJORITY: "without_majority",
 }
 STATE = f"{DATA}/sentinel"
@@ -126,8 +128,15 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(f"{ROOT}/settings.json", json_settings(settings))
     for path, program in PROGRAMS.items():
         yield from python_program(path, f"valkey.{program}")
-    for name in ("reload", "guard-password"):
-        yield File(f"{ROOT}/{name}", script("valkey", f"{name}.sh"), mode=0o755)
+    guard: guard_password.Settings = {
+        "address": server.address,
+        "ca": layout.certificate("valkey", server).ca_path,
+        "user": users.OPERATOR,
+        "ports": {app.name: app.cache_port for app in site.apps},
+        "passwords": {app.name: password(users.purpose(app, users.OPERATOR)) for app in site.apps},
+    }
+    yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
+    yield File(f"{ROOT}/reload", script("valkey", "reload.sh"), mode=0o755)
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
         yield File(path, render("valkey", path, state=STATE, program=GUARD))
 

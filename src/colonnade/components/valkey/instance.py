@@ -67,4 +67,6 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         progress=f"{ASK} {app.name} INFO persistence | sed -n 's/^loading_loaded_perc:/loads its data, percent: /p'",
         effect="replica: none; primary: sessions wait a few seconds",
     )
-    yield Unit(f"colonnade-cache-guard@{app.name}.service", restart_on=(GUARD, GUARD_UNIT, ASK), interrupts=False)
+    yield Unit(
+        f"colonnade-cache-guard@{app.name}.service", restart_on=(GUARD, f"{GUARD}.json", GUARD_UNIT), interrupts=False
+    )
