@@ -232,7 +232,8 @@ AREAS = {
     ),
     "placement": Area(
         _in("lab/placement", "processes disk"),
-        "components/disks components/app/*once onhost/programs/app/*lease */placement.py model/app_disks",
+        "components/disks onhost/programs/disks components/app/*once "
+        "onhost/programs/app/*lease */placement.py model/app_disks",
     ),
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
@@ -272,8 +273,7 @@ AREAS = {
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
         _in("operations/restore", "programs"),
-        "onhost/steps/choose_backup onhost/programs/pgbackrest "
-        "operations/backup/server_programs",
+        "onhost/steps/choose_backup onhost/programs/pgbackrest operations/backup/server_programs",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(

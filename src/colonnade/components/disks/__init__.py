@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 
 from colonnade.components.app.api import account, worker_probes
-from colonnade.components.shared.programs import script
+from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Disk
 from colonnade.model.app_disks import DISKS, disk_folder, disk_unit, lock_unit
@@ -18,12 +18,11 @@ from colonnade.model.component import Component
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
-from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server
 
 NAME = "disks"
 ROOT = "/etc/colonnade/disks"
-MOUNT = f"{ROOT}/mount"
+MOUNT, RESERVE = f"{ROOT}/mount", f"{ROOT}/reserve"
 UNITS = "/etc/systemd/system"
 
 
@@ -37,11 +36,13 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         context = {"app": app, "folder": folder, "unit": unit}
         yield Package("e2fsprogs")
         yield from (Directory(path) for path in (ROOT, DISKS, folder, f"{folder}/mount"))
-        yield File(MOUNT, script(NAME, "mount.sh"), mode=0o755)
+        yield from python_program(MOUNT, "disks.mount")
+        # Early, because it prepares another file.
+        yield from (replace(file, early=True) for file in python_program(RESERVE, "disks.reserve"))
         yield File(
             f"{UNITS}/{unit}",
             render(NAME, f"{UNITS}/colonnade-disk.service", program=MOUNT, account=account(app.name), **context),
-            prepare=shell_script("components/disks", "reserve", IMAGE=f"{folder}/image", GB=disk.size),
+            prepare=f"{RESERVE} {folder}/image {disk.size}",
         )
         yield File(f"{UNITS}/{lock_unit(app, '')}", render(NAME, f"{UNITS}/colonnade-disk-lock@.service", **context))
         yield Unit(unit, restart_on=(f"{UNITS}/{unit}",), effect=f"{app.name} is down until it has restarted")

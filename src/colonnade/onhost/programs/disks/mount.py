@@ -1,0 +1,43 @@
+"""mount FOLDER ACCOUNT: checks the file system in FOLDER/image, lets it fill that file, and mounts it for ACCOUNT."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+
+from colonnade.onhost.programs.disks.commands import output, run
+
+
+def file_system_size(header: str) -> int:
+    """Returns the bytes of a file system, from the output of `dumpe2fs -h`."""
+    fields = {name: value for name, _, value in (line.partition(":") for line in header.splitlines())}
+    return int(fields["Block count"]) * int(fields["Block size"])
+
+
+def check(*arguments: str) -> None:
+    # Status 1 says that e2fsck has repaired something, as after a power cut.
+    run("e2fsck", "-p", *arguments, good=(0, 1))
+
+
+def main(folder: str, account: str) -> None:
+    image, mount, files = f"{folder}/image", f"{folder}/mount", f"{folder}/mount/files"
+    if os.path.ismount(mount):
+        run("umount", mount)
+    # With one device for the file, e2fsck refuses while the file system is still mounted anywhere.
+    device = output("losetup", "--find", "--show", "--nooverlap", image)
+    try:
+        run("losetup", "--set-capacity", device)
+        check(device)
+        if file_system_size(output("dumpe2fs", "-h", device)) < os.path.getsize(image):
+            check("-f", device)
+            run("resize2fs", device)
+        # To initialise the inode tables would punch holes into the file, and give up room that is reserved.
+        run("mount", "-o", "nosuid,nodev,noinit_itable", device, mount)
+    finally:
+        # A device that is mounted stays until it is unmounted.
+        subprocess.call(["losetup", "--detach", device])
+    if not os.path.isdir(files):
+        os.mkdir(files, 0o700)
+    # On the server from which an image was copied, the account may have had another number.
+    if output("stat", "-c", "%U", files) != account:
+        run("chown", "-R", f"{account}:", files)
