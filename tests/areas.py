@@ -104,7 +104,7 @@ AREAS = {
         "onhost/programs/public_certificates/certificate",
     ),
     "damage": Area(
-        _in("operations/backup", "bad_pages archive_alerts") + _in("lab/backups", "full_disks"),
+        _in("operations/backup", "bad_pages archive_alerts lost_repository") + _in("lab/backups", "full_disks"),
         "components/ballast components/reserved_blocks onhost/programs/pgbackrest/backup.py "
         "onhost/programs/pgbackrest/watch operations/backup/making operations/make_room",
     ),
@@ -231,7 +231,7 @@ AREAS = {
         _in("lab/trio", "patch"), "operations/patch cli/patch onhost/steps/needs_restart onhost/steps/updates"
     ),
     "placement": Area(
-        _in("lab/placement", "processes disk"),
+        _in("lab/placement", "processes disk") + _in("components", "disks"),
         "components/disks onhost/programs/disks components/app/*once "
         "onhost/programs/app/*lease */placement.py model/app_disks",
     ),
