@@ -57,6 +57,6 @@ def test_progress_names_the_work_of_this_server(files, line, monkeypatch):
         return CompletedProcess(command, 0, "1.0 db2 patroni[99]: 5000/9000 kB (55%)" if "_PID=99" in command else "")
 
     monkeypatch.setattr(progress, "os", SimpleNamespace(listdir=lambda _: ["99", "100", "self"]))
-    monkeypatch.setattr(progress, "read", lambda path: files.get(path, ""))
+    monkeypatch.setattr(progress, "text_or_empty", lambda path: files.get(path, ""))
     monkeypatch.setattr(progress, "run", journal)
     assert re.fullmatch(line, progress.progress("shop", "data"))

@@ -1,10 +1,11 @@
-"""Writes files so that they survive a power cut, and locks them."""
+"""Writes files so that they survive a power cut; reads, removes and locks them."""
 
 from __future__ import annotations
 
 import fcntl
 import os
 import time
+from contextlib import suppress
 from typing import IO
 
 LOCK = "/run/colonnade.act.lock"
@@ -42,6 +43,25 @@ def flush(path: str) -> None:
         os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+def text_or_empty(path: str) -> str:
+    """Returns a file's text, or "" if it cannot be read: a file in /proc vanishes when its process ends."""
+    with suppress(OSError), open(path, errors="replace") as file:
+        return file.read()
+    return ""
+
+
+def remove(*paths: str) -> None:
+    """Removes those of these files that exist."""
+    for path in paths:
+        with suppress(FileNotFoundError):
+            os.unlink(path)
+
+
+def free_bytes(folder: str) -> int:
+    disk = os.statvfs(folder)
+    return disk.f_bavail * disk.f_frsize
 
 
 def exclusive(path: str, wait: float) -> IO[str]:

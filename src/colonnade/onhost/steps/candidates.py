@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import os
 import time
-from contextlib import suppress
 from typing import NamedTuple
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import rename, write_atomically
+from colonnade.onhost.lib.files import remove, rename, write_atomically
 from colonnade.onhost.lib.generation_phases import Phase
 from colonnade.onhost.lib.own_program import own_program
 from colonnade.onhost.steps.release_state import discard, root_of, text
@@ -70,8 +69,7 @@ def record_phase(app: str, phase: Phase) -> Candidate:
 def forget_candidate(app: str) -> None:
     if candidate := read_candidate(app):
         discard(mark_of(app, candidate.slot, candidate.phase))
-    with suppress(FileNotFoundError):
-        os.unlink(lease_of(app))
+    remove(lease_of(app))
     # Not the service: this may be it.
     run(["systemctl", "stop", f"{LEASE_PREFIX}{app}.timer"])
 

@@ -7,13 +7,12 @@ made; ID.lock, held by the process that injects or reverts it.
 from __future__ import annotations
 
 import json
-import os
 import time
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run, shell
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import remove, write_atomically
 
 FOLDER = "/run/colonnade.faults"
 SECONDS = 60
@@ -86,9 +85,7 @@ def disarm(identity: str) -> None:
     """Removes the fault's timer, unit and files. The timer goes first, or it would start the unit again."""
     run(["systemctl", "stop", unit(identity, "timer"), unit(identity, "service")])
     run(["systemctl", "reset-failed", unit(identity, "service")])
-    for kind in ("undo", "json"):
-        if os.path.exists(path(identity, kind)):
-            os.unlink(path(identity, kind))
+    remove(path(identity, "undo"), path(identity, "json"))
 
 
 def path(identity: str, kind: str) -> str:

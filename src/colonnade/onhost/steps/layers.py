@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import IO, cast
 
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.lib.files import flush, rename
+from colonnade.onhost.lib.files import flush, free_bytes, rename
 from colonnade.onhost.lib.hashes import copy_hashed
 from colonnade.onhost.steps.bytecode import Interpreter, bytecode, compile_modules, interpreter_in
 
@@ -56,11 +56,6 @@ def lacking(folder: str, layers: Mapping[str, Entries]) -> dict[str, list[str]]:
 
 def is_file(entry: Entry) -> bool:
     return entry[4] is None and entry[1] != FOLDER
-
-
-def free_bytes(folder: str) -> int:
-    disk = os.statvfs(folder)
-    return disk.f_bavail * disk.f_frsize
 
 
 def files_by_key(folder: str) -> dict[str, str]:

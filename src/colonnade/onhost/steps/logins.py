@@ -14,6 +14,7 @@ from contextlib import suppress
 from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import text_or_empty
 
 SESSION = "sshd-session"
 ACCEPTED = re.compile(r"^Accepted \S+ for (\S+) from (\S+) port \d+ ssh2(?:: \S+ (SHA256:[\w+/]+))?", re.MULTILINE)
@@ -123,11 +124,7 @@ def _processes() -> dict[int, Process]:
 
 def _read_process(number: int) -> Process | None:
     """Returns None for a process that has ended. The fields are those of proc_pid_stat(5)."""
-    try:
-        with open(f"/proc/{number}/stat", errors="replace") as file:
-            name, _, rest = file.read().partition("(")[2].rpartition(")")
-    except OSError:
-        return None
+    name, _, rest = text_or_empty(f"/proc/{number}/stat").partition("(")[2].rpartition(")")
     fields = rest.split()
     if not fields or fields[0] == "Z":
         return None

@@ -16,7 +16,7 @@ from typing import NotRequired, TypedDict
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import flush
+from colonnade.onhost.lib.files import flush, remove
 from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.unit_names import migration_unit
 from colonnade.onhost.steps.app_settings import choose_settings, is_older, pinned
@@ -116,8 +116,7 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
     os.close(os.open(log, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
     run(["systemctl", "reset-failed", name])
     run(["systemctl", "stop", unit["guard"]])
-    with suppress(FileNotFoundError):
-        os.unlink(unit["reports"])
+    remove(unit["reports"])
     properties = [
         *unit["properties"],
         f"TimeoutStartSec={limit}",
@@ -149,8 +148,7 @@ def outcome(name: str, folder: str, unit: MigrateUnit) -> MigrationState:
     has_started = os.path.exists(log)
     # A command may ignore the error that a cancel causes, and exit with 0.
     if has_started and any(event["event"] == "cancelled" for event in events):
-        with suppress(FileNotFoundError):
-            os.unlink(mark)
+        remove(mark)
     flush(folder)
     done = os.path.exists(mark)
     return {

@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
+from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.onhost.steps.packages import REBOOT_REQUIRED
@@ -51,12 +52,7 @@ def units_with_deleted_files() -> Iterator[str]:
     # Without pam_systemd logins are in this unit too. They outlive its restart, and would call for one after the other.
     listener = shown_by_systemd([SSH], "MainPID").get(SSH, {}).get("MainPID")
     for process in filter(str.isdigit, os.listdir("/proc")):
-        try:
-            with open(f"/proc/{process}/maps", errors="replace") as file:
-                is_outdated = DELETED.search(file.read())
-        except OSError:
-            # It has ended.
-            continue
+        is_outdated = DELETED.search(text_or_empty(f"/proc/{process}/maps"))
         if is_outdated and (unit := unit_of(int(process))) and (unit != SSH or process == listener):
             yield unit
 

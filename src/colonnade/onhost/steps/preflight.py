@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import free_bytes
 from colonnade.onhost.steps.read import listening, release
 
 DATA = "/var/lib"
@@ -30,7 +31,7 @@ def inspect_server(packages: Sequence[str]) -> Inspection:
     return {
         "system": release("PRETTY_NAME"),
         "boot": boot(),
-        "free": free_space(DATA),
+        "free": free_bytes(DATA),
         "networks": networks(),
         "ports": listening(),
         "services": active_services(),
@@ -42,11 +43,6 @@ def boot() -> str:
     """Returns a text that differs for each machine and each boot. Containers of one computer share the boot ID."""
     with open("/proc/sys/kernel/random/boot_id") as file, open("/etc/machine-id") as machine:
         return file.read().strip() + machine.read().strip()
-
-
-def free_space(path: str) -> int:
-    disk = os.statvfs(path)
-    return disk.f_bavail * disk.f_frsize
 
 
 def networks() -> dict[str, list[str]]:

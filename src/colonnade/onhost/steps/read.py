@@ -13,6 +13,7 @@ from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import load_manifest
 from colonnade.onhost.lib.systemd import unit_states
@@ -241,11 +242,8 @@ def listening() -> dict[str, tuple[str, int]]:
 
 def unit_of(process: int) -> str:
     """Returns the systemd service of a process, from its control group."""
-    try:
-        with open(f"/proc/{process}/cgroup") as file:
-            parts = [part for line in file for part in line.strip().split("/")]
-    except OSError:
-        return ""
+    lines = text_or_empty(f"/proc/{process}/cgroup").splitlines()
+    parts = [part for line in lines for part in line.strip().split("/")]
     units = [part for part in reversed(parts) if part.endswith(".service")]
     # A user's own services belong to their manager, which systemd knows under this name.
     return next((unit for unit in units if unit.startswith("user@")), units[0] if units else "")

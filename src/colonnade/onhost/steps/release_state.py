@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import exclusive, flush, rename
+from colonnade.onhost.lib.files import exclusive, flush, remove, rename, text_or_empty
 
 ROOT = "/srv/colonnade"
 LOCK, LOCK_SECONDS = "/run/colonnade.release.lock", 90
@@ -39,8 +39,7 @@ def root_of(app: str) -> str:
 
 def link(path: str, target: str) -> None:
     beside = path + ".new"
-    if os.path.lexists(beside):
-        os.unlink(beside)
+    remove(beside)
     os.symlink(target, beside)
     rename(beside, path)
 
@@ -86,11 +85,7 @@ def loaded(path: str) -> Document | None:
 
 
 def text(path: str) -> str:
-    try:
-        with open(path, errors="replace") as file:
-            return file.read().strip()
-    except OSError:
-        return ""
+    return text_or_empty(path).strip()
 
 
 def active(unit: str) -> bool:

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.lib.files import flush, write_atomically
+from colonnade.onhost.lib.files import flush, remove, write_atomically
 from colonnade.onhost.lib.standby_paths import CHOSEN, UNFINISHED_TAKEOVER
 from colonnade.onhost.steps.release_state import text
 
@@ -42,8 +41,7 @@ def _write(path: str, line: str | None, problem: str) -> None:
         if line:
             write_atomically(path, f"{line}\n")
         else:
-            with suppress(FileNotFoundError):
-                os.unlink(path)
+            remove(path)
             flush(os.path.dirname(path))
     except OSError as error:
         raise Failed(problem, str(error)) from error

@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import text_or_empty, write_atomically
 from colonnade.onhost.lib.manifest import load_manifest
 from colonnade.onhost.steps.waiting import operator_is_gone
 
@@ -97,9 +97,7 @@ def count_packets(units: Sequence[str], ports: Sequence[int]) -> int:
 
 
 def _control_group(process: str) -> str:
-    with suppress(OSError), open(f"/proc/{process}/cgroup") as file:
-        return file.read()
-    return ""
+    return text_or_empty(f"/proc/{process}/cgroup")
 
 
 def read_queues(ask: str, app: str, script: str) -> QueueSample | None:

@@ -6,6 +6,8 @@ import os
 import time
 from typing import TypedDict
 
+from colonnade.onhost.lib.files import text_or_empty
+
 # Control groups of version 2, alone or beside version 1.
 ROOTS = ("/sys/fs/cgroup", "/sys/fs/cgroup/unified")
 
@@ -22,11 +24,10 @@ class Counters(TypedDict):
 
 def seconds(path: str, key: str) -> float:
     """Returns the first counter of microseconds with this name, in seconds. A missing counter or unit gives 0."""
+    words = text_or_empty(path).replace("=", " ").split()
     try:
-        with open(path) as file:
-            words = file.read().replace("=", " ").split()
         return int(words[words.index(key) + 1]) / 1e6
-    except (OSError, ValueError):
+    except ValueError:
         return 0.0
 
 

@@ -12,6 +12,7 @@ import random
 import subprocess
 import time
 
+from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.unit_names import AppUnit
 
 PAUSE = 0.25
@@ -39,9 +40,8 @@ def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str
     subprocess.run(["systemctl", "stop", *units.values()], check=False)
     # The first worker last: its link stands for all.
     for name in reversed(names):
-        for path in (f"{folder}/workers/{name}{suffix}" for suffix in ("", ".settings", ".retired")):
-            if os.path.lexists(path):
-                os.unlink(path)
+        path = f"{folder}/workers/{name}"
+        remove(path, f"{path}.settings", f"{path}.retired")
 
 
 def is_retired(folder: str, name: str) -> bool:

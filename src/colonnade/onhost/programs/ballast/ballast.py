@@ -9,9 +9,9 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from contextlib import suppress
 from typing import TypedDict
 
+from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import read_settings
 
 # Crash recovery and a commit need some WAL segments of 16 MB, whatever the disk's size.
@@ -49,8 +49,7 @@ def create(settings: Settings) -> int:
             continue
         # os.posix_fallocate would write the file where the file system cannot allocate room.
         if subprocess.run(["fallocate", "-l", str(size), f"{path}.part"]).returncode:
-            with suppress(FileNotFoundError):
-                os.unlink(f"{path}.part")
+            remove(f"{path}.part")
             return 1
         os.rename(f"{path}.part", path)
     return 0

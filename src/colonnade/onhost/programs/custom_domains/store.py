@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from cryptography import x509
 
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.programs.custom_domains.schedule import Validity
 from colonnade.onhost.programs.public_certificates.account import Account
 from colonnade.onhost.programs.public_certificates.certificate import FOR_HAPROXY, Certificate, parse
@@ -75,13 +75,11 @@ class Store:
     def delete_expired(self, in_use: Collection[str], now: float) -> None:
         for path, (name, end) in list(self.files.items()):
             if end < now and path not in in_use:
-                with suppress(FileNotFoundError):
-                    os.unlink(path)
+                remove(path)
                 del self.files[path]
                 if name in self.newest and self.newest[name].path == path:
                     del self.newest[name]
-                    with suppress(FileNotFoundError):
-                        os.unlink(self.account.path(name, "advice"))
+                    remove(self.account.path(name, "advice"))
 
     def _note(self, name: str, path: str, certificate: Certificate) -> None:
         new, old = self._stored(name, path, certificate), self.newest.get(name)

@@ -6,10 +6,10 @@ The line changes for as long as that work makes progress.
 import os
 import re
 import time
-from contextlib import suppress
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.own_files import read_settings
 
 # pg_basebackup logs "  1024/4096 kB (25%), 0/1 tablespace" once a second.
@@ -31,18 +31,18 @@ def progress(site: str, data: str) -> str:
     now = time.strftime("%T")
     # The lowest number for each name: pg_basebackup forks a second process, which logs no progress.
     pids = sorted((int(name) for name in os.listdir("/proc") if name.isdigit()), reverse=True)
-    processes = {read(f"/proc/{pid}/comm").strip(): pid for pid in pids}
+    processes = {text_or_empty(f"/proc/{pid}/comm").strip(): pid for pid in pids}
     if pid := processes.get("pg_basebackup"):
         options = ["--quiet", "--output=short-unix", "--lines=30", "--boot", r"--grep= kB \([0-9]+%\)"]
         return f"copies the database: {copied(run(['journalctl', *options, f'_PID={pid}']).stdout, now)}"
-    commands = "\0".join(read(f"/proc/{pid}/cmdline") for pid in pids)
+    commands = "\0".join(text_or_empty(f"/proc/{pid}/cmdline") for pid in pids)
     if "application_name=colonnade-verify" in commands:
         return f"waits until the primary has verified its pages, at {now}"
     if pid := processes.get("pg_rewind"):
-        done = re.search(r"rchar: (\d+)", read(f"/proc/{pid}/io"))
+        done = re.search(r"rchar: (\d+)", text_or_empty(f"/proc/{pid}/io"))
         return f"rewinds: {int(done[1]) // 10**6} MB read" if done else ""
     replay = re.search(rf"postgres: {site}: startup recovering (\w+)", commands)
-    return f"replays WAL: {replay[1]}" if replay and "\nstarting" in read(f"{data}/postmaster.pid") else ""
+    return f"replays WAL: {replay[1]}" if replay and "\nstarting" in text_or_empty(f"{data}/postmaster.pid") else ""
 
 
 def copied(journal: str, now: str) -> str:
@@ -57,10 +57,3 @@ def copied(journal: str, now: str) -> str:
         return amount
     left = (total - done) * (moment - began) / (done - at_first)
     return f"{amount}, {int(left)} s left" if left < 100 else f"{amount}, {int(left / 60 + 0.5)} min left"
-
-
-def read(path: str) -> str:
-    """Returns the text of a file, or nothing: a process may end at any moment."""
-    with suppress(OSError), open(path, errors="replace") as file:
-        return file.read()
-    return ""

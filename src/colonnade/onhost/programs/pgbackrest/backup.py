@@ -18,9 +18,10 @@ import sys
 import time
 
 from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import log, remove
+from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,

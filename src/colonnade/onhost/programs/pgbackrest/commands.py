@@ -8,7 +8,6 @@ import signal
 import subprocess
 import sys
 import time
-from contextlib import suppress
 from typing import Any
 
 INTERRUPTED = 128 + signal.SIGPIPE
@@ -30,13 +29,6 @@ def output(*words: str, **options: Any) -> str:
 
 def succeeds(*words: str, **options: Any) -> bool:
     return call(*words, check=False, **options).returncode == 0
-
-
-def remove(*paths: str) -> None:
-    """Removes those of these files that exist."""
-    for path in paths:
-        with suppress(FileNotFoundError):
-            os.unlink(path)
 
 
 def log(line: str) -> None:

@@ -17,7 +17,7 @@ import sys
 import time
 from contextlib import suppress
 
-from colonnade.onhost.lib.files import flush, rename, write_atomically
+from colonnade.onhost.lib.files import flush, remove, rename, write_atomically
 from colonnade.onhost.lib.standby_paths import (
     DISPENSABLE,
     EXPORTS,
@@ -31,7 +31,7 @@ from colonnade.onhost.lib.standby_paths import (
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, parse_position, timeline_of
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import call, log, output, remove, succeeds
+from colonnade.onhost.programs.pgbackrest.commands import call, log, output, succeeds
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, begin_program
 
 # The newest timeline in this site's own folder of the bucket, which the partner may never have known.

@@ -22,10 +22,10 @@ import sys
 import time
 from collections.abc import Callable
 
+from colonnade.onhost.lib.files import free_bytes, remove
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.wal import number_of, timeline_of
-from colonnade.onhost.programs.pgbackrest.commands import remove
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,
@@ -234,11 +234,6 @@ def free_share(folder: str) -> float:
     # Before and after the look at the disk, because a copy grows, and is removed.
     before, disk, after = size_of_copies(folder), os.statvfs(folder), size_of_copies(folder)
     return (disk.f_bavail + max(before, after) / disk.f_frsize) / disk.f_blocks
-
-
-def free_bytes(folder: str) -> int:
-    disk = os.statvfs(folder)
-    return disk.f_bavail * disk.f_frsize
 
 
 def size_of_copies(folder: str) -> int:

@@ -26,7 +26,7 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from josepy.jwa import ES256
 from josepy.jwk import JWKEC
 
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.programs.public_certificates.settings import (
     OrderSettings,
@@ -65,8 +65,7 @@ def main() -> int:
         print(f"{name}: no certificate: {reason(error)}", file=sys.stderr)
         write_atomically(memory, json.dumps(state))
         return 1
-    if os.path.exists(memory):
-        os.unlink(memory)
+    remove(memory)
     return 0
 
 

@@ -11,11 +11,10 @@ import os
 import subprocess
 import sys
 from collections.abc import Sequence
-from contextlib import suppress
 from glob import glob
 from typing import Literal, TypedDict
 
-from colonnade.onhost.lib.files import flush, write_atomically
+from colonnade.onhost.lib.files import flush, remove, write_atomically
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.standby_paths import CONDITION, DISPENSABLE, FOLLOWS, FROZEN, STANDS_BY, STATE, UNITS
 
@@ -61,10 +60,10 @@ def stop() -> None:
 
 
 def unmark() -> None:
-    _remove(DISPENSABLE, FOLLOWS)
+    remove(DISPENSABLE, FOLLOWS)
     if os.path.exists(STATE):
         flush(STATE)
-    _remove(STANDS_BY, HOLD, FROZEN)
+    remove(STANDS_BY, HOLD, FROZEN)
     flush(os.path.dirname(STANDS_BY))
 
 
@@ -102,9 +101,3 @@ MARK = (_hold_patroni, _create_mark, _pass_visitors_on)
 def _systemctl(words: Sequence[str], units: Sequence[str]) -> None:
     if units:
         subprocess.run(["systemctl", *words, *units], stdin=subprocess.DEVNULL, check=True)
-
-
-def _remove(*paths: str) -> None:
-    for path in paths:
-        with suppress(FileNotFoundError):
-            os.unlink(path)
