@@ -154,7 +154,7 @@ AREAS = {
     "finishing": Area(
         _in("lab/finishing", "finishing") + _in("components", "job_runs"),
         "onhost/programs/app/stop onhost/programs/app/run_job onhost/programs/app/kill_timer "
-        "onhost/programs/app/*-run components/app/*old?copies */old_copies operations/deploy/old_copies "
+        "onhost/programs/app/*-run components/app/*old?copies onhost/steps/old_copies operations/deploy/old_copies "
         "operations/deploy/kill_old onhost/steps/schedules",
     ),
     "generated": Area(_in("generated", "designs daemons"), "design spec/tables components/*/options.py"),

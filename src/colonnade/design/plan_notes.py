@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from colonnade.components import discover
+from colonnade.components.nginx.api import NginxOptions
 from colonnade.components.pgbackrest.api import has_own_backups, one_server_warning
 from colonnade.components.shared.postgres.connections import (
     budgets,
@@ -12,13 +13,13 @@ from colonnade.components.shared.postgres.connections import (
     own_connections,
     pooling_servers,
 )
-from colonnade.design.body_sizes import body_size_notes
 from colonnade.design.memory_budget import fitting_workers, shortage
 from colonnade.design.single_points_of_failure import placement_notes, single_points_of_failure
 from colonnade.model.app import App
 from colonnade.model.design import Note
 from colonnade.model.layout import Layout
 from colonnade.model.site import Site
+from colonnade.model.sizes import size_in_bytes, size_text
 from colonnade.model.spec_history import Values
 from colonnade.model.vault import Vault
 
@@ -60,6 +61,19 @@ def worker_notes(layout: Layout, values: Values) -> Iterator[Note]:
         if f"apps.{app.spec_name}.workers" not in values and fitting >= 2 * app.workers:
             text = f"{app.spec_name} has {app.workers} workers on each app server, and there is room for {fitting}"
             yield Note("info", f"{text}: colonnade scale {app.spec_name}.workers=auto")
+
+
+def body_size_notes(site: Site) -> Iterator[Note]:
+    """Yield a warning for each limit of an app that is below its `max_body`. Frameworks keep a large body in /tmp."""
+    # An app that sets TMPDIR and no tmp_size keeps its temporary files on the disk.
+    for app in (app for app in site.apps if app.tmp_size or "TMPDIR" not in dict(app.env)):
+        body = size_in_bytes(app.max_body or site.option(NginxOptions).max_body)
+        for key, limit in (("memory", app.memory), ("tmp_size", app.tmp_size)):
+            # For nginx, 0 means no limit.
+            if limit and (not body or body > size_in_bytes(limit)):
+                sizes = f"max_body is {size_text(body) if body else 'unlimited'} and {key} is {limit}"
+                hint = f"raise {key} in [apps.{app.spec_name}], or lower max_body"
+                yield Note("warning", f"{app.spec_name}: {sizes}, so a large upload can fail with a 5xx; {hint}")
 
 
 def plan_notes(site: Site, vault: Vault) -> tuple[Note, ...]:

@@ -1,4 +1,4 @@
-"""What `status` reports beside the verdict: lag, certificates, uploads and backups. Pure."""
+"""What `status` reports beside the verdict: lag, certificates, uploads, backups, and replaced workers. Pure."""
 
 from __future__ import annotations
 
@@ -59,3 +59,13 @@ def certificate_days(readings: Readings) -> int | None:
     """Days until the first certificate of the site ends; None when none could be read."""
     days = [r.facts.certificate_days for r in all_readings(readings) if r.facts.certificate_days is not None]
     return min(days, default=None)
+
+
+def old_copies(readings: Readings) -> list[tuple[str, str, int]]:
+    """Returns the server and the unit of each old copy, and the Unix time at which it was replaced."""
+    return [
+        (server, unit, since)
+        for server, own in readings.items()
+        for reading in own
+        for unit, since in (reading.facts.old_copies or {}).items()
+    ]

@@ -10,12 +10,12 @@ from typing import Any
 from colonnade.components import discover
 from colonnade.model.probe import ProbeFacts, Reading
 from colonnade.model.site import Site, host_port
-from colonnade.observe.old_copies import old_copies
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import SiteStatus, address_holders, apps_of, commit_age, primaries
 from colonnade.observe.status_facts import (
     certificate_days,
     last_verification,
+    old_copies,
     recoverable_since,
     replication_lag,
     uploaded_files,

@@ -12,7 +12,6 @@ from colonnade.model.placement import disk_warnings
 from colonnade.model.probe import Status
 from colonnade.model.site import Site
 from colonnade.observe.late_probes import may_have_primary
-from colonnade.observe.old_copies import old_copies
 from colonnade.observe.placement import lease_holders
 from colonnade.observe.releases import releases_by_app
 from colonnade.observe.status import SiteStatus, address_holders, primaries, summary
@@ -20,6 +19,7 @@ from colonnade.observe.status_facts import (
     certificate_days,
     lacks_recovery_sheet,
     last_verification,
+    old_copies,
     public_certificates,
     recoverable_since,
     replication_lag,

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from difflib import get_close_matches
 
+from colonnade.components.shared.postgres.connections import least_limit, needed_connections, stated_connections
 from colonnade.components.shared.postgres.extensions import CRON, OTHER_NAMES, extensions
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.settings import settings
@@ -78,6 +79,18 @@ def _settings(site: Site) -> Iterator[Problem]:
         elif not setting.accepts(value):
             text = f"expected {setting.expected}, got {json.dumps(value, ensure_ascii=False)}"
             yield Problem(keys, text, "correct it, or remove it for the default")
+
+
+def connection_problems(site: Site) -> Iterator[Problem]:
+    """Yields the limits of connections that cannot be kept."""
+    needed, total = needed_connections(site), stated_connections(site)
+    for app in site.apps:
+        keys, least = ("apps", app.spec_name, "database", "connections"), least_limit(site, app.name)
+        if app.database.connections and app.database.connections < least:
+            yield Problem(keys, f"expected at least {least} for this many app servers", "raise it, or remove it")
+        elif app.database.connections and total and needed > total:
+            text = f"all apps and the site need {needed} connections, and max_connections is {total}"
+            yield Problem(keys, text, "lower it, or remove max_connections from [postgres] settings")
 
 
 def notes(site: Site) -> Iterator[Note]:
