@@ -40,3 +40,16 @@ def test_the_shell_keeps_the_old_file_if_its_source_fails(tmp_path):
     subprocess.run(["sh", "-c", durable_write(str(path))], input=b"old", check=True)
     failed = subprocess.run(["sh", "-c", durable_write(str(path), "{ echo half; false; }")], check=False)
     assert (failed.returncode, path.read_text()) == (1, "old")
+
+
+def test_only_a_missing_file_is_no_error_for_a_removal(tmp_path):
+    (tmp_path / "file").touch()
+    files.remove(str(tmp_path / "missing"), str(tmp_path / "file"))
+    assert not any(tmp_path.iterdir())
+    with pytest.raises(IsADirectoryError):
+        files.remove(str(tmp_path))
+
+
+def test_a_file_that_cannot_be_read_has_no_text_and_bad_bytes_are_replaced(tmp_path):
+    (tmp_path / "file").write_bytes(b"a\xff\n")
+    assert [files.text_or_empty(str(tmp_path / name)) for name in ("file", "missing", "")] == ["a\ufffd\n", "", ""]
