@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from colonnade.components.events import SETTINGS
+from colonnade.components.events import PROGRAM
 from colonnade.observe.dashboard.sources.prometheus_events import events
 from colonnade.observe.prometheus import Sample
 from colonnade.onhost.programs.events.record import event_of
@@ -23,7 +23,7 @@ def timeline(*lines):
     samples = []
     for seconds, server, fields, message in lines:
         entry = {**fields, "MESSAGE": message, "__REALTIME_TIMESTAMP": str(round(seconds * 1e6))}
-        if labels := event_of(entry, json.loads(file_of(designed("trio"), server, SETTINGS))):
+        if labels := event_of(entry, json.loads(file_of(designed("trio"), server, f"{PROGRAM}.json"))):
             samples.append(Sample(labels, ((0, float(labels["at"])),)))
     return [(event.text, event.cause) for event in reversed(events({"events": samples}))]
 

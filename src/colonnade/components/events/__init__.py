@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.events.lines import RULES
-from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
 from colonnade.model import events
 from colonnade.model.component import Component
 from colonnade.model.layout import Layout
-from colonnade.model.resources import Directory, File, Resource, Unit
+from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.rules import Recording, Rule
 from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.metrics import FOLDER, path_of
 from colonnade.onhost.programs.events.record import Settings
 
 ROOT, UNIT = "/etc/colonnade/events", "colonnade-events.service"
-PROGRAM, SETTINGS = f"{ROOT}/record", f"{ROOT}/record.json"
+PROGRAM = f"{ROOT}/record"
 UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 
 
@@ -36,10 +36,8 @@ def settings(layout: Layout, server: Server) -> Settings:
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
-    yield from python_program(PROGRAM, "events.record")
-    yield File(SETTINGS, json_settings(settings(layout, server)))
-    yield File(UNIT_FILE, render("events", UNIT_FILE, program=PROGRAM, folder=FOLDER))
-    yield Unit(UNIT, restart_on=(PROGRAM, SETTINGS, UNIT_FILE), interrupts=False)
+    unit = File(UNIT_FILE, render("events", UNIT_FILE, program=PROGRAM, folder=FOLDER))
+    yield from python_daemon(PROGRAM, "events.record", settings(layout, server), unit)
 
 
 def rules(layout: Layout) -> Iterable[Rule]:

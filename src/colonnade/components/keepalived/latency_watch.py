@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from colonnade.components.haproxy.api import ALIVE_PORT
 from colonnade.components.keepalived.haproxy_watch import LOST
 from colonnade.components.keepalived.mover import is_moved_by_provider
-from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Listener
-from colonnade.model.resources import File, Resource, Unit
+from colonnade.model.resources import File, Resource
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.programs.keepalived.watch_latency import Settings
 
@@ -42,7 +42,5 @@ def resources(site: Site, server: Server) -> Iterable[Resource]:
         "lost_file": LOST,
         "slow_file": SLOW,
     }
-    yield File(f"{PROGRAM}.json", json_settings(settings))
-    yield from python_program(PROGRAM, "keepalived.watch_latency")
-    yield File(UNIT, render("keepalived", UNIT, program=PROGRAM, slow=SLOW))
-    yield Unit(SERVICE, restart_on=(UNIT, PROGRAM, f"{PROGRAM}.json"), interrupts=False)
+    unit = File(UNIT, render("keepalived", UNIT, program=PROGRAM, slow=SLOW))
+    yield from python_daemon(PROGRAM, "keepalived.watch_latency", settings, unit)

@@ -8,12 +8,12 @@ from collections.abc import Iterable
 from colonnade.components.patroni import drains
 from colonnade.components.patroni.guards import UNITS, cluster_settings
 from colonnade.components.shared.postgres.paths import CORRUPTION
-from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
 from colonnade.model.diagnostic import Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, Reading, Result, Status
-from colonnade.model.resources import Directory, File, Resource, Unit
+from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.rules import AlertRule, Severity
 from colonnade.model.site import Server
 from colonnade.onhost.lib import metrics
@@ -30,10 +30,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     unit = f"{UNITS}/{SERVICE}"
     yield Directory(metrics.FOLDER)
     settings: Settings = {**cluster_settings(layout, server), "mark": MARK, "metrics": metrics.path_of("corruption")}
-    yield File(f"{CORRUPTION}.json", json_settings(settings))
-    yield from python_program(CORRUPTION, "patroni.corruption")
-    yield File(unit, render("patroni", unit, program=CORRUPTION, writes=(drains.FOLDER, metrics.FOLDER)))
-    yield Unit(SERVICE, restart_on=(CORRUPTION, f"{CORRUPTION}.json", unit), interrupts=False)
+    text = render("patroni", unit, program=CORRUPTION, writes=(drains.FOLDER, metrics.FOLDER))
+    yield from python_daemon(CORRUPTION, "patroni.corruption", settings, File(unit, text))
 
 
 def describe(mark: str) -> str:

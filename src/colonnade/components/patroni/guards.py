@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres.paths import SOCKETS
-from colonnade.components.shared.programs import json_settings, python_program
+from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
 from colonnade.model.resources import File, Package, Resource, Unit
@@ -90,7 +90,7 @@ def _hang_detector(layout: Layout, server: Server) -> Iterable[Resource]:
         "frozen_after": layout.site.option(PatroniOptions).frozen_after,
         "etcd": _etcd_access(layout, server),
     }
-    return _daemon(HANG_DETECTOR, "hang_detector", settings, HANG_DETECTOR_SERVICE)
+    return python_daemon(HANG_DETECTOR, "patroni.hang_detector", settings, _unit_file(HANG_DETECTOR_SERVICE))
 
 
 def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -102,7 +102,7 @@ def _heal(layout: Layout, server: Server) -> Iterable[Resource]:
         "copy_anew": COPY_ANEW,
         "repositories": [[f"--stanza={STANZA}", f"--repo={number}"] for number, _ in numbered],
     }
-    return _daemon(HEAL, "heal", settings, HEAL_SERVICE)
+    return python_daemon(HEAL, "patroni.heal", settings, _unit_file(HEAL_SERVICE))
 
 
 def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -114,15 +114,8 @@ def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
         "ca": layout.certificate("postgres", server).ca_path,
         "etcd": _etcd_access(layout, server),
     }
-    *files, unit = _daemon(FAILOVER, "failover", settings, FAILOVER_SERVICE)
+    *files, unit = python_daemon(FAILOVER, "patroni.failover", settings, _unit_file(FAILOVER_SERVICE))
     return (*files, _unit_file(BOOT_SERVICE), Unit(BOOT_SERVICE), unit)
-
-
-def _daemon(path: str, program: str, settings: Mapping[str, object], service: str) -> Iterable[Resource]:
-    yield File(f"{path}.json", json_settings(settings))
-    yield from python_program(path, f"patroni.{program}")
-    yield _unit_file(service)
-    yield Unit(service, restart_on=(path, f"{path}.json", f"{UNITS}/{service}"), interrupts=False)
 
 
 def _unit_file(service: str) -> File:

@@ -18,7 +18,7 @@ from collections.abc import Iterable, Mapping
 from functools import cache
 
 from colonnade.components.shared.managed import MANAGED
-from colonnade.model.resources import ARCHIVES, Archive, File
+from colonnade.model.resources import ARCHIVES, Archive, File, Resource, Unit
 from colonnade.model.sources import ROOT, source_files, source_text
 from colonnade.onhost.lib.archives import pack
 
@@ -44,6 +44,14 @@ def python_program(path: str, program: str, crash_status: int = 1) -> tuple[Arch
     """
     module = f"{PACKAGE}.{program}"
     return launched(path, module, source_files(module), crash_status)
+
+
+def python_daemon(path: str, program: str, settings: Mapping[str, object], unit_file: File) -> Iterable[Resource]:
+    """Yields a program, its settings, and its unit. A change restarts the unit, which interrupts no service."""
+    yield File(f"{path}.json", json_settings(settings))
+    yield from python_program(path, program)
+    yield unit_file
+    yield Unit(unit_file.path.rpartition("/")[2], restart_on=(path, f"{path}.json", unit_file.path), interrupts=False)
 
 
 def launched(path: str, module: str, files: Mapping[str, str], crash_status: int = 1) -> tuple[Archive, File]:
