@@ -46,7 +46,7 @@ EXCLUDES = {
     "APP.command APP.port": "APP.server",
     "APP.dockerfile": "APP.image",
     "APP.dockerfile APP.image APP.entrypoint APP.writable": "APP.server APP.python APP.packages APP.build APP.collect",
-    "APP.private": "APP.host APP.prefix APP.custom_domains",
+    "APP.private": "APP.host APP.prefix APP.custom_domains APP.page_cache",
     "APP.disk": "APP.workers APP.processes.*.servers APP.jobs.*.servers",
     "APP.processes.*.once": "APP.processes.*.count APP.processes.*.overlap",
     "APP.cache.queue": "APP.cache.policy",

@@ -1,7 +1,8 @@
 """Runs in a container that has a server's files: its HAProxys, nginx and firewall, and workers that echo requests.
 
 Arguments: the server's address, and the port of each app's first worker as NAME=PORT. Each line of standard input is a
-request as JSON, and gets a line with the answer.
+request as JSON, and gets a line with the answer. A request can choose the status of its answer with X-Status, and its
+headers with X-Answer.
 """
 
 import http.client
@@ -33,8 +34,13 @@ class Worker(BaseHTTPRequestHandler):
         headers = {name.lower(): value for name, value in self.headers.items()}
         # self.path has one / for several at its beginning.
         body = json.dumps({"app": self.app, "path": self.requestline.split()[1], "headers": headers, "size": size})
-        self.send_response(200)
-        self.send_header("Cache-Control", "public, max-age=60")
+        if "x-wait-for" in headers:
+            # A named pipe: the test's write into it ends only once the request is here.
+            with open(headers["x-wait-for"]) as pipe:
+                pipe.read()
+        self.send_response(int(headers.get("x-status", 200)))
+        for line in headers.get("x-answer", "Cache-Control: public, max-age=60").split("|"):
+            self.send_header(*line.split(": ", 1))
         self.send_header("Location", f"https://{headers.get('host')}/next")
         if "x-redirect" in headers and self.path.endswith("/hand-over"):
             self.send_header("X-Accel-Redirect", headers["x-redirect"])
@@ -73,7 +79,7 @@ def answer(request: dict) -> dict:
         response = http.client.HTTPResponse(connection, method=request["text"].split()[0])
         response.begin()
         headers = {name.lower(): ", ".join(response.headers.get_all(name, ())) for name in response.headers}
-        return {"status": response.status, "headers": headers, "body": response.read().decode()}
+        return {"status": response.status, "headers": headers, "body": response.read().decode(errors="replace")}
 
 
 def main(address: str, *workers: str) -> None:

@@ -199,6 +199,8 @@ class App:
     migrate: str | None = None
     maintenance: str | None = field(default=None, repr=False)
     """The page that visitors get during maintenance; a page of ours when None."""
+    page_cache: bool = False
+    """The load balancers keep the pages that it marks as public."""
     timeout: int = 60
     """Seconds it may take to begin an answer, and between two parts of one."""
     max_body: str | None = None

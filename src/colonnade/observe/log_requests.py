@@ -13,8 +13,10 @@ from colonnade.observe.logs import BALANCER, LOCAL_PROXY, WEB_SERVER, Line
 Record = dict[str, Any]
 # HAProxy's words for a value that is not set, and for the first two letters of an ordinary termination state.
 UNSET = ("", "-", "<NOSRV>")
+# HAProxy's name for the server of a request that its cache has answered.
+CACHE = "<CACHE>"
 ORDINARY_STATES = ("", "--", "LR")
-LABELS = "ms app= client= worker= state= retries= cause= id="
+LABELS = "ms app= client= worker= cache=hit state= retries= cause= id="
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +31,8 @@ class Request:
     app: str
     client: str
     worker: str
+    cache: str
+    """`hit` if a load balancer has answered from its page cache."""
     state: str
     """HAProxy's termination state, if the request did not end as usual."""
     retries: str
@@ -37,7 +41,7 @@ class Request:
 
     def __str__(self) -> str:
         words = [str(self.status), self.method, self.host + self.path, f"{self.milliseconds} ms"]
-        for name in ("app", "client", "worker", "state", "retries", "cause", "id"):
+        for name in ("app", "client", "worker", "cache", "state", "retries", "cause", "id"):
             if value := getattr(self, name):
                 words.append(f'{name}="{value}"' if " " in value else f"{name}={value}")
         return " ".join(filter(None, words))
@@ -72,6 +76,7 @@ def merged_request(records: Sequence[Record]) -> Request:
         app=_field("app", [*web, *balancers]) or _field("frontend", proxies).removeprefix("app-"),
         client=_field("client", [*web, *balancers]),
         worker=worker_of(web[0]) if web else _field("server", proxies),
+        cache="hit" if _field("server", balancers) == CACHE else "",
         state=next((state for state in states if state not in ORDINARY_STATES), ""),
         retries=_field("retries", [record for record in records if record.get("retries") != "0"]),
         cause=_field("cause", records),

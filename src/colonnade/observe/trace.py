@@ -18,6 +18,7 @@ from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe import logs
 from colonnade.observe.https import Answer, get
+from colonnade.observe.log_requests import CACHE
 from colonnade.remote.clock import Ago, Moment, server_time
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -101,7 +102,7 @@ async def _wait_for_records(site: Site, fleet: Fleet, request_id: str) -> list[d
 
 def is_complete(records: list[dict[str, Any]]) -> bool:
     """Whether the balancer has logged the request, and the web server that it chose."""
-    logged = {NO_SERVER, *(record["at"] for record in records if "app_seconds" in record)}
+    logged = {NO_SERVER, CACHE, *(record["at"] for record in records if "app_seconds" in record)}
     return any(record.get("frontend") == "https" and record["server"] in logged for record in records)
 
 
@@ -158,7 +159,8 @@ def hops(records: list[dict[str, Any]]) -> tuple[Hop, ...]:
 
 
 def _balancer(record: dict[str, Any]) -> Hop:
-    return Hop("balancer", record["at"], f"chose {record['server']}", float(record["total_ms"]))
+    detail = "answered from its page cache" if record["server"] == CACHE else f"chose {record['server']}"
+    return Hop("balancer", record["at"], detail, float(record["total_ms"]))
 
 
 def _web_server(record: dict[str, Any]) -> Hop:

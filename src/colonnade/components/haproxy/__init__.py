@@ -18,6 +18,7 @@ from colonnade.components.haproxy.logins import login_files
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.own_requests import gate_digests
+from colonnade.components.haproxy.page_cache import page_cache_rules
 from colonnade.components.haproxy.probes import probes
 from colonnade.components.haproxy.proxy_headers import LOOKALIKES
 from colonnade.components.haproxy.proxy_headers import PATTERN as PROXY_HEADERS
@@ -69,6 +70,7 @@ MONITORS = (Authority.MONITORING,)
 CHROOT = "/var/lib/haproxy"
 # As the workers see it, inside the chroot.
 SOCKETS = "/run"
+CHECKS_SOCKET = f"{SOCKETS}/checks.sock"
 # The certificate that the site's own servers see.
 INSIDE = "haproxy-inside"
 ALIVE = f"curl -sf -m 1 http://127.0.0.1:{ALIVE_PORT}/alive"
@@ -141,7 +143,8 @@ def config(layout: Layout) -> str:
         histogram=latency.HISTOGRAM,
         socket=BALANCER,
         chroot=CHROOT,
-        checks_socket=f"{SOCKETS}/checks.sock",
+        checks_socket=CHECKS_SOCKET,
+        page_cache=page_cache_rules(layout, CHECKS_SOCKET),
         drained=DRAINED,
         maintenance=FILE,
         gate_header=GATE_HEADER,

@@ -18,6 +18,7 @@ ON_EVERY_SERVER = ("wait", "checks", "one-primary", "replicas", "sessions", "rep
 LOGIN_LUA = f"{ROOT}/login.lua"
 BARRIER_LUA = f"{ROOT}/barrier.lua"
 OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
+PAGE_VERSIONS_LUA = f"{ROOT}/page-versions.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -51,6 +52,8 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
         yield _barrier_script(databases)
     if has_own_replica(layout, server):
         yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=server.name))
+    if server.has(Role.WEB) and (apps := [app.name for app in layout.site.apps if app.page_cache]):
+        yield File(PAGE_VERSIONS_LUA, render("local_proxy", PAGE_VERSIONS_LUA, apps=apps))
     yield _login_script(session_logins(layout) if server.has(Role.APP) else ())
 
 

@@ -34,6 +34,9 @@ def _private_problems(name: str, app: AppTable) -> Iterator[Problem]:
     for key in sorted({"host", "prefix", "custom_domains"} & app.model_fields_set):
         hint = f"remove {key}, or private if visitors should reach the app"
         yield Problem(("apps", name, key), "a private app has an address of its own", hint, at_key=True)
+    if app.page_cache:
+        text = "calls to a private app pass no load balancer, so nothing would be cached"
+        yield Problem(("apps", name, "page_cache"), text, "remove page_cache", at_key=True)
 
 
 def _reserved_prefix_problems(name: str, app: AppTable) -> Iterator[Problem]:

@@ -200,6 +200,11 @@ class AppTable(Table):
         examples=["maintenance.html"],
         description="The HTML file that visitors get during `colonnade maintenance on`.",
     )
+    page_cache: bool = Field(
+        default=False,
+        description="Whether the load balancers cache the pages that the app marks with `Cache-Control: public` and a "
+        "`max-age`, for visitors without a cookie or a login.",
+    )
     timeout: int | None = Field(
         default=None,
         ge=1,
