@@ -1,8 +1,8 @@
 """Runs in a container that has a server's files: its HAProxys, nginx and firewall, and workers that echo requests.
 
 Arguments: the server's address, and the port of each app's first worker as NAME=PORT. Each line of standard input is a
-request as JSON, and gets a line with the answer. A request can choose the status of its answer with X-Status, and its
-headers with X-Answer.
+request as JSON, and gets a line with the answer. A request can choose the status of its answer with X-Status, its
+headers with X-Answer, and its size with X-Spaces.
 """
 
 import http.client
@@ -34,6 +34,7 @@ class Worker(BaseHTTPRequestHandler):
         headers = {name.lower(): value for name, value in self.headers.items()}
         # self.path has one / for several at its beginning.
         body = json.dumps({"app": self.app, "path": self.requestline.split()[1], "headers": headers, "size": size})
+        body += " " * int(headers.get("x-spaces", 0))
         if "x-wait-for" in headers:
             # A named pipe: the test's write into it ends only once the request is here.
             with open(headers["x-wait-for"]) as pipe:

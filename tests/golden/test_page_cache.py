@@ -82,10 +82,13 @@ def is_cached(server, path, *host, **request):
     return first.body == second.body
 
 
+def web_app(server):
+    return next(app for app in server.design.layout.site.apps if app.name == "web")
+
+
 def slot_drain(server, slot):
     layout = server.design.layout
-    web = next(app for app in layout.site.apps if app.name == "web")
-    return next(iter(worker_drains(layout, layout.site.by_name["a"], web, (slot,))))
+    return next(iter(worker_drains(layout, layout.site.by_name["a"], web_app(server), (slot,))))
 
 
 def test_a_public_page_is_answered_from_the_cache(server, page):
@@ -129,11 +132,9 @@ def test_head_and_conditional_requests_and_http2(server, page):
 )
 def test_two_users_never_see_each_others_page(server, page, header, ada, ben):
     """The app marks even their pages as public."""
-    for value in (ada, ben, None, ada, ben, None):
-        seen = server.ask(page, headers={header: value} if value else {}).echo["headers"].get(header.lower())
-        assert (seen or "").replace("colonnade=a", "").strip("; ") == (value or "").replace("colonnade=a", "").strip(
-            "; "
-        )
+    users = {"ada": {header: ada}, "ben": {header: ben}, "a stranger": {}}
+    for user, headers in [*users.items()] * 2:
+        assert server.ask(page, headers=headers | {"X-User": user}).echo["headers"]["x-user"] == user
     assert is_cached(server, page)
 
 
@@ -192,7 +193,7 @@ def test_some_requests_neither_fill_nor_read_the_cache(server):
         own_headers(layout.site, layout.vault),
         {"User-Agent": "colonnade"},
         {"Range": "bytes=0-1"},
-        {"Upgrade": "websocket", "Connection": "upgrade"},
+        {"Upgrade": "websocket", "Connection": "upgrade", "Sec-WebSocket-Key": "A" * 22 + "=="},
         {"X-HTTP-Method-Override": "DELETE"},
         {"Origin": "https://a.example", "origin": "https://b.example"},
     ]
@@ -234,6 +235,14 @@ def test_only_who_asks_for_gzip_gets_it(server, page):
             assert (headers.get("content-encoding"), "age" in headers) == (encoding, is_hit)
 
 
+@pytest.mark.parametrize(("kilobytes", "is_kept"), [(900, True), (1100, False)])
+def test_a_large_page_arrives_whole(server, page, kilobytes, is_kept):
+    headers = {"X-Spaces": str(kilobytes * 1024)}
+    miss, second = (server.ask(page, headers=headers) for _ in range(2))
+    assert (len(second.body), second.body == miss.body) == (len(miss.body), is_kept)
+    assert len(miss.body) > kilobytes * 1024
+
+
 def test_only_the_workers_of_an_app_with_the_key_fill_the_cache(server):
     assert is_cached(server, "/docs/a")
     # The load balancer takes the second path for web's, and nginx for api's.
@@ -266,10 +275,21 @@ def test_a_load_balancer_that_learns_no_versions_stops_using_its_cache(server, p
     wait_until(server, f"{CURL} -I https://{DOMAIN}{page} | grep -qi ^age:")
 
 
+def test_a_worker_that_fails_its_checks_for_a_while_empties_nothing(server, page):
+    before = server.ask(page).body
+    chain = "add table inet test; add chain inet test input { type filter hook input priority -1; }"
+    refusal = f"{chain}; add rule inet test input tcp dport {port(web_app(server), 1)} reject with tcp reset"
+    for change, status in ((refusal, "DOWN"), ("delete table inet test", "UP")):
+        assert server.succeeds(f"nft '{change}'")
+        wait_for_instance(server, "a-1.http", status)
+        wait_for_versions(server)
+        assert server.ask(page).body == before
+
+
 def test_each_step_of_a_generation_empties_the_cache_of_its_app_alone(server, page):
     """The web server gets the drains that every deploy sends. A relay to the first worker stands for the candidate."""
     old, new = slot_drain(server, 0), slot_drain(server, 1)
-    web = next(app for app in server.design.layout.site.apps if app.name == "web")
+    web = web_app(server)
     relay = f"socat TCP-LISTEN:{port(web, 1, 1)},fork,reuseaddr TCP:{ADDRESS}:{port(web, 1)}"
     docs = server.ask(f"/docs{page}").body
 
@@ -281,7 +301,7 @@ def test_each_step_of_a_generation_empties_the_cache_of_its_app_alone(server, pa
         wait_for_versions(server)
         return server.ask(page).body != before
 
-    assert server.succeeds(f"{new.drain}")
+    assert server.succeeds(new.drain)
     assert server.succeeds(f"setsid {relay} </dev/null & echo $! >/tmp/relay")
     wait_for_instance(server, "a-1b.http", "DRAIN")
     wait_for_versions(server)

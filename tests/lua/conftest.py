@@ -20,7 +20,7 @@ from tests.sites import design_of, with_options
 
 CLONE_NEWNET = 0x40000000
 APPS = """
-apps.web = { path = ".", command = "serve" }
+apps.web = { path = ".", command = "serve", page_cache = true }
 apps.api = { path = ".", command = "serve", prefix = "/api" }
 """
 

@@ -46,6 +46,7 @@ PRIVATE = '[apps.stock]\npath = "."\ncommand = "serve"\nprivate = true\n'
         (WWW + ADMIN + 'host = "www.shop.example.com"', "is redirected before this applies"),
         ('[rate_limits.login]\npath = "/login"', "rate_limits.login.requests: missing"),
         (PRIVATE + 'host = "stock.example.com"', "a private app has an address of its own"),
+        (PRIVATE + "page_cache = true", "calls to a private app pass no load balancer"),
         ('[apps.web.env]\nSTOCK = "${WEB_PRIVATE_URL}"', "there is no WEB_PRIVATE_URL to refer to"),
     ],
 )
