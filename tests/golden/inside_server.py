@@ -15,6 +15,7 @@ import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 LOCAL_PROXY = "/run/colonnade-endpoints"
 PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}
@@ -37,8 +38,7 @@ class Worker(BaseHTTPRequestHandler):
         body += " " * int(headers.get("x-spaces", 0))
         if "x-wait-for" in headers:
             # A named pipe: the test's write into it ends only once the request is here.
-            with open(headers["x-wait-for"]) as pipe:
-                pipe.read()
+            Path(headers["x-wait-for"]).read_text()
         self.send_response(int(headers.get("x-status", 200)))
         for line in headers.get("x-answer", "Cache-Control: public, max-age=60").split("|"):
             self.send_header(*line.split(": ", 1))

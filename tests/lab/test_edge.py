@@ -1,4 +1,4 @@
-"""A site behind a password, with a redirect, a private app and cached pages: what operators do works as on any other."""
+"""A site with a password, a redirect, a private app and cached pages: what operators do works as on any other."""
 
 from __future__ import annotations
 

@@ -215,3 +215,8 @@ def test_the_traceback_of_a_request_is_told_from_its_neighbours():
     assert [entry.lines for entry in errors_during(period, grouped([*late, *printed("ERROR x", 12)]), "/boom")] == [
         late
     ]
+
+
+def test_a_hit_of_the_page_cache_says_so():
+    hit = Line(10.0, "lb1", "haproxy", INFO, json.dumps({**BALANCER, "server": "<CACHE>", "status": 200}))
+    assert texts([hit]) == [f"200 GET /boom 12 ms app=web client=203.0.113.9 cache=hit id={ID}"]

@@ -48,6 +48,12 @@ def test_a_trace_waits_for_the_web_server_that_the_balancer_chose() -> None:
     assert is_complete([seen("lb1", EDGE.replace("web2", "<NOSRV>"))])
 
 
+def test_a_hit_of_the_page_cache_ends_at_the_balancer() -> None:
+    hit = [seen("lb1", EDGE.replace("web2", "<CACHE>"))]
+    assert is_complete(hit)
+    assert [hop.detail for hop in hops(hit)] == ["answered from its page cache"]
+
+
 def test_a_static_file_ends_at_the_web_server() -> None:
     static = json.loads(WEB) | {"path": "/static/site.css", "app_seconds": ""}
     found = hops([seen("lb1", EDGE), {**static, "at": "web2"}])
