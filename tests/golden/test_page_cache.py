@@ -150,10 +150,12 @@ def test_what_an_access_rule_covers_is_not_cached(server, page):
     assert [server.ask(path).status for path in ("/reports", "/admin")] == [401, 403]
 
 
-def test_a_trusted_proxy_may_name_a_user(server, page):
+@pytest.mark.parametrize("header", ["remote-user", "x-forwarded-user"])
+def test_a_trusted_proxy_may_name_a_user(server, page, header):
     for user in ("ada", "ben", None, "ada"):
-        request = {"source": TRUSTED, "headers": {"Remote-User": user}} if user else {}
-        assert server.ask(page, **request).echo["headers"].get("remote-user") == user
+        request = {"source": TRUSTED, "headers": {header: user}} if user else {}
+        assert server.ask(page, **request).echo["headers"].get(header) == user
+    assert is_cached(server, page, source=TRUSTED)
 
 
 @pytest.mark.parametrize(

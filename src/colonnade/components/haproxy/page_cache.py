@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from colonnade.components.haproxy.options import HaproxyOptions
+from colonnade.components.haproxy.proxy_headers import IN_LIST
 from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
@@ -29,6 +30,7 @@ def page_cache_rules(layout: Layout, checks_socket: str) -> dict[str, str]:
         "apps": apps,
         "edge": site.edge,
         "options": site.option(HaproxyOptions),
+        "from_proxy": IN_LIST,
         "gate": GATE_HEADER,
         "webs": [(site.by_name[listener.server], listener) for listener in layout.listeners_of("nginx", "web")],
         "web_name": site.role_name(Role.WEB),
