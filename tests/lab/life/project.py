@@ -22,6 +22,7 @@ COMMON_KEYS = {
     "migrate": '"python3 ledger.py migrate"',
     "migrate_limit": "120",
     "maintenance": '"maintenance.html"',
+    "page_cache": "true",
     "start": str(START),
     "canary": "0",
     "keep": "12",
