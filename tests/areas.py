@@ -137,9 +137,10 @@ AREAS = {
         "drill cli/drill onhost/steps/drill_files onhost/steps/fault onhost/steps/relay",
     ),
     "edge": Area(
-        _in("golden", "edge_rules private_apps") + _in("lab", "edge"),
+        _in("golden", "edge_rules page_cache private_apps") + _in("lab", "edge"),
         "spec/edge components/haproxy/edge_rules components/haproxy/files/etc/haproxy/rules components/haproxy/logins "
-        "components/haproxy/own_requests components/local_proxy/*private model/private_apps",
+        "components/haproxy/own_requests components/local_proxy/*private model/private_apps "
+        "components/haproxy/*page?cache components/local_proxy/files/etc/colonnade/endpoints/page-versions",
     ),
     "extensions": Area(
         _in("daemons", "valkey") + _in("lab/extensions", "extensions valkey"),
