@@ -4,3 +4,5 @@ from colonnade.components.alertmanager import CONFIG, PORT, UNIT, config
 from colonnade.components.alertmanager.diagnostics import connect
 from colonnade.components.alertmanager.options import AlertsOptions
 from colonnade.components.alertmanager.routing import REPORT, trial_configuration
+
+__all__ = ["CONFIG", "PORT", "REPORT", "UNIT", "AlertsOptions", "config", "connect", "trial_configuration"]

@@ -9,3 +9,14 @@ from colonnade.components.base.leases import (
     undrain_script,
 )
 from colonnade.components.base.operators import KEY_FILES
+
+__all__ = [
+    "KEY_FILES",
+    "UNDRAIN",
+    "drain_script",
+    "drained_by_operator",
+    "hold_script",
+    "journal_bytes",
+    "leased_drain_script",
+    "undrain_script",
+]

@@ -3,3 +3,5 @@
 from colonnade.components.databases import APPLY, READ_DUMP
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.onhost.programs.databases.read_dump import LEFT_OUT, REFUSED
+
+__all__ = ["APPLY", "EXTENSIONS", "LEFT_OUT", "READ_DUMP", "REFUSED", "SQL", "roles_sql"]

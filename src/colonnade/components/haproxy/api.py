@@ -9,3 +9,20 @@ from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.components.haproxy.own_requests import HEADER as PASS_HEADER
 from colonnade.components.haproxy.own_requests import deploy_passes, own_headers
 from colonnade.components.haproxy.partner import Route, route_visitors
+
+__all__ = [
+    "ALIVE_PORT",
+    "ENDED",
+    "FILE",
+    "HISTOGRAM",
+    "PASS_HEADER",
+    "RECENT",
+    "HaproxyOptions",
+    "Route",
+    "balancer_targets",
+    "deploy_passes",
+    "own_headers",
+    "route_visitors",
+    "turn_off",
+    "turn_on",
+]

@@ -11,3 +11,15 @@ from colonnade.components.local_proxy import (
 from colonnade.components.local_proxy.paths import SOCKET
 from colonnade.components.local_proxy.scripts import LOGIN_LUA
 from colonnade.components.local_proxy.worker_members import drainable_servers
+
+__all__ = [
+    "GATE_HEADER",
+    "LOGIN_LUA",
+    "NAME",
+    "NO_WORKER",
+    "SOCKET",
+    "USER",
+    "drainable_servers",
+    "gate_password",
+    "worker_drains",
+]

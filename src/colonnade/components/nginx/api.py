@@ -2,3 +2,5 @@
 
 from colonnade.components.nginx.access_log import ACCESS_LOG
 from colonnade.components.nginx.options import BODY_SIZE, BodySize, NginxOptions
+
+__all__ = ["ACCESS_LOG", "BODY_SIZE", "BodySize", "NginxOptions"]

@@ -15,3 +15,26 @@ from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role
 from colonnade.components.patroni.tools import RESET, ROOT
 from colonnade.onhost.programs.patroni.failover import FENCED, FENCED_ITSELF
 from colonnade.onhost.programs.patroni.hang_detector import KILLING
+
+__all__ = [
+    "COMMIT_ALONE",
+    "CONFIG",
+    "FAILOVER_SERVICE",
+    "FENCED",
+    "FENCED_ITSELF",
+    "KILLING",
+    "LINK",
+    "POSTGRES_PORT",
+    "PROGRESS",
+    "RESET",
+    "REST_PORT",
+    "ROOT",
+    "UNIT",
+    "cluster_settings",
+    "is_unknown",
+    "pg_hba",
+    "pg_ident",
+    "rest_url",
+    "role_of",
+    "start_command",
+]

@@ -23,3 +23,31 @@ from colonnade.components.pgbackrest.options import (
     repositories,
 )
 from colonnade.components.pgbackrest.partner import FOLLOW, PARTNER_CONFIG
+
+__all__ = [
+    "BACKUP_CONFIG",
+    "CONFIG",
+    "COPY_SOCKETS",
+    "FOLLOW",
+    "FULL_DUE",
+    "INFO",
+    "KEEP",
+    "PARTNER_CONFIG",
+    "PASSPHRASE",
+    "PUSH_WAL",
+    "REHEARSAL_PORT",
+    "REHEARSAL_SOCKETS",
+    "REPOSITORY",
+    "RESTORES",
+    "ROOT",
+    "SHEET_KEPT",
+    "STANZA",
+    "STATE",
+    "BackupOptions",
+    "backup_servers",
+    "bucket_access",
+    "bucket_lines",
+    "has_own_backups",
+    "one_server_warning",
+    "repositories",
+]

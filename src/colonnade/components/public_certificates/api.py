@@ -15,3 +15,22 @@ from colonnade.components.public_certificates.names import (
     thumbprint,
 )
 from colonnade.components.public_certificates.options import CertificateOptions, DnsTable
+
+__all__ = [
+    "CREDENTIALS",
+    "FOLDER",
+    "ORDER_DUE",
+    "CertificateOptions",
+    "DnsTable",
+    "account_files",
+    "account_settings",
+    "bought_names",
+    "bought_path",
+    "chain_and_key",
+    "crt_list",
+    "has_public",
+    "option_names",
+    "ordered_names",
+    "provider_settings",
+    "thumbprint",
+]

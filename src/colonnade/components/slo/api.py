@@ -2,3 +2,5 @@
 
 from colonnade.components.slo.capacity import CAPACITY, CAPACITY_HELP, LOADED_UNTIL
 from colonnade.components.slo.options import SloOptions, allowed_share
+
+__all__ = ["CAPACITY", "CAPACITY_HELP", "LOADED_UNTIL", "SloOptions", "allowed_share"]

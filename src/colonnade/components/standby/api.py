@@ -4,3 +4,15 @@ from colonnade.components.standby.diagnostics import FOLLOWER_CHECK, takeover_ch
 from colonnade.components.standby.paths import PARTNER, ROLE, resting_condition
 from colonnade.components.standby.probes import role_probe
 from colonnade.components.standby.record import applied_digest, first_site, record_place
+
+__all__ = [
+    "FOLLOWER_CHECK",
+    "PARTNER",
+    "ROLE",
+    "applied_digest",
+    "first_site",
+    "record_place",
+    "resting_condition",
+    "role_probe",
+    "takeover_checks",
+]

@@ -6,3 +6,18 @@ from colonnade.components.valkey.memory import memory, shares
 from colonnade.components.valkey.options import MEMORY, CacheSize, Policy, ValkeyOptions
 from colonnade.components.valkey.users import HEALTH, METRICS, purpose
 from colonnade.onhost.lib.valkey import ASK
+
+__all__ = [
+    "ASK",
+    "DATA",
+    "HEALTH",
+    "MEMORY",
+    "METRICS",
+    "WITHOUT_MAJORITY",
+    "CacheSize",
+    "Policy",
+    "ValkeyOptions",
+    "memory",
+    "purpose",
+    "shares",
+]
