@@ -174,7 +174,7 @@ AREAS = {
     ),
     "images": Area(
         _in("lab", "images guestbook_image"),
-        "operations/deploy/build/image operations/deploy/build/layer onhost/steps/layers onhost/steps/file_lists "
+        "operations/deploy/build/image operations/deploy/build/layer onhost/steps/*layers onhost/steps/file_lists "
         "operations/deploy/send_release",
     ),
     "builds": Area(

@@ -16,7 +16,7 @@ from types import SimpleNamespace
 import pytest
 
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.steps import bytecode, file_lists, layers, release, release_state
+from colonnade.onhost.steps import bytecode, file_lists, layers, receive_layers, release_state
 from colonnade.operations.deploy.build import archive
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.layer import Layer, layer
@@ -32,7 +32,7 @@ def lacking(folder: Path, kind: Layer) -> list[str] | None:
         return None
     new = {group: kind.groups[group] for group in unknown[kind.name]}
     with app_in(folder.parent) as app:
-        return release.find_missing_files(app, groups, new)[kind.name]
+        return receive_layers.find_missing_files(app, groups, new)[kind.name]
 
 
 @contextmanager
@@ -165,9 +165,9 @@ def test_a_changed_line_among_30000_files_sends_under_100_kb(folder: Path) -> No
     (unknown,) = file_lists.unknown(str(folder), names_of_groups).values()
     new = {group: changed.groups[group] for group in unknown}
     requests = (
-        agent.payload(release.find_unknown_groups, "web", names_of_groups),
+        agent.payload(receive_layers.find_unknown_groups, "web", names_of_groups),
         json.dumps({"layers": names_of_groups, "groups": new}),
-        agent.payload(release.fill_layer, "web", changed.name, "root", None),
+        agent.payload(receive_layers.fill_layer, "web", changed.name, "root", None),
     )
     assert len(new) == 1
     assert sum(map(len, requests)) < 100_000

@@ -15,38 +15,11 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.document_versions import stamp
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
-from colonnade.onhost.steps import file_lists
-from colonnade.onhost.steps.file_lists import GroupNames, Groups
-from colonnade.onhost.steps.layers import USER_BASE, fill, lacking, require_usable_as
+from colonnade.onhost.steps.layers import USER_BASE, require_usable_as
 from colonnade.onhost.steps.release_state import discard, history, link, one_at_a_time, root_of
 from colonnade.onhost.steps.unfinished import attend
 
 HISTORY = 200
-
-
-@one_at_a_time()
-def find_unknown_groups(app: str, layers: GroupNames) -> dict[str, list[str]]:
-    """Returns for each layer that is not here the parts of its list of files that must be sent."""
-    return file_lists.unknown(f"{root_of(app)}/layers", layers)
-
-
-@one_at_a_time()
-def find_missing_files(app: str, layers: GroupNames, groups: Groups) -> dict[str, list[str]]:
-    """Keeps each layer's list of files, and returns the keys of the files that must be sent."""
-    folder = f"{root_of(app)}/layers"
-    lists = file_lists.complete(folder, layers, groups)
-    # First, since it refuses what a disk has no room for.
-    missing = lacking(folder, {name: file_lists.flat(parts) for name, parts in lists.items()})
-    file_lists.keep(folder, lists)
-    return missing
-
-
-@one_at_a_time()
-def fill_layer(app: str, name: str, kind: str, group: str | None, python: str = "") -> None:
-    """Makes a layer from its list of files. Standard input is a tar of the missing files."""
-    folder = f"{root_of(app)}/layers"
-    if not os.path.isdir(f"{folder}/{name}"):
-        fill(folder, name, file_lists.entries(folder, name), group, kind, python)
 
 
 @one_at_a_time()

@@ -14,7 +14,8 @@ from colonnade.errors import UserError
 from colonnade.model.progress import TransferProgress
 from colonnade.model.site import Role, Server
 from colonnade.onhost.steps.layers import PYTHON
-from colonnade.onhost.steps.release import add_release, fill_layer, find_missing_files, find_unknown_groups
+from colonnade.onhost.steps.receive_layers import fill_layer, find_missing_files, find_unknown_groups
+from colonnade.onhost.steps.release import add_release
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer
 from colonnade.operations.deploy.fleet_state import AppState

@@ -25,6 +25,7 @@ from colonnade.onhost.steps import (
     in_use,
     lock,
     migrate,
+    receive_layers,
     release,
     release_state,
 )
@@ -36,9 +37,9 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     lock.hold_lock: ("lock", ""),
     events.write_event: ("event", ""),
     app_survey.survey: ("release", "survey"),
-    release.find_unknown_groups: ("release", "unknown"),
-    release.find_missing_files: ("release", "lacking"),
-    release.fill_layer: ("release", "fill"),
+    receive_layers.find_unknown_groups: ("release", "unknown"),
+    receive_layers.find_missing_files: ("release", "lacking"),
+    receive_layers.fill_layer: ("release", "fill"),
     release.add_release: ("release", "place"),
     release.set_links: ("release", "point"),
     release.write_intent: ("release", "intend"),
@@ -229,15 +230,15 @@ def layer_kind(value: object) -> str:
 def release_call(app: str, granted: ReleaseGrant, request: Document) -> partial[Any]:
     match request["op"]:
         case "unknown":
-            return partial(release.find_unknown_groups, app, group_names(request))
+            return partial(receive_layers.find_unknown_groups, app, group_names(request))
         case "lacking":
             groups = {digest(name): [*map(entry, entries)] for name, entries in request["groups"].items()}
-            return partial(release.find_missing_files, app, group_names(request), groups)
+            return partial(receive_layers.find_missing_files, app, group_names(request), groups)
         case "fill":
             kind = layer_kind(request["kind"])
             group = None if kind == "static" else granted["group"]
             python = digest(request["python"]) if request.get("python") else ""
-            return partial(release.fill_layer, app, digest(request["name"]), kind, group, python)
+            return partial(receive_layers.fill_layer, app, digest(request["name"]), kind, group, python)
         case "place":
             name = release_id(request["release"])
             layers = {layer_kind(kind): digest(layer) for kind, layer in request["layers"].items()}
