@@ -86,3 +86,16 @@ def test_with_a_bucket_one_server_must_make_it() -> None:
 
 def test_a_marked_backup_is_listed_with_its_damage() -> None:
     assert [backup.damage for backup in parse("a", info("full", "diff noted"))] == ["", DAMAGE]
+
+
+def test_with_a_bucket_each_server_looks_again_after_the_primarys_backup():
+    commands = []
+
+    class Logged(Keeper):
+        async def run(self, words):
+            commands.append((self.server.name, words))
+            return await super().run(words)
+
+    back_up(Logged("a"), Logged("b", "full"), Logged("c"), bucket=True)
+    after = commands[commands.index(("b", making.START)) :]
+    assert {name for name, words in after if words == making.WATCH} == {"a", "b", "c"}

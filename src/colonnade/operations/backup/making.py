@@ -15,6 +15,7 @@ from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import waiting_for
 
 START = "systemctl start colonnade-backup.service"
+WATCH = "systemctl start colonnade-backup-watch.service"
 JOURNAL = "journalctl -u colonnade-backup -o cat -n 10 --no-pager"
 REPAIR = "repair that server as the runbook DatabaseCorrupt says, then colonnade backup now"
 
@@ -41,6 +42,9 @@ async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, 
     errors: list[UserError] = []
     for name in fleet.remotes:
         errors += (await fleet.run_on(back_up, [name]))[1].values()
+    if bucket and made:
+        # Otherwise a server that had its turn before the primary would report the old state for five minutes.
+        await fleet.run_on(lambda remote: remote.run(WATCH))
     errors += fleet.failures.values()
     for error in errors[1:]:
         log(f"error: {error}")
