@@ -17,7 +17,7 @@ from colonnade.model.plan import PREPARE, RETIRE
 from colonnade.model.resources import ARCHIVES
 from colonnade.model.sources import ROOT, source_files
 from tests.apply.world import applied, read
-from tests.sites import design_of, example
+from tests.sites import design_of, designed, example
 
 FOLDER = ROOT / "colonnade/onhost/programs"
 WITH_MAIN = [
@@ -67,3 +67,21 @@ def test_a_release_that_changes_one_program_restarts_that_daemon_alone(monkeypat
             (RETIRE, "remove", f"{ARCHIVES}/heal.zip"),
         ]
     )
+
+
+@pytest.mark.parametrize(
+    ("path", "mode", "phase"),
+    [
+        ("/etc/colonnade/valkey/settings", "644", RETIRE),
+        ("/etc/colonnade/patroni/kv", "755", RETIRE),
+        ("/etc/colonnade/wal-position/position.sql", "644", RETIRE),
+        ("/etc/colonnade/deploy-keys/colonnade/onhost/release.py", "644", RETIRE),
+        ("/etc/colonnade/patroni/conf.d/old.yml", "644", PREPARE),
+    ],
+)
+def test_what_an_older_program_reads_stays_until_that_program_is_replaced(path, mode, phase):
+    world, _ = applied("trio")
+    world["a"].files[path] = ("", "root", "root", mode)
+    world["a"].manifest["files"][path] = {"component": "base"}
+    (change,) = make_plan(designed("trio"), read(world)).changes
+    assert (change.component, change.action, change.target) == (phase, "remove", path)

@@ -32,7 +32,8 @@ from colonnade.onhost.steps.plan_steps import (
 )
 
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
-CODE = (".zip", ".py", ".j2", ".css", ".js", ".svg")
+# The ends of what a program reads: its archive, and in earlier releases its modules, templates and shell variables.
+PROGRAM_PARTS = (".zip", ".py", ".sql", ".j2", ".css", ".js", ".svg", "/settings")
 
 
 def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = False) -> Plan:
@@ -205,9 +206,14 @@ def _leftovers(design: ServerDesign, actual: Actual, apps: list[Change]) -> Iter
     paths = {file.path for _, file in design.all(File)}
     programs = {program.path for _, program in design.all(Program)}
     obsolete = sorted({*actual.manifest["files"], *actual.manifest["programs"]} - paths - programs)
-    # A unit that is still to be stopped keeps its files until then, and a program its code until it is replaced.
-    late = [path for path in obsolete if stopped or path.endswith(CODE)]
+    # A unit that is still to be stopped keeps its files until then, and a program its parts until it is replaced.
+    late = [path for path in obsolete if stopped or _is_part_of_program(path, actual.files.get(path))]
     for phase, removed in ((PREPARE, [path for path in obsolete if path not in late]), (RETIRE, late)):
         if removed:
             step: RemoveFiles = {"op": "remove", "component": "base", "paths": removed}
             yield Change(design.server.name, phase, "remove", " ".join(removed), step=step)
+
+
+def _is_part_of_program(path: str, current: Description) -> bool:
+    is_executable = current is not None and int(current[3], 8) & 0o100
+    return bool(is_executable) or path.endswith(PROGRAM_PARTS)
