@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import encodings.idna  # noqa: F401 - the first connection would load it, from a disk that may hang by then
 import json
 import socket
 import ssl
