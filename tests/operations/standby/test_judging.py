@@ -7,6 +7,7 @@ from colonnade.components.standby.diagnostics import read_disk, read_ttls
 from colonnade.components.standby.providers import common_provider
 from colonnade.model.diagnostic import Answer
 from colonnade.model.outline import make_outline
+from colonnade.model.probe import Reading, Status
 from colonnade.observe.dashboard import metrics
 from colonnade.observe.dashboard.build_snapshot import build_snapshot
 from colonnade.observe.dashboard.snapshot import Observation
@@ -51,6 +52,13 @@ def test_the_verdict_of_a_standby_rests_on_its_follower(tmp_path, gauges, verdic
     seen = snapshot(designed(write_pair(tmp_path), "standby").layout, HEALTHY | gauges)
     assert seen.status.verdict == verdict and words in seen.rows[0].remarks
     assert not {"database", "app"} & {tier.name for tier in seen.status.tiers}
+
+
+def test_over_ssh_the_dashboard_leaves_out_what_rests_on_a_standby(tmp_path):
+    seen = snapshot(designed(write_pair(tmp_path), "standby").layout, HEALTHY)
+    probed = (*seen.status.servers["s1"], Reading("patroni", "patroni", Status.DOWN, "does not answer"))
+    (row,) = build_snapshot(seen.outline, Observation(NOW, {"s1": probed})).rows
+    assert row.state is Status.OK and "the last replayed commit is 42 s old" in row.remarks
 
 
 def test_a_site_with_a_partner_that_serves_needs_its_database(tmp_path):

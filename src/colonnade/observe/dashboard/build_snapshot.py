@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 
 from colonnade.model.component import Tier
@@ -29,6 +30,9 @@ SEVERITIES = ("critical", "warning", "info")
 
 def build_snapshot(outline: Outline, observation: Observation) -> Snapshot:
     status = verdict(outline, partial(_tiers, outline), observation.readings, observation.outside)
+    if status.stands_by_for:
+        # Without the daemons that rest there, which the probes over SSH find stopped.
+        observation = replace(observation, readings=status.servers)
     clusters = cluster_primaries(outline, observation.readings)
     holders = {address: address_holders(observation.readings, address) for address in outline.addresses}
     return Snapshot(
