@@ -7,7 +7,9 @@ import subprocess
 import urllib.request
 
 import pytest
+from pyrage.x25519 import Identity
 
+from tests.lab.machines import on
 from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby
 from tests.lab.waiting import until
 
@@ -26,6 +28,23 @@ def test_a_change_in_production_alone_is_reported(pair):
 
 def test_a_rotation_reaches_the_standby(pair):
     pair.run(PRODUCTION, "secrets", "rotate", "key", "--yes")
+    pair.run(STANDBY, "plan", "--exit-code")
+    pair.await_status(STANDBY, "standing by")
+
+
+def test_an_operator_loses_both_sites_before_the_rotation(pair):
+    key, spec = pair.lab.spec.with_name("anna"), pair.lab.spec
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    public = key.with_suffix(".pub").read_text().split()[1]
+    keys = f'ssh_key = "ssh-ed25519 {public}", secrets_key = "{Identity.generate().to_public()}"'
+    spec.write_text(f"operators.anna = {{ {keys} }}\n{spec.read_text()}")
+    for environment in (PRODUCTION, STANDBY):
+        pair.run(environment, "apply", "--yes")
+    has_key = f"grep -rlF {public} /etc/colonnade/operators /root/.ssh || true"
+    assert on(pair.lab, "a", has_key) and on(pair.lab, "s1", has_key)
+    before, rotates, _ = pair.run(PRODUCTION, "operators", "remove", "anna", "--yes").partition("1/3 ")
+    assert rotates and "a: removed the SSH key of anna" in before and "s1: removed the SSH key of anna" in before
+    assert not on(pair.lab, "a", has_key) and not on(pair.lab, "s1", has_key)
     pair.run(STANDBY, "plan", "--exit-code")
     pair.await_status(STANDBY, "standing by")
 
