@@ -7,6 +7,7 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterable
+from functools import partial
 from pathlib import Path
 
 from bench import (
@@ -100,6 +101,8 @@ NAMED: dict[str, Part] = {
     "restore": restore.against_release,
     "takeover": takeover.pauses,
     "real-page": real_page.compared,
+    "real-page-1": partial(real_page.compared, sizes=[1]),
+    "real-page-3": partial(real_page.compared, sizes=[3]),
     "idle-releases": idle_releases.against_releases,
     "reads-releases": consistent_reads.against_releases,
     **GROWTH,

@@ -1,1 +1,1 @@
-"""What a site costs for a real page: a Django app on one server, on three, and on a plain server without colonnade."""
+"""What a site costs for a real page: a Django app on one server and on three, against servers set up by hand."""

@@ -1,14 +1,15 @@
-"""Visitors who log in, and then write a note and read nine pages in turn. Every answer is checked."""
+"""Users who log in, and then write a note and read nine pages in turn, and readers of a public page.
+
+Every answer is checked.
+"""
 
 from __future__ import annotations
 
-import asyncio
 import ssl
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
 from http import HTTPStatus
-from time import monotonic
 from uuid import uuid4
 
 import aiohttp
@@ -17,6 +18,9 @@ from colonnade.errors import UserError
 
 QUERIES = 10
 REQUESTS_PER_WRITE = 10
+PUBLIC_USER = "user99"
+# Seconds. A visitor's connection stays open during the other side's turn.
+KEEP_ALIVE = 300
 
 
 @dataclass(frozen=True)
@@ -24,12 +28,12 @@ class Entrance:
     """Where visitors reach the app."""
 
     domain: str
-    addresses: Sequence[str]
+    address: str
     ca_cert: str
 
 
 class Visitor:
-    """One user with a session and one open connection."""
+    """A browser with one open connection."""
 
     def __init__(self, client: aiohttp.ClientSession, domain: str, number: int) -> None:
         self._client, self._domain, self._name = client, domain, f"user{number}"
@@ -44,16 +48,17 @@ class Visitor:
         await self._request("/login", {"username": self._name, "password": self._name})
         await self._write()
 
-    async def visit(self, until: float, pause: float) -> list[float]:
-        """Returns the seconds that each request took."""
-        times = []
-        while (began := monotonic()) < until:
-            self._requests += 1
-            await (self._read() if self._requests % REQUESTS_PER_WRITE else self._write())
-            if (ended := monotonic()) < until:
-                times.append(ended - began)
-            await asyncio.sleep(pause)
-        return times
+    async def use_app(self) -> None:
+        """Makes the next request of a user who is logged in."""
+        self._requests += 1
+        await (self._read() if self._requests % REQUESTS_PER_WRITE else self._write())
+
+    async def read_public_page(self, *, with_cookie: bool) -> bool:
+        """Returns whether the page came from the cache, which a request with a cookie passes by."""
+        self._cookies = {"theme": "dark"} if with_cookie else {}
+        response = await self._request(f"/users/{PUBLIC_USER}")
+        require_page(await response.text(), int(response.headers["X-Queries"]), PUBLIC_USER)
+        return "Age" in response.headers
 
     async def _write(self) -> None:
         note = uuid4().hex
@@ -62,15 +67,17 @@ class Visitor:
 
     async def _read(self) -> None:
         response = await self._request("/")
-        require_page(await response.text(), int(response.headers["X-Queries"]), self._name, self.notes[-1])
+        own = (f"Signed in as {self._name}.", self.notes[-1])
+        require_page(await response.text(), int(response.headers["X-Queries"]), self._name, *own)
 
     async def _request(self, path: str, form: dict[str, str] | None = None) -> aiohttp.ClientResponse:
         """Posts the form, if there is one. Raises UserError unless a form leads to the overview and a page is found."""
+        cookies = "; ".join(f"{name}={value}" for name, value in self._cookies.items())
         response = await self._client.request(
             "POST" if form else "GET",
             path,
             data=form and {**form, "csrfmiddlewaretoken": self._cookies["csrftoken"]},
-            headers={"Cookie": "; ".join(f"{name}={value}" for name, value in self._cookies.items())},
+            headers={"Cookie": cookies} if cookies else {},
             server_hostname=self._domain,
             allow_redirects=False,
         )
@@ -82,9 +89,9 @@ class Visitor:
         return response
 
 
-def require_page(page: str, queries: int, user: str, latest_note: str) -> None:
-    """Raises UserError unless this is the user's whole overview."""
-    for text in (f"Signed in as {user}.", latest_note, '<td class="title">', "</html>"):
+def require_page(page: str, queries: int, user: str, *texts: str) -> None:
+    """Raises UserError unless this is the user's whole overview, with these texts."""
+    for text in (f"<h1>Tasks of {user}</h1>", *texts, '<td class="title">', "</html>"):
         if text not in page:
             raise UserError(user, f"the page lacks {text}", detail=page)
     if queries != QUERIES:
@@ -92,26 +99,18 @@ def require_page(page: str, queries: int, user: str, latest_note: str) -> None:
 
 
 @asynccontextmanager
-async def logged_in(entrance: Entrance, count: int) -> AsyncIterator[list[Visitor]]:
+async def visitors_at(entrance: Entrance, count: int) -> AsyncIterator[list[Visitor]]:
     tls = ssl.create_default_context(cadata=entrance.ca_cert)
     headers = {"Host": entrance.domain, "Origin": f"https://{entrance.domain}", "Accept-Encoding": "gzip"}
     async with AsyncExitStack() as stack:
         visitors = []
         for number in range(count):
             client = aiohttp.ClientSession(
-                f"https://{entrance.addresses[number % len(entrance.addresses)]}",
-                connector=aiohttp.TCPConnector(ssl=tls),
+                f"https://{entrance.address}",
+                connector=aiohttp.TCPConnector(ssl=tls, keepalive_timeout=KEEP_ALIVE),
                 cookie_jar=aiohttp.DummyCookieJar(),
                 headers=headers,
                 timeout=aiohttp.ClientTimeout(30),
             )
             visitors.append(Visitor(await stack.enter_async_context(client), entrance.domain, number))
-            await visitors[-1].log_in()
         yield visitors
-
-
-async def visit(visitors: Sequence[Visitor], seconds: float, pause: float = 0) -> list[float]:
-    """Returns the duration of each request that ended in time."""
-    until = monotonic() + seconds
-    by_visitor = await asyncio.gather(*(visitor.visit(until, pause) for visitor in visitors))
-    return [time for times in by_visitor for time in times]

@@ -1,17 +1,27 @@
-"""Django's usual middleware, with sessions in the cache and connections that stay open."""
+"""Django's usual middleware, with sessions in the cache and connections that stay open.
+
+The rivals use these settings as they are. For a site, `colonnade init` writes a file that changes some of them.
+"""
 
 import os
 from urllib.parse import urlsplit
 
 SECRET_KEY = os.environ["SECRET_KEY"]
-ALLOWED_HOSTS = ["tracker.example.com"]
+ALLOWED_HOSTS = ["real-page.example.com"]
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
 ROOT_URLCONF = "tracker.views"
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 LOGIN_URL, LOGIN_REDIRECT_URL = "/login", "/"
 TIME_ZONE = "UTC"
+STATIC_URL = "/static/"
 
-INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "django.contrib.messages", "tracker"]
+INSTALLED_APPS = [
+    "django.contrib.auth",
+    "django.contrib.contenttypes",
+    "django.contrib.messages",
+    "django.contrib.staticfiles",
+    "tracker",
+]
 MIDDLEWARE = [
     "tracker.views.count_queries",
     "django.middleware.security.SecurityMiddleware",
@@ -41,7 +51,6 @@ DATABASES = {
         "PASSWORD": _url.password,
         # With Django's default, PostgreSQL without a pool would start a process for each request.
         "CONN_MAX_AGE": None,
-        "DISABLE_SERVER_SIDE_CURSORS": True,
     }
 }
 CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": os.environ["REDIS_URL"]}}

@@ -10,6 +10,7 @@ from django.db.models import Count
 from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect, render
 from django.urls import path
+from django.views.decorators.cache import cache_control
 from django.views.decorators.http import require_POST
 
 from tracker.models import Note, Project, Task
@@ -37,11 +38,21 @@ def count_queries(view: View) -> View:
 
 @login_required
 def overview(request: HttpRequest) -> HttpResponse:
+    return _render_overview(request, request.user)
+
+
+@cache_control(public=True, max_age=3600)
+def public_overview(request: HttpRequest, name: str) -> HttpResponse:
+    """Shows a user's overview to visitors without a login."""
+    return _render_overview(request, User.objects.get(username=name))
+
+
+def _render_overview(request: HttpRequest, user: User) -> HttpResponse:
     """Makes nine queries. The tenth has loaded the user."""
-    user = request.user
     projects = list(Project.objects.filter(members=user).order_by("name"))
     project, tasks = projects[0], Task.objects.filter(assignee=user)
     context = {
+        "owner": user,
         "projects": projects,
         "open_tasks": tasks.filter(is_done=False).select_related("project").order_by("due")[:15],
         "done_tasks": tasks.filter(is_done=True).order_by("-due")[:5],
@@ -65,6 +76,7 @@ def add_note(request: HttpRequest) -> HttpResponse:
 
 urlpatterns = [
     path("", overview),
+    path("users/<name>", public_overview),
     path("notes", add_note),
     path("login", LoginView.as_view(template_name="login.html")),
     path("healthz", lambda request: HttpResponse("ok\n")),

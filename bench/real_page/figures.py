@@ -1,0 +1,132 @@
+"""The figures of the benchmark, computed from its turns."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from statistics import median, quantiles
+
+from bench.row import Row, at_most
+
+AIMS = {1: 1.1, 3: 1.2}
+"""By the number of servers: the site's processor time for a request, divided by the rival's."""
+RIVALS = {1: "the plain server", 3: "built by hand"}
+# Arrival rates, as shares of the rival's highest rate. Three servers have an aim at the last.
+SHARES = (0.35, 0.7)
+# Smaller units are in the total only.
+LEAST_MILLISECONDS = 0.02
+
+
+@dataclass(frozen=True)
+class Usage:
+    """The processor time of a side's machines during some seconds."""
+
+    seconds: float
+    used: Counter[str]
+    """Microseconds by unit."""
+
+    @property
+    def percent(self) -> float:
+        """Of one core."""
+        return self.used.total() / self.seconds / 1e4
+
+
+@dataclass(frozen=True)
+class Turn:
+    """The requests of one side at one arrival rate."""
+
+    times: list[float]
+    """The seconds of each request."""
+    loaded: Usage
+    unloaded: Usage
+    """The same machines without requests."""
+
+
+@dataclass(frozen=True)
+class Side:
+    """What the site or its rival did."""
+
+    rounds: list[list[Turn]]
+    """Each has a turn for each of SHARES."""
+    at_rest: Usage
+
+    @property
+    def turns(self) -> list[Turn]:
+        return [turn for turns in self.rounds for turn in turns]
+
+
+@dataclass(frozen=True)
+class Comparison:
+    servers: int
+    capacity: float
+    """The rival's highest rate."""
+    site: Side
+    rival: Side
+
+
+def milliseconds_by_unit(turns: Sequence[Turn]) -> dict[str, float]:
+    """Returns the processor time that a request adds to what the units use without requests."""
+    added = Counter[str]()
+    for turn in turns:
+        scale = turn.loaded.seconds / turn.unloaded.seconds
+        added.update(turn.loaded.used)
+        added.subtract({unit: round(scale * used) for unit, used in turn.unloaded.used.items()})
+    requests = sum(len(turn.times) for turn in turns)
+    return {unit: microseconds / requests / 1000 for unit, microseconds in added.most_common()}
+
+
+def milliseconds(turns: Sequence[Turn]) -> float:
+    return sum(milliseconds_by_unit(turns).values())
+
+
+def comparison_rows(result: Comparison) -> Iterator[Row]:
+    site, rival, servers = result.site, result.rival, result.servers
+    yield Row(f"a real page on {servers} server{'s' if servers > 1 else ''}", f"against {RIVALS[servers]}")
+    by_round = zip(site.rounds, rival.rounds, strict=True)
+    ratios = [milliseconds(ours) / milliseconds(theirs) for ours, theirs in by_round]
+    ratio, spread = milliseconds(site.turns) / milliseconds(rival.turns), f"{min(ratios):.2f} to {max(ratios):.2f}"
+    yield at_most("  processor time for each request", ratio, AIMS[servers], "times", remark=f"rounds {spread}")
+    yield from _unit_rows("the site", site.turns)
+    yield from _unit_rows(RIVALS[servers], rival.turns)
+    ours, theirs = (side.at_rest.percent / servers for side in (site, rival))
+    yield Row("  at rest, % of one core on each server", f"{ours:.1f} against {theirs:.1f}")
+    yield Row("  the rival's highest rate", f"{result.capacity:.0f} a second")
+    yield from _latency_rows(result)
+
+
+def cache_rows(hits: Sequence[Turn], misses: Sequence[Turn]) -> Iterator[Row]:
+    ratio = milliseconds(hits) / milliseconds(misses)
+    yield Row("  a hit of page_cache against the uncached page", f"{ratio:.3f} times the processor time")
+    for label, turns in (("a hit", hits), ("the uncached page", misses)):
+        yield from _unit_rows(label, turns)
+        yield Row("      latency", _latency(_times(turns)))
+
+
+def _unit_rows(label: str, turns: Sequence[Turn]) -> Iterator[Row]:
+    yield Row(f"    {label}", f"{milliseconds(turns):.2f} ms, {len(_times(turns))} requests")
+    for unit, used in milliseconds_by_unit(turns).items():
+        if abs(used) >= LEAST_MILLISECONDS:
+            yield Row(f"      {unit}", f"{used:.2f}")
+
+
+def _latency_rows(result: Comparison) -> Iterator[Row]:
+    for index, share in enumerate(SHARES):
+        ours, theirs = (_times([turns[index] for turns in side.rounds]) for side in (result.site, result.rival))
+        name, ratio = f"  p99 at {share:.0%} of that, {share * result.capacity:.0f} a second", _p99(ours) / _p99(theirs)
+        has_aim = result.servers > 1 and share == SHARES[-1]
+        yield at_most(name, ratio, 1, "times") if has_aim else Row(name, f"{ratio:.2f} times")
+        yield Row("    the site", _latency(ours))
+        yield Row(f"    {RIVALS[result.servers]}", _latency(theirs))
+
+
+def _times(turns: Sequence[Turn]) -> list[float]:
+    return [time for turn in turns for time in turn.times]
+
+
+def _p99(times: Sequence[float]) -> float:
+    return quantiles(times, n=100, method="inclusive")[-1]
+
+
+def _latency(times: Sequence[float]) -> str:
+    return f"median {1000 * median(times):.1f} ms, p99 {1000 * _p99(times):.1f} ms, {len(times)} requests"

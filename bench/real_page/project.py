@@ -1,0 +1,38 @@
+"""The benchmark's app as a user would set it up: `colonnade init` writes its spec and its settings."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from pathlib import Path
+
+from bench.command import colonnade
+from colonnade.errors import UserError
+
+APP = Path(__file__).with_name("app")
+# `init` names the site and its domain after the project's folder.
+NAME = "real-page"
+# In the network of the servers. `init` leaves this address to the user.
+VIP = "10.0.0.20"
+
+
+def write_project(folder: Path, servers: int) -> Path:
+    """Returns the spec of the app on so many servers with all roles."""
+    project, listing = folder / NAME, folder / "servers.txt"
+    shutil.copytree(APP, project, ignore=shutil.ignore_patterns(".*", "__pycache__"))
+    listing.write_text("".join(f"{name} 10.0.0.{number}\n" for number, name in enumerate("abc"[:servers], 11)))
+    spec = project / "colonnade.toml"
+    require_command("init", str(spec), "--servers", str(listing))
+    spec.write_text(re.sub(r"(?m)^vip = .*", f'vip = "{VIP}"', spec.read_text()))
+    return spec
+
+
+def add_page_cache(spec: Path) -> None:
+    spec.write_text(spec.read_text().replace("[apps.web]\n", "[apps.web]\npage_cache = true\n"))
+
+
+def require_command(*words: str) -> None:
+    """Raises UserError unless this command of colonnade succeeds."""
+    done = colonnade(*words)
+    if done.code:
+        raise UserError(f"colonnade {words[0]}", f"it ended with {done.code}", detail=done.errors)
