@@ -23,6 +23,8 @@ LONGER_LIMITS = {
     "SLOW_MILLISECONDS = 100": "SLOW_MILLISECONDS = 2000",
 }
 """The proxy avoids a replica that needs 0.1 s to answer. On a busy computer any stand-in can need that long."""
+SHORTER_WAITS = {"STEP_DOWN_SECONDS, STEP_UP_SECONDS = 5, 60": "STEP_DOWN_SECONDS, STEP_UP_SECONDS = 0, 1"}
+"""The share of the primary's server changes as soon as there are enough answers."""
 
 
 def write_files(design, server, folder):
@@ -32,9 +34,15 @@ def write_files(design, server, folder):
             path = folder / file.path.lstrip("/")
             path.parent.mkdir(parents=True, exist_ok=True)
             text = re.sub(r"/(etc|run|var/lib)/colonnade", rf"{folder}\g<0>", file.content)
-            for limit, longer in LONGER_LIMITS.items():
-                text = text.replace(limit, longer)
+            for usual, changed in (LONGER_LIMITS | SHORTER_WAITS).items():
+                text = text.replace(usual, changed)
             path.write_text(text)
+
+
+def haproxy_of(image):
+    """Return the command that runs the image's HAProxy on this computer."""
+    libraries = next((image / "usr/lib").glob("*-linux-gnu"))
+    return [next(libraries.glob("ld-linux-*.so.*")), "--library-path", libraries, image / "usr/sbin/haproxy"]
 
 
 def until(condition, what):
@@ -100,10 +108,8 @@ class Proxy:
 
     def start(self):
         """Start HAProxy. A process that runs already stops as it does at a reload."""
-        libraries = next((self.image / "usr/lib").glob("*-linux-gnu"))
-        loader = [next(libraries.glob("ld-linux-*.so.*")), "--library-path", libraries]
         replaced = ["-sf", str(self.processes[-1].pid)] if self.processes else []
-        command = [*loader, self.image / "usr/sbin/haproxy", "-db", "-f", f"{self.folder}{CONFIG}", *replaced]
+        command = [*haproxy_of(self.image), "-db", "-f", f"{self.folder}{CONFIG}", *replaced]
         self.processes.append(process := subprocess.Popen(command))
         until(lambda: f"Pid: {process.pid}\n" in self.admin("show info"), "HAProxy answers")
         self.await_roles()
