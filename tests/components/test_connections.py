@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from colonnade.components.app.api import MOUNT_SOCKETS, unit_properties
 from colonnade.components.app.environment import environment, overrides
 from colonnade.components.pgbouncer import CONFIG
 from colonnade.components.shared.postgres.clients import Client
@@ -14,7 +15,9 @@ from colonnade.components.shared.postgres.connections import RESERVED, budgets, 
 from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.app import Database
+from colonnade.model.container_image import ContainerImage
 from colonnade.model.layout import Facts
+from colonnade.operations.rehearse.on_copy import confined
 from colonnade.spec import load
 from tests.sites import VAULT, design_of, example, file_of, with_every_alert, with_uploads
 from tests.spec.conftest import ALL, APP, HEAD
@@ -71,6 +74,36 @@ def test_commands_get_sessions_also_in_variables_that_the_spec_derives():
     command = workers | dict(overrides(layout, app, Client.SESSIONS))
     assert (workers["DB_PORT"], command["DB_PORT"]) == ("6432", "6433")
     assert command["DATABASE_URL"] == workers["DATABASE_SESSION_URL"] != workers["DATABASE_URL"]
+
+
+@pytest.mark.parametrize(
+    ("pool", "folder"), [("transaction", "/run/pgbouncer"), ("session", "/run/colonnade-endpoints")]
+)
+def test_the_socket_goes_with_the_port_and_only_to_an_app_that_asks(pool, folder):
+    layout = laid_out(env=(("DB", "${DATABASE_SOCKET_HOST}:${DATABASE_PORT}"),), pool=pool)
+    (app,) = layout.site.apps
+    places = {client: dict(environment(layout, app, client))["DB"] for client in (None, *Client)}
+    assert places[None] == f"{folder}:{6433 if pool == 'session' else 6432}"
+    assert places[Client.SESSIONS] == "/run/colonnade-endpoints:6433"
+    assert places[Client.MIGRATIONS] == "127.0.0.1:6434"
+    assert "DATABASE_SOCKET_HOST" not in dict(environment(layout, app))
+
+
+def test_an_image_sees_the_sockets_but_not_in_a_rehearsal():
+    (app,) = laid_out(env=(("DB", "${DATABASE_SOCKET_HOST}"),)).site.apps
+    app = replace(app, image=ContainerImage(dockerfile="Dockerfile"))
+    assert MOUNT_SOCKETS in unit_properties(app, "current")
+    assert MOUNT_SOCKETS not in unit_properties(replace(app, env=()), "current")
+    assert [line for line in confined(app, "new") if "pgbouncer" in line or "endpoints" in line] == [
+        "InaccessiblePaths=-/run/pgbouncer",
+        "InaccessiblePaths=-/run/colonnade-endpoints",
+    ]
+
+
+def test_a_primary_that_can_be_fenced_takes_no_app_on_its_unix_socket():
+    design = design_of(example("trio"))
+    assert "map=proxy" not in file_of(design, "a", "/etc/patroni/config.yml")
+    assert ".s.PGSQL.5432" not in file_of(design, "a", "/etc/colonnade/endpoints/haproxy.cfg")
 
 
 def test_a_database_of_the_specs_own_stays_for_commands():

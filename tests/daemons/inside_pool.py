@@ -1,6 +1,6 @@
 """Runs in a container with PgBouncer.
 
-proxy ADDRESS PORT...   stands for the endpoints: a login takes 30 ms, and waits while /run/hold-logins exists
+proxy ADDRESS PORT PATH stands for the endpoints: a login takes 30 ms, and waits while /run/hold-logins exists
 clients                 sends queries on eight connections until /run/stop exists, and prints their number and errors
 later                   connects five times, and prints the answer to a query on each once /run/go exists
 """
@@ -12,6 +12,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import psycopg2
@@ -24,15 +25,21 @@ async def copy(reader, writer):
     writer.close()
 
 
-async def proxy(address, *ports):
-    async def forward(reader, writer):
+async def proxy(address, port, path):
+    async def forward(connect, reader, writer):
         await asyncio.sleep(0.03)
         while Path("/run/hold-logins").exists():  # noqa: ASYNC110, ASYNC240
             await asyncio.sleep(0.02)
-        answers, requests = await asyncio.open_connection(address, 5432)
+        answers, requests = await connect()
         await asyncio.gather(copy(reader, requests), copy(answers, writer))
 
-    servers = [await asyncio.start_server(forward, "127.0.0.2", int(port)) for port in ports]
+    by_tcp = partial(forward, partial(asyncio.open_connection, address, 5432))
+    by_socket = partial(forward, partial(asyncio.open_unix_connection, "/run/postgresql/.s.PGSQL.5432"))
+    servers = [
+        await asyncio.start_server(by_tcp, "127.0.0.2", int(port)),
+        await asyncio.start_unix_server(by_socket, path),
+    ]
+    Path(path).chmod(0o666)  # noqa: ASYNC240
     await asyncio.gather(*(server.serve_forever() for server in servers))
 
 

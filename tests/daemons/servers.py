@@ -21,7 +21,7 @@ from tests.golden.test_accepted import CONTAINER
 from tests.sites import design_of
 
 ADDRESSES = {"a": "203.0.113.11", "b": "203.0.113.12", "c": "203.0.113.13"}
-COMPONENTS = ("prepare", "base", "tls", "etcd", "patroni", "pgbouncer")
+COMPONENTS = ("prepare", "base", "tls", "etcd", "patroni", "endpoints", "pgbouncer")
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --init-groups"
 
 
@@ -111,6 +111,6 @@ def _install(container: Container, design: Design) -> None:
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
     steps = [step for step in steps if step["op"] != "files" or step["component"] in COMPONENTS]
     for file in (file for step in steps for file in step.get("files", ())):
-        file["check"] = None
+        file["check"] = file["prepare"] = None
     answers = container.run(COMMAND, payload(carry_out, steps))
     assert all(json.loads(answer)["ok"] for answer in answers.splitlines()), answers

@@ -10,15 +10,17 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.components.local_proxy import MAKE_POOLS_FOLDER
 from colonnade.components.pgbouncer import CONFIG
 from colonnade.components.pgbouncer.reconnect import PROGRAM
-from colonnade.components.shared.postgres.clients import PRIMARY_PORT, REPLICA_PORT, app_logins
+from colonnade.components.shared.postgres.clients import POOLS_SOCKET, REPLICA_PORT, app_logins
 from tests.daemons.database import database
 from tests.daemons.servers import Container, designed_site
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 AS_POOL = "setpriv --reuid=pgbouncer --regid=pgbouncer --init-groups env PGHOST=/run/pgbouncer PGPORT=6432"
+AS_PROXY = "setpriv --reuid=colonnade-endpoints --regid=colonnade-endpoints --groups=www-data"
 RECONNECT = f"echo all | {AS_POOL} {PROGRAM} web_replica"
 UNIT_FILES = "/usr/lib/systemd/system/pgbouncer.service /etc/systemd/system/pgbouncer.service.d/*"
 # With another connect_query, as with another certificate, PgBouncer replaces all connections.
@@ -56,19 +58,24 @@ class Pool:
         self.server.sql(f"SELECT pg_terminate_backend(pid) {HOLDER}")
 
 
+def add_app(primary: Container, name: str) -> None:
+    primary.sql(
+        f"CREATE ROLE {name} LOGIN",
+        f"CREATE DATABASE {name} OWNER {name}",
+        f"GRANT SET ON PARAMETER pg_stat_statements.track_planning, pg_stat_statements.track_utility TO {name}",
+    )
+
+
 @pytest.fixture(scope="module")
 def server(root, tmp_path_factory) -> Iterator[Container]:
     with database(root, tmp_path_factory.mktemp("pool"), "a") as running:
         (primary,) = running.await_whole()
-        primary.sql(
-            "CREATE ROLE web LOGIN",
-            "CREATE DATABASE web",
-            "GRANT SET ON PARAMETER pg_stat_statements.track_planning TO web",
-            "GRANT SET ON PARAMETER pg_stat_statements.track_utility TO web",
-        )
+        add_app(primary, "web")
         primary.write("/run/inside.py", Path(__file__).with_name("inside_pool.py").read_text())
         primary.run("install -d -o pgbouncer /run/pgbouncer")
-        primary.start("proxy", f"python3 /run/inside.py proxy {primary.address} {PRIMARY_PORT} {REPLICA_PORT}")
+        primary.run(MAKE_POOLS_FOLDER)
+        listeners = f"{primary.address} {REPLICA_PORT} {POOLS_SOCKET}"
+        primary.start("proxy", f"{AS_PROXY} python3 /run/inside.py proxy {listeners}")
         yield primary
 
 

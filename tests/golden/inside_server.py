@@ -18,7 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 LOCAL_PROXY = "/run/colonnade-endpoints"
-PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}
+PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}/pools
 echo 1 | tee /var/lib/colonnade-drained/edge >/var/lib/colonnade-drained/endpoints
 nft -f /etc/nftables.conf
 haproxy -D -f /etc/colonnade/endpoints/haproxy.cfg

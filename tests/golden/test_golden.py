@@ -30,7 +30,9 @@ def test_haproxy_gives_up_what_a_lost_server_does_not_acknowledge(name: str) -> 
     for path, text in rendered(name).items():
         if path.endswith("haproxy.cfg"):
             # The first four only get short questions. The others' servers may be slow to read.
-            exempt = "neighbours|app-servers|readiness-.+|position-.+|primary|sessions-.+|migrations-.+|bodies-app-.+"
+            exempt = (
+                "neighbours|app-servers|readiness-.+|position-.+|primary|pools|sessions-.+|migrations-.+|bodies-app-.+"
+            )
             serving = re.sub(rf"^(backend|listen) ({exempt})\n(.+\n)+", "", text, flags=re.MULTILINE)
             lines = [line.split() for line in serving.splitlines()]
             assert not any(line[:1] == ["default-server"] and "tcp-ut" in line for line in lines), path

@@ -130,7 +130,7 @@ def test_only_what_the_site_decides_differs(tmp_path, shape):
     site = site_of(tmp_path, settings)
     before, after = effective(site, "wiki.settings"), effective(site, "colonnade_settings")
     assert differences(before, after) - OF_THE_SITE == of_shape
-    assert (after["DATABASES.default.HOST"], after["DATABASES.default.NAME"]) == ("'127.0.0.1'", "'web'")
+    assert (after["DATABASES.default.HOST"], after["DATABASES.default.NAME"]) == ("'/run/colonnade-endpoints'", "'web'")
     assert after["STATIC_URL"] == repr(site.apps[0].static_url)
     assert after["LOGGING.loggers.django.request.handlers"] == "['mail', 'site']"
     assert before["CSRF_TRUSTED_ORIGINS"].strip("[]") in after["CSRF_TRUSTED_ORIGINS"]

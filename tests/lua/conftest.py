@@ -15,7 +15,7 @@ from colonnade.spec import load
 from tests.golden.running_server import SITE
 from tests.golden.test_accepted import root as root  # the image
 from tests.lua.members import Member, serve, server_tls
-from tests.lua.proxy import Proxy, write_files
+from tests.lua.proxy import POOLS, Proxy, write_files
 from tests.sites import design_of, with_options
 
 CLONE_NEWNET = 0x40000000
@@ -56,7 +56,7 @@ def proxy(root, design, own_network):
     with TemporaryDirectory() as name, ExitStack() as stack:
         folder = Path(name)
         write_files(design, "a", folder)
-        (folder / "run/colonnade-endpoints").mkdir(parents=True)
+        (folder / POOLS).parent.mkdir(parents=True)
         members = {name: Member(name, "primary" if name == "a" else "replica") for name in design.servers}
         running = Proxy(root, folder, design, members)
         stack.callback(_pgbouncer_listener(running).shutdown, socket.SHUT_RDWR)
@@ -74,6 +74,10 @@ def _start_member(proxy, member):
     tls = server_tls(*(folder / f"etc/colonnade/tls/postgres/server.{kind}" for kind in ("crt", "key")))
     for port, answer in ((8008, member.patroni), (5432, member.postgres), (8433, member.position)):
         member.listeners[port] = serve(socket.create_server((address, port)), answer, tls)
+    if member.name == "a":
+        path = proxy.folder / "var/run/postgresql/.s.PGSQL.5432"
+        path.parent.mkdir(parents=True)
+        member.listeners[path] = serve(socket.create_server(str(path), family=socket.AF_UNIX), member.postgres, tls)
 
 
 def _pgbouncer_listener(proxy):

@@ -29,7 +29,7 @@ class Member:
     is_slow: bool = False
     """PostgreSQL answers a probe only after a minute."""
     listeners: dict = field(default_factory=dict)
-    """By port."""
+    """By port or path."""
     logins: list = field(default_factory=list)
     """The parameters of each login of a client."""
     queries: list = field(default_factory=list)

@@ -16,6 +16,7 @@ from tests.lua.members import VERSION, message
 
 CONFIG = "/etc/colonnade/endpoints/haproxy.cfg"
 PRIMARY, REPLICAS, SESSIONS = ("127.0.0.2", 15432), ("127.0.0.2", 15433), ("127.0.0.1", 6433)
+POOLS = "run/colonnade-endpoints/pools/.s.PGSQL.15432"
 PATIENCE = 20
 LONGER_LIMITS = {
     "ANSWER_SECONDS = 0.1": "ANSWER_SECONDS = 10",
@@ -33,7 +34,7 @@ def write_files(design, server, folder):
         if file.path.startswith(("/etc/colonnade/endpoints/", "/etc/colonnade/tls/")):
             path = folder / file.path.lstrip("/")
             path.parent.mkdir(parents=True, exist_ok=True)
-            text = re.sub(r"/(etc|run|var/lib)/colonnade", rf"{folder}\g<0>", file.content)
+            text = re.sub(r"/(etc|run|var/lib)/colonnade|/var/run/postgresql", rf"{folder}\g<0>", file.content)
             for usual, changed in (LONGER_LIMITS | SHORTER_WAITS).items():
                 text = text.replace(usual, changed)
             path.write_text(text)
@@ -141,7 +142,11 @@ class Proxy:
         return sum(int(row["scur"]) for row in self._servers(backend))
 
     def connect(self, address):
-        self.clients.append(Client(socket.create_connection(address, PATIENCE)))
+        """`address` is a host and a port, or the path of a socket in the proxy's folder."""
+        is_path = isinstance(address, str)
+        self.clients.append(Client(connection := socket.socket(socket.AF_UNIX if is_path else socket.AF_INET)))
+        connection.settimeout(PATIENCE)
+        connection.connect(f"{self.folder}/{address}" if is_path else address)
         return self.clients[-1]
 
     def pooled(self, address, user="web"):

@@ -4,14 +4,15 @@ from time import sleep
 
 import pytest
 
-from tests.lua.proxy import PRIMARY, REPLICAS, until
+from tests.lua.proxy import POOLS, PRIMARY, REPLICAS, until
 
 pytestmark = pytest.mark.lab
 
 
-def test_a_new_connection_waits_for_the_next_primary(proxy):
+@pytest.mark.parametrize("address", [PRIMARY, POOLS], ids=["port", "socket"])
+def test_a_new_connection_waits_for_the_next_primary(proxy, address):
     proxy.members["a"].role = "stopped"
-    client = proxy.connect(PRIMARY)
+    client = proxy.connect(address)
     client.start(user="web")
     assert client.is_waiting(2)
     proxy.members["b"].role = "primary"
@@ -27,8 +28,9 @@ def test_a_new_connection_waits_while_the_primary_refuses_logins(proxy):
     assert (client.finish_login(), client.ask()) == ("", "a")
 
 
-def test_connections_to_a_silent_primary_end_only_once_there_is_another_primary(proxy):
-    clients = [proxy.pooled(PRIMARY), proxy.session()[0]]
+@pytest.mark.parametrize("address", [PRIMARY, POOLS], ids=["port", "socket"])
+def test_connections_to_a_silent_primary_end_only_once_there_is_another_primary(proxy, address):
+    clients = [proxy.pooled(address), proxy.session()[0]]
     proxy.members["a"].role = "stopped"
     proxy.await_roles()
     assert [client.is_waiting() for client in clients] == [True, True]
@@ -47,11 +49,11 @@ def test_connections_to_a_primary_that_only_paused_go_on(proxy):
 
 
 def test_a_process_that_a_reload_has_replaced_ends_its_connections_to_a_former_primary(proxy):
-    client, _ = proxy.session()
+    client, pooled = proxy.session()[0], proxy.pooled(POOLS)
     proxy.start()
-    assert client.is_waiting(3)
+    assert client.is_waiting(3) and pooled.ask() == "a"
     proxy.members["a"].role, proxy.members["b"].role = "replica", "primary"
-    assert client.answer() == ""
+    assert client.answer() == pooled.answer() == ""
 
 
 def await_first_rotation(proxy):

@@ -4,7 +4,11 @@ from time import sleep
 
 import pytest
 
-from tests.lua.proxy import PRIMARY
+from colonnade.spec import load
+from tests.golden.running_server import SITE as THREE_SERVERS
+from tests.lua.conftest import APPS
+from tests.lua.proxy import POOLS, PRIMARY, write_files
+from tests.sites import design_of
 
 pytestmark = pytest.mark.lab
 SITE = """
@@ -24,3 +28,15 @@ def test_a_new_connection_waits_while_postgresql_is_read_only_after_a_crash(prox
     assert client.is_waiting()
     proxy.members["a"].role = "primary"
     assert (client.finish_login(), client.ask()) == ("", "a")
+
+
+def test_after_the_site_has_grown_a_connection_on_the_socket_ends_with_its_primary(proxy, tmp_path):
+    """The fence of a primary that is cut off closes only the TCP port."""
+    client = proxy.pooled(POOLS)
+    assert "\npools,a.socket,0,0,1," in proxy.admin("show stat")
+    (tmp_path / "colonnade.toml").write_text(THREE_SERVERS + APPS)
+    write_files(design_of(load(tmp_path / "colonnade.toml").site), "a", proxy.folder)
+    proxy.start()
+    assert client.is_waiting(3) and client.ask() == "a"
+    proxy.members["a"].role = "stopped"
+    assert client.answer() == ""

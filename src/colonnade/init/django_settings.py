@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from colonnade.init.django_files import Settings
 from colonnade.init.sources import name_of
 
-DATABASE = ("DATABASE_HOST", "DATABASE_PORT", "DATABASE_NAME", "DATABASE_USER", "DATABASE_PASSWORD")
+DATABASE = tuple(f"DATABASE_{part}" for part in ("HOST", "SOCKET_HOST", "PORT", "NAME", "USER", "PASSWORD"))
 """Variables that the file reads, besides DOMAIN and DOMAINS."""
 
 OTHER_ENGINES = ("sqlite", "spatialite", "mysql", "mssql", "oracle", "dummy")
@@ -49,6 +49,8 @@ def _use_site_database(database):
         database.pop("OPTIONS", None)
     for key in ("HOST", "PORT", "NAME", "USER", "PASSWORD"):
         database[key] = os.environ["DATABASE_" + key]
+    # A Unix socket costs less processor time than TCP.
+    database["HOST"] = os.environ.get("DATABASE_SOCKET_HOST") or database["HOST"]
     # The app connects to a proxy on its own server, which does the TLS.
     login = ("service", "passfile", "host", "hostaddr", "port", "dbname", "user", "password", "assume_role")
     for option in list(database.get("OPTIONS", ())):

@@ -4,7 +4,7 @@ from colonnade.components.app.app_servers import PYTHON, PYTHON_OF_RELEASE, comm
 from colonnade.components.app.background import process_units
 from colonnade.components.app.ending import close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
-from colonnade.components.app.image_sandbox import ROOT, RUNTIME, adopt_image
+from colonnade.components.app.image_sandbox import MOUNT_SOCKETS, ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
 from colonnade.components.app.old_copies import OldCopy, describe_old_copy, old_copies_script, parse_old_copies
 from colonnade.components.app.probes import release_probe_name, worker_probes
@@ -18,6 +18,7 @@ from colonnade.onhost.programs.app.run_with_lease import EXPIRY as LEASE_EXPIRY
 __all__ = [
     "CROWDED",
     "LEASE_EXPIRY",
+    "MOUNT_SOCKETS",
     "PYTHON",
     "PYTHON_OF_RELEASE",
     "REFERENCES",

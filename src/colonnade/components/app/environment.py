@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
-from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, Client
+from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, SOCKET_FOLDERS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -32,6 +32,7 @@ REFERENCES = MappingProxyType(
         "DATABASE_NAME": "",
         "DATABASE_USER": "",
         "DATABASE_PASSWORD": "",
+        "DATABASE_SOCKET_HOST": "in place of DATABASE_HOST: the folder of a Unix socket, where the port has one",
         "VALKEY_URL": "the app's cache",
         "REDIS_URL": "the same, as clients of Redis write it",
         "VALKEY_HOST": "parts of VALKEY_URL",
@@ -55,7 +56,14 @@ def workers_client(app: App) -> Client:
     return Client.SESSIONS if app.database.pool == "session" else Client.POOLS
 
 
-def values(app: App, host: str, passwords: Mapping[str, str], client: Client) -> dict[str, str]:
+def uses_socket(app: App) -> bool:
+    """Return whether one of the app's variables refers to the Unix socket of its database."""
+    return any("${DATABASE_SOCKET_HOST}" in value for _, value in app.env)
+
+
+def values(
+    app: App, host: str, passwords: Mapping[str, str], client: Client, *, has_socket: bool = True
+) -> dict[str, str]:
     """Every reference's value. `passwords` as `environment` has them."""
     name = app.name
     database = f"{passwords['database_user']}:{passwords['database']}@{DATABASE_HOST}"
@@ -74,6 +82,7 @@ def values(app: App, host: str, passwords: Mapping[str, str], client: Client) ->
         "DATABASE_NAME": name,
         "DATABASE_USER": passwords["database_user"],
         "DATABASE_PASSWORD": passwords["database"],
+        "DATABASE_SOCKET_HOST": SOCKET_FOLDERS.get(client, DATABASE_HOST) if has_socket else DATABASE_HOST,
         "VALKEY_URL": f"valkey://{cache}",
         "REDIS_URL": f"redis://{cache}",
         "VALKEY_HOST": CACHE_HOST,
@@ -109,10 +118,13 @@ def runs_variable(layout: Layout, app: App, pool: str = RUNS_POOL) -> tuple[str,
     return "COLONNADE_RUNS_URL", f"postgresql://{login.user}:{login.password}@{address}"
 
 
-def environment(layout: Layout, app: App, client: Client | None = None) -> list[tuple[str, str]]:
+def environment(
+    layout: Layout, app: App, client: Client | None = None, *, has_socket: bool = True
+) -> list[tuple[str, str]]:
     """What its workers get, or what reaches the database as another client. Its own values come last and win."""
     vault = layout.vault
-    defaults = values(app, layout.site.host_of(app), _passwords(vault, app), client or workers_client(app))
+    host, client = layout.site.host_of(app), client or workers_client(app)
+    defaults = values(app, host, _passwords(vault, app), client, has_socket=has_socket)
     secrets = {name: vault.value(name) or "" for name in app.secrets}
     record = [runs_variable(layout, app)] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.
@@ -128,8 +140,8 @@ def environment(layout: Layout, app: App, client: Client | None = None) -> list[
 
 
 def variables_file(layout: Layout, app: App, client: Client | None) -> str:
-    """Returns a file with all variables of a client."""
-    return render("app", FILE, variables=environment(layout, app, client))
+    """Returns a file with all variables of a client for `try`, which can count queries only on TCP."""
+    return render("app", FILE, variables=environment(layout, app, client, has_socket=False))
 
 
 def overrides(layout: Layout, app: App, client: Client) -> list[tuple[str, str]]:
@@ -142,7 +154,7 @@ def placeholders(app: App) -> str:
     passwords = dict.fromkeys(("database_user", "database", "cache"), "collect")
     passwords |= {"secret_key": PLACEHOLDER, "former_keys": ""}
     secrets = dict.fromkeys(app.secrets, PLACEHOLDER)
-    defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords, workers_client(app))
+    defaults = values(app, app.hosts[0] if app.hosts else "localhost", passwords, workers_client(app), has_socket=False)
     pairs = [*((name, defaults[name]) for name in SET), *app.private_urls]
     return render("app", FILE, variables=[*pairs, *expanded(app, {**defaults, **secrets}), *secrets.items()])
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from colonnade.components.app.environment import uses_socket
+from colonnade.components.shared.postgres.clients import SOCKET_FOLDERS
 from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX
@@ -12,6 +14,7 @@ ROOT = "root"
 """The layer of a release that has the image's files."""
 # Every process has an empty one of its own there, below which a release cannot have anything.
 RUNTIME = re.compile(r"^/(?:var/)?run/")
+MOUNT_SOCKETS = f"BindReadOnlyPaths={' '.join(SOCKET_FOLDERS.values())}"
 
 
 def image_properties(app: App, release: str) -> tuple[str, ...]:
@@ -27,6 +30,7 @@ def image_properties(app: App, release: str) -> tuple[str, ...]:
         # /home and /root are the image's, and many have the program there.
         "ProtectHome=read-only",
         *((f"BindPaths={uploads_folder(app)}",) if app.uploads else ()),
+        *((MOUNT_SOCKETS,) if uses_socket(app) else ()),
     )
 
 

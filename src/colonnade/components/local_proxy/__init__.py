@@ -22,7 +22,7 @@ from colonnade.components.local_proxy.session_logins import session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
 from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
 from colonnade.components.nginx.api import NginxOptions
-from colonnade.components.pgbouncer.api import ENDPOINTS_USER
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER, PGBOUNCER_USER
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import PLAIN
@@ -31,12 +31,18 @@ from colonnade.components.shared.haproxy_metrics import metrics_path
 from colonnade.components.shared.journals import haproxy_journal
 from colonnade.components.shared.postgres.clients import (
     GUARD_SOCKET,
+    POOLS_FOLDER,
+    POOLS_SOCKET,
     PORTS,
     PRIMARY_PORT,
     REPLICA_PORT,
+    SOCKET_FOLDERS,
     Client,
     client_certificate,
+    has_own_database,
+    pools_certificate,
 )
+from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import local_proxy_threads, open_files
 from colonnade.components.uploads.api import file_server_name, mount_port
@@ -54,6 +60,7 @@ from colonnade.onhost.lib.unit_names import slot_of
 
 CA = "/etc/colonnade/tls/endpoints/ca.crt"
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
+SOCKETS_DROP_IN = f"{UNIT}.d/50-sockets.conf"
 NAME = "colonnade-endpoints.service"
 USER = ENDPOINTS_USER
 DRAINED = f"{FOLDER}/endpoints"
@@ -61,6 +68,7 @@ DRAINED = f"{FOLDER}/endpoints"
 GATE_HEADER = "X-Colonnade-Worker"
 NO_WORKER = 424
 """The status that the health gate gets while no worker accepts connections."""
+MAKE_POOLS_FOLDER = f"/usr/bin/install -d -o {USER} -g {PGBOUNCER_USER} -m 750 {POOLS_FOLDER}"
 # PgBouncer has the third.
 CLIENTS = (Client.SESSIONS, Client.MIGRATIONS)
 METRICS_PORT = 9102
@@ -92,6 +100,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
     )
     if server.has(Role.APP):
         yield from (client_certificate(client, site, server, USER) for client in CLIENTS)
+        yield pools_certificate(site, server, USER)
 
 
 def is_ready_checked(site: Site) -> bool:
@@ -106,7 +115,13 @@ def gate_password(layout: Layout) -> str:
 
 @lru_cache(maxsize=64)
 def config(
-    layout: Layout, app_role: bool, web_role: bool, threads: int, number: int = 0, own_replica: bool = False
+    layout: Layout,
+    app_role: bool,
+    web_role: bool,
+    threads: int,
+    number: int = 0,
+    own_replica: bool = False,
+    own_database: bool = False,
 ) -> str:
     """Render HAProxy's configuration.
 
@@ -146,6 +161,10 @@ def config(
         ports={"primary": PRIMARY_PORT, "replica": REPLICA_PORT, **PORTS},
         logins=session_logins(layout),
         certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
+        socket_folders=SOCKET_FOLDERS,
+        pools_socket=POOLS_SOCKET,
+        pools_tls=layout.certificate("pools", layout.with_role(Role.APP)[0]) if app_role else None,
+        postgres_socket=POSTGRES_SOCKET if own_database else None,
         cancel_sockets=CANCEL_SOCKETS,
         guard_socket=GUARD_SOCKET,
         root=ROOT,
@@ -167,19 +186,21 @@ def unit(files: int) -> str:
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    names = ("endpoints", *(CLIENTS if server.has(Role.APP) else ()))
+    names = ("endpoints", *((*CLIENTS, "pools") if server.has(Role.APP) else ()))
     certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
     number = subset_of(layout.site, server) if server.has(Role.WEB) else 0
     threads = local_proxy_threads(layout, server).value
     own_replica = has_own_replica(layout, server)
-    configuration = config(layout, server.has(Role.APP), server.has(Role.WEB), threads, number, own_replica)
+    own_database = has_own_database(layout.site, server)
+    is_app_server = server.has(Role.APP)
+    configuration = config(layout, is_app_server, server.has(Role.WEB), threads, number, own_replica, own_database)
     files = open_files(layout, server).value
-    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files)
+    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, is_app_server)
 
 
 @cached_resources
 def common_resources(
-    configuration: str, certificate_paths: tuple[str, ...], scripts: tuple[File, ...], files: int
+    configuration: str, certificate_paths: tuple[str, ...], scripts: tuple[File, ...], files: int, has_pools: bool
 ) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
@@ -193,9 +214,13 @@ def common_resources(
         group=USER,
         mode=0o640,
         secret=True,
+        # For a proxy that runs already. At a start the drop-in makes the folder.
+        prepare=f"test ! -S {SOCKET} || {MAKE_POOLS_FOLDER}" if has_pools else None,
         check="haproxy -c -f {path}",
     )
     yield File(UNIT, unit(files))
+    if has_pools:
+        yield File(SOCKETS_DROP_IN, render("local_proxy", SOCKETS_DROP_IN, make_folder=MAKE_POOLS_FOLDER))
     yield Unit(
         NAME,
         restart_on=(UNIT,),
@@ -203,6 +228,9 @@ def common_resources(
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
+    if has_pools:
+        # A reload returns before the new process listens, and PgBouncer is told of the socket next.
+        yield Task("socket for PgBouncer", f"until test -S {POOLS_SOCKET}; do sleep 0.1; done", within=60)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

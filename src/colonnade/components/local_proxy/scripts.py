@@ -9,6 +9,7 @@ from colonnade.components.local_proxy.paths import CANCEL_SOCKETS, PATRONI_SOCKE
 from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.postgres.options import confirming_servers
+from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File
@@ -61,6 +62,7 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
 def _common_scripts(has_probes: bool, has_barrier: bool) -> tuple[File, ...]:
     settings = {"patience": QUEUE_SECONDS, "has_regular_probes": has_probes, "has_barrier": has_barrier}
     sockets = {"socket": SOCKET, "patroni_socket": PATRONI_SOCKET, "reconnect_socket": RECONNECT_SOCKET}
+    sockets["postgres_socket"] = POSTGRES_SOCKET
     paths = (f"{ROOT}/{name}.lua" for name in ON_EVERY_SERVER)
     return tuple(File(path, render("local_proxy", path, **settings, **sockets)) for path in paths)
 

@@ -14,11 +14,14 @@ class SessionLogin:
     app: str
     user: str
     digest: str
+    is_for_workers: bool
+    """Whether the app's workers use sessions, and not the pool."""
 
 
 def session_logins(layout: Layout) -> tuple[SessionLogin, ...]:
+    unpooled = {app.name for app in layout.site.apps if app.database.pool == "session"}
     return tuple(
-        SessionLogin(app, login.user, sha256(f"{login.user}:{login.password}".encode()).hexdigest())
+        SessionLogin(app, login.user, sha256(f"{login.user}:{login.password}".encode()).hexdigest(), app in unpooled)
         for app, logins in app_logins(layout).items()
         for login in logins
     )

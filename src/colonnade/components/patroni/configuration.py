@@ -7,9 +7,10 @@ from typing import Any
 
 from colonnade.components.patroni.tuning import cluster_parameters, server_parameters
 from colonnade.components.pgbackrest.api import PUSH_WAL, backup_servers
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared import timeouts
 from colonnade.components.shared.managed import MANAGED
-from colonnade.components.shared.postgres.clients import GUARD, Client, client_name
+from colonnade.components.shared.postgres.clients import GUARD, Client, client_name, has_own_database
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.postgres.settings import needs_restart
@@ -227,6 +228,10 @@ def pg_hba(layout: Layout) -> list[str]:
         "local postgres prometheus peer",
         f"local {IMPORT_DATABASE} all peer map=import",
     ]
+    if apps := _apps_on_socket(layout):
+        lines += [f"local {app} {app} peer map=proxy" for app in apps]
+        # The question for a password tells wait.lua that the lines above are in effect.
+        lines.append("local postgres endpoint-check scram-sha-256")
     lines += ["local replication replicator peer map=own", "local all all reject"]
     for peer in layout.with_role(Role.DB):
         lines.append(f"hostssl replication replicator {_host(peer)} cert map=peers")
@@ -253,7 +258,15 @@ def pg_ident(layout: Layout) -> list[str]:
         for role in roles[client]
     ]
     importers = [f"import postgres {app.name}" for app in layout.site.apps]
-    return ["own postgres replicator", *importers, *peers, *clients]
+    proxy = [f"proxy {ENDPOINTS_USER} {app}" for app in _apps_on_socket(layout)]
+    return ["own postgres replicator", *importers, *proxy, *peers, *clients]
+
+
+def _apps_on_socket(layout: Layout) -> list[str]:
+    """Return the apps as which the local proxy may log in on the Unix socket. Its certificates allow it the same."""
+    site = layout.site
+    is_local = any(has_own_database(site, server) for server in layout.with_role(Role.DB))
+    return [app.name for app in site.apps] if is_local else []
 
 
 def _host(server: Server) -> str:

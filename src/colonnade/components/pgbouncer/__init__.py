@@ -12,6 +12,7 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, sig
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres.clients import (
     LEASES_POOL,
+    POOLS_FOLDER,
     PRIMARY_PORT,
     REPLICA_PORT,
     RUNS_POOL,
@@ -37,6 +38,7 @@ from colonnade.onhost.programs.pgbouncer.reconnect import LIFETIME
 CONFIG = "/etc/pgbouncer/pgbouncer.ini"
 HBA = "/etc/pgbouncer/hba.conf"
 DROP_IN = "/etc/systemd/system/pgbouncer.service.d/50-colonnade.conf"
+SOCKET_DROP_IN = "/etc/systemd/system/pgbouncer.service.d/70-socket.conf"
 USER = end_revoked.ADMINISTRATOR
 PORT = end_revoked.PORT
 USERS = end_revoked.USERS
@@ -62,6 +64,7 @@ def config(layout: Layout, path: str) -> str:
         path,
         site=site,
         db_name=site.role_name(Role.DB),
+        pools_folder=POOLS_FOLDER,
         primary_port=PRIMARY_PORT,
         replica_port=REPLICA_PORT,
         leases_pool=LEASES_POOL,
@@ -106,6 +109,7 @@ def common_resources(layout: Layout, certificate_paths: tuple[str, ...]) -> Iter
     yield File(USERS, users(layout), group=USER, mode=0o640, secret=True)
     yield from python_program(END_REVOKED, "pgbouncer.end_revoked")
     yield File(DROP_IN, render("pgbouncer", DROP_IN, user=USER))
+    yield File(SOCKET_DROP_IN, render("pgbouncer", SOCKET_DROP_IN))
     yield Unit(
         "pgbouncer.service",
         restart_on=(DROP_IN,),

@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from time import perf_counter
 
-from colonnade.components.app.api import release_command, unit_properties
+from colonnade.components.app.api import MOUNT_SOCKETS, release_command, unit_properties
 from colonnade.components.local_proxy.api import LOGIN_LUA, USER
 from colonnade.components.pgbackrest.api import REHEARSAL_PORT, REHEARSAL_SOCKETS
-from colonnade.components.shared.postgres.clients import PORTS, Client
+from colonnade.components.shared.postgres.clients import PORTS, SOCKET_FOLDERS, Client
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.components.shared.postgres.psql import PSQL, with_values
 from colonnade.errors import UserError
@@ -70,10 +70,13 @@ def _migration(app: App, release: str) -> Invocation:
 
 def confined(app: App, release: str) -> tuple[str, ...]:
     """Return the properties of a unit of the release that reaches only the proxy, and writes no uploaded file."""
-    live = (line.partition("=") for line in unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS))
+    properties = unit_properties(app, f"releases/{release}", client=Client.MIGRATIONS)
+    live = (line.partition("=") for line in properties if line != MOUNT_SOCKETS)
     return (
         *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
         f"NetworkNamespacePath=/run/netns/{PROXY}",
+        # A network namespace does not hide a socket in a folder, and these sockets lead to the live database.
+        *(f"InaccessiblePaths=-{folder}" for folder in SOCKET_FOLDERS.values()),
     )
 
 

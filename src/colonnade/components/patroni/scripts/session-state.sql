@@ -15,7 +15,13 @@ WITH pooled AS (
         'SELECT ' || substring(activity.query FROM '(?i)set_config\s*\(\s*''[^'']*''') || ', …, false)' AS query,
         1 AS calls
     FROM pg_stat_activity AS activity INNER JOIN pg_stat_ssl AS tls ON activity.pid = tls.pid
-    WHERE tls.client_dn LIKE '%CN=pgbouncer@%' AND activity.query ~* 'set_config\s*\([^()]*,\s*false\s*\)'
+    WHERE
+        -- Of an app with a pool, only the pool comes through the Unix socket, which has the port -1.
+        (
+            tls.client_dn LIKE '%CN=pgbouncer@%'
+            OR (activity.client_port = -1 AND activity.usename = activity.datname AND activity.usename <> 'postgres')
+        )
+        AND activity.query ~* 'set_config\s*\([^()]*,\s*false\s*\)'
 )
 
 SELECT json_build_object('app', app, 'statement', left(query, 500))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 SOCKETS = "/var/run/postgresql"
+SOCKET = f"{SOCKETS}/.s.PGSQL.5432"
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --init-groups"
 """Before a command that root runs as its user."""
 IMPORT_DATABASE = "colonnade-import"

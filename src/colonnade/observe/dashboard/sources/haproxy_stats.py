@@ -74,7 +74,7 @@ def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seco
             of_target[worker] = _either(of_target.get(worker), link)
         elif (kind := endpoint(count.proxy)) in TIERS and count.status.startswith("UP"):
             # Only one of them is primary, and no replica: that the others are not is no failure.
-            connections[f"{TIERS[kind]}:{count.name}", kind] += count.current
+            connections[f"{TIERS[kind]}:{count.name.removesuffix('.socket')}", kind] += count.current
     for (target, kind), current in connections.items():
         yield Link(f"app:{server}", target, Status.OK, None, f"{kind}: {current} open")
     for target, several in workers.items():
@@ -83,6 +83,8 @@ def links(server: str, roles: Sequence[str], before: Counts, after: Counts, seco
 
 def endpoint(proxy: str) -> str:
     """Return what a backend of the local proxy leads to, without its app: a key of TIERS, or any other text."""
+    if proxy == "pools":
+        return "primary"
     return "cache" if proxy.startswith(CACHES) else proxy
 
 

@@ -5,7 +5,7 @@ local POLL_MILLISECONDS = 500
 -- Polls in a row: right after a reload all servers count as healthy.
 local ENOUGH = 3
 
--- The names of the healthy servers by backend; nil without an answer.
+-- By backend, a list of the healthy servers, which also has each server's name as a key; nil without an answer.
 local function ask_current()
     local socket = core.tcp()
     socket:settimeout(2)
@@ -14,6 +14,7 @@ local function ask_current()
     local healthy = {}
     for backend, server, state in (answer or ""):gmatch("\n%d+ (%S+) %d+ (%S+) %S+ (%d+) ") do
         healthy[backend] = healthy[backend] or {}
+        healthy[backend][server] = true
         if state ~= "0" then
             table.insert(healthy[backend], server)
         end
@@ -24,6 +25,10 @@ end
 local function is_obsolete(backend, server, healthy)
     if not healthy then
         return backend:find("^sessions%-") or backend:find("^migrations%-") or backend:find("^reads%-")
+    end
+    if server:find("%.socket$") and not healthy[server] then
+        -- The site has got more database servers. Their fence does not close a Unix socket.
+        return #healthy <= 1 and healthy[1] ~= server:match("^(.*)%.socket$")
     end
     return leads_to_primary(backend) and #healthy == 1 and healthy[1] ~= server
 end

@@ -29,7 +29,18 @@ local function is_connecting(backend, down_since)
     return false
 end
 
-local function watch(backend, server)
+-- PgBouncer's connections to a primary are in two backends.
+local function has_pooled_connections(name)
+    local pools = core.backends["pools"].servers
+    for _, server in ipairs({ core.backends["primary"].servers[name], pools[name], pools[name .. ".socket"] }) do
+        if server:get_cur_sess() > 0 then
+            return true
+        end
+    end
+    return false
+end
+
+local function watch(backend, name, server)
     local changes = 0
     server:event_sub({ "SERVER_UP", "SERVER_DOWN" }, function(event)
         changes = changes + 1
@@ -38,14 +49,14 @@ local function watch(backend, server)
         end
         local change = changes
         core.register_task(function()
+            if backend == "primary" and has_pooled_connections(name) then
+                -- Running transactions go on. New ones wait for a primary, instead of for this server.
+                core.register_task(reconnect_pgbouncer, "all")
+            end
             if server:get_cur_sess() == 0 then
                 return
             end
             local since = now()
-            if backend == "primary" then
-                -- Running transactions go on. New ones wait for a primary, instead of for this server.
-                core.register_task(reconnect_pgbouncer, "all")
-            end
             while core.backends[backend]:get_srv_act() == 0 and now() - since < NO_PRIMARY_SECONDS do
                 core.msleep(POLL_MILLISECONDS)
             end
@@ -61,14 +72,14 @@ end
 
 -- replaced.lua calls it too.
 function leads_to_primary(backend)
-    return backend == "primary" or backend:find("^cache%-") or backend:find("^sessions%-")
+    return backend == "primary" or backend == "pools" or backend:find("^cache%-") or backend:find("^sessions%-")
 end
 
 core.register_init(function()
     for name, backend in pairs(core.backends) do
         if leads_to_primary(name) then
-            for _, server in pairs(backend.servers) do
-                watch(name, server)
+            for server_name, server in pairs(backend.servers) do
+                watch(name, server_name, server)
             end
         end
     end

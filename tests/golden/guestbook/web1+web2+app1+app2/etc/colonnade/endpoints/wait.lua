@@ -33,18 +33,39 @@ local function accepts(server)
     return socket ~= nil
 end
 
--- own-replica.lua calls it too.
-function takes_logins(server, seconds)
-    local socket = connected(server, seconds)
-    if not socket then
-        return false
-    end
+-- Returns the kind of PostgreSQL's first message, or nil if PostgreSQL takes no logins.
+local function try_login(socket)
     socket:send(string.pack(">I4", #STARTUP + 4) .. STARTUP)
     local head = socket:receive(5)
     local body = head and socket:receive(string.unpack(">I4", head, 2) - 4)
     socket:close()
-    return body ~= nil and not body:find("57P0", 1, true)
+    return body and not body:find("57P0", 1, true) and head:sub(1, 1) or nil
 end
+
+-- own-replica.lua calls it too.
+function takes_logins(server, seconds)
+    local socket = connected(server, seconds)
+    return socket ~= nil and try_login(socket) ~= nil
+end
+
+-- `apply` changes pg_hba.conf after the proxy, and until then connections take TCP and TLS. The lines for the apps
+-- come together with the line that makes PostgreSQL ask this login for a password.
+local has_socket = false
+
+local function takes_logins_on_socket()
+    local socket = core.tcp()
+    socket:settimeout(PATIENCE)
+    local answer = socket:connect("unix@/var/run/postgresql/.s.PGSQL.5432") and try_login(socket)
+    socket:close()
+    if answer then
+        has_socket = answer == "R"
+    end
+    return answer ~= nil
+end
+
+core.register_fetches("has_socket", function()
+    return has_socket and "yes" or "no"
+end)
 
 -- Each server is asked by a task of its own, once at a time. HAProxy tries a refused connection again three times, a second
 -- apart: a query must not wait for a dead primary while another one is there already.
@@ -75,7 +96,9 @@ local function has_primary_role()
 end
 
 local function takes_writes(server)
-    return takes_logins(server) and has_primary_role()
+    local is_own = core.backends["pools"].servers[server:get_name() .. ".socket"]
+    local probe = is_own and takes_logins_on_socket or takes_logins
+    return probe(server) and has_primary_role()
 end
 
 local function ask(server, well)
