@@ -247,7 +247,7 @@ AREAS = {
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
         "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "
-        "onhost/programs/patroni/on_role_change onhost/programs/patroni/heed onhost/programs/patroni/reset "
+        "onhost/programs/patroni/on_role_change onhost/programs/patroni/reload_tags onhost/programs/patroni/reset "
         "onhost/programs/patroni/forget onhost/steps/patroni_keys "
         "onhost/programs/patroni/hang_detector components/patroni/programs/rewind "
         "onhost/programs/pgbouncer/reconnect",

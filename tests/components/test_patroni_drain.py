@@ -28,11 +28,11 @@ case "$*" in
 esac
 """
 # The program with its answer from that Patroni, and without patience. tests/daemons runs it against the real Patroni.
-HEED = """#!{python}
+RELOAD_TAGS = """#!{python}
 import json, sys
-from colonnade.onhost.programs.patroni import heed
-heed.SECONDS, heed.ask_patroni = 0, lambda *_: json.load(open("{root}/says"))
-sys.exit(heed.main())
+from colonnade.onhost.programs.patroni import reload_tags
+reload_tags.SECONDS, reload_tags.ask_patroni = 0, lambda *_: json.load(open("{root}/says"))
+sys.exit(reload_tags.main())
 """
 
 
@@ -55,8 +55,8 @@ def shell(tmp_path: Path) -> Shell:
     tools = tmp_path / "bin"
     tools.mkdir()
     systemctl = SYSTEMCTL.format(root=tmp_path, link=LINK, tagged=TAGGED, plain=PLAIN)
-    heed = HEED.format(python=sys.executable, root=tmp_path)
-    for program, text in {tools / "systemctl": systemctl, tmp_path / WATCH[1:]: heed}.items():
+    reload_tags = RELOAD_TAGS.format(python=sys.executable, root=tmp_path)
+    for program, text in {tools / "systemctl": systemctl, tmp_path / WATCH[1:]: reload_tags}.items():
         program.write_text(text)
         program.chmod(0o755)
     for name, text in {"active": "", "says": PLAIN}.items():

@@ -13,12 +13,14 @@ from colonnade.components.shared.programs import json_settings, python_program, 
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Server, apps_with_uploads, host_port
-from colonnade.onhost.programs.patroni import apply_dynamic, forget, heed, progress
+from colonnade.onhost.programs.patroni import apply_dynamic, forget, progress, reload_tags
 
 ROOT = "/etc/colonnade/patroni"
 APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
 FORGET = f"{ROOT}/forget"
 RESET = f"{ROOT}/reset"
+# Modules that are not named as their launcher. The leases on running sites call this path.
+MODULES = {drains.WATCH: "reload_tags"}
 
 
 def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -26,8 +28,9 @@ def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(ROOT)
     yield File(conf.DYNAMIC, conf.dynamic_json(layout))
     for path, settings in _settings_by_program(layout, server).items():
+        module = MODULES.get(path) or path.rpartition("/")[2].replace("-", "_")
         yield File(f"{path}.json", json_settings(settings))
-        yield from python_program(path, f"patroni.{path.rpartition('/')[2].replace('-', '_')}")
+        yield from python_program(path, f"patroni.{module}")
     scripts = ["before-stop", "replay", "copy-primary", "rewind"]
     variables = {"DATA": layout.postgres.data, "BIN": layout.postgres.bin, "SOCKETS": SOCKETS}
     # Only where it is needed: a switchover takes longer.
@@ -46,7 +49,7 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
         **dict.fromkeys((conf.BEFORE_PROMOTION, conf.ON_ROLE_CHANGE, COPY_ANEW, RESET), cluster),
         APPLY_DYNAMIC: for_apply,
         FORGET: for_forget,
-        drains.WATCH: heed.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
+        drains.WATCH: reload_tags.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
         PROGRESS: progress.Settings(site=layout.site.name, data=layout.postgres.data),
     }
 
