@@ -94,7 +94,7 @@ AREAS = {
     "certificates": Area(_in("lab/certificates", "orders renewals outages"), "components/public_certificates"),
     "ci": Area(
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/programs/deploy_keys/deploy_ operations/deploy/*key model/deploy_key "
+        "components/deploy_keys onhost/programs/deploy_keys operations/deploy/*key model/deploy_key "
         "onhost/steps/release "
         "operations/deploy/connect",
     ),

@@ -147,7 +147,7 @@ def _request(
     if not isinstance(remote, KeyRemote):
         return {"module": step.__module__, "step": step.__name__, "arguments": arguments}
     # It imports all steps of a deploy, which other commands do not need.
-    from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES
+    from colonnade.onhost.programs.deploy_keys.step_names import NAMES
 
     verb, op = NAMES[step]
     return {"verb": verb, "op": op, **arguments}

@@ -28,7 +28,8 @@ from colonnade.model.layout import Layout
 from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Role
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.programs.deploy_keys.deploy_requests import NAMES, checked
+from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
+from colonnade.onhost.programs.deploy_keys.step_names import NAMES
 from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
 from colonnade.operations.deploy.key_servers import KeyServers

@@ -37,7 +37,7 @@ from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.lib.unit_names import instance_name
-from colonnade.onhost.programs.deploy_keys.deploy_requests import (
+from colonnade.onhost.programs.deploy_keys.grant import (
     ARGUMENT,
     RELEASE,
     Grant,

@@ -16,7 +16,7 @@ from colonnade.model.layout import Facts, Layout
 from colonnade.model.site import Role, Site
 from colonnade.model.vault import Vault
 from colonnade.observe.standby import parse_partner, standing_by
-from colonnade.onhost.programs.deploy_keys.deploy_requests import Hello
+from colonnade.onhost.programs.deploy_keys.grant import Hello
 from colonnade.operations.deploy.build.wheels import Target
 from colonnade.operations.deploy.key_servers import KeyServers, require_step
 from colonnade.operations.opening.lock import majority_lock

@@ -11,7 +11,8 @@ from typing import Any, cast
 from colonnade.onhost.lib.answers import Failed, answer, reply
 from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.lib.own_files import beside_launcher
-from colonnade.onhost.programs.deploy_keys.deploy_requests import Grant, checked
+from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
+from colonnade.onhost.programs.deploy_keys.grant import Grant
 from colonnade.onhost.steps.release_state import loaded
 
 LOCK = "/run/colonnade.deploy-key.{app}.lock"

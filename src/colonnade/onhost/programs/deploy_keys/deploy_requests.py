@@ -5,17 +5,35 @@ Each call is built anew: an argument comes from the grant that `apply` wrote, or
 
 from __future__ import annotations
 
-import re
 import shlex
-import shutil
-import subprocess
-import sys
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Literal, NotRequired, TypedDict
+from typing import Any, Literal
 
 from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.programs.deploy_keys.grant import (
+    ARGUMENT,
+    RELEASE,
+    Grant,
+    MigrateGrant,
+    PagesGrant,
+    ReleaseGrant,
+    Scripts,
+    Workers,
+)
+from colonnade.onhost.programs.deploy_keys.key_steps import run_script, say_hello
+from colonnade.onhost.programs.deploy_keys.request_values import (
+    digest,
+    document,
+    entry,
+    group_names,
+    layer_kind,
+    matching,
+    number,
+    printable,
+    release_id,
+    release_or_none,
+)
 from colonnade.onhost.steps import (
     app_survey,
     collect,
@@ -27,104 +45,13 @@ from colonnade.onhost.steps import (
     migrate,
     receive_layers,
     release,
-    release_state,
 )
-from colonnade.onhost.steps.layers import FOLDER, KEY, Entry
 
-# A key and a server may have different versions of colonnade, so a request names a step by a verb and an `op` that
-# never change. The names of the step's parameters are part of that protocol too.
-NAMES: dict[Callable[..., object], tuple[str, str]] = {
-    lock.hold_lock: ("lock", ""),
-    events.write_event: ("event", ""),
-    app_survey.survey: ("release", "survey"),
-    receive_layers.find_unknown_groups: ("release", "unknown"),
-    receive_layers.find_missing_files: ("release", "lacking"),
-    receive_layers.fill_layer: ("release", "fill"),
-    release.add_release: ("release", "place"),
-    release.set_links: ("release", "point"),
-    release.write_intent: ("release", "intend"),
-    release.mark_migrated: ("release", "migrated"),
-    release.forget_migration: ("release", "forget_migration"),
-    release.add_to_history: ("release", "note"),
-    in_use.prune_releases: ("release", "prune"),
-    generations.start_workers: ("release", "begin"),
-    generations.start_release: ("release", "turn"),
-    generations.retire_workers: ("release", "retire"),
-    generations.renew_candidate: ("release", "renew"),
-    generations.withdraw_candidate: ("release", "withdraw"),
-    app_survey.read_states: ("release", "look"),
-    app_survey.read_logs: ("release", "why"),
-    migrate.run_migration: ("migrate", ""),
-    collect.collect_static: ("collect", "collect"),
-    collect.remove_collected: ("collect", "clear"),
-    https.request_pages: ("pages", ""),
-}
-# In a grant: the places of what the request brings.
-RELEASE, ARGUMENT = "@RELEASE@", "@ARGUMENT@"
-KINDS = "app|site|python|root|static"
-TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"
 # Seconds and bytes that a `collect` may ask for.
 LONGEST_COLLECT, LARGEST_COLLECT = 3600, 1 << 30
 
 # Requests that the health gate may send at once, and the seconds that they may take.
 MOST_PAGES, LONGEST_PAGE = 1000, 86400
-
-
-class Hello(TypedDict):
-    """What a server tells a key first. Only app servers send `ca_certs` and `passwords`."""
-
-    protocol: int
-    terms: Document
-    python: str
-    machine: str
-    runtime: str | None
-    candidates: NotRequired[bool]
-    """Whether the server withdraws a generation that nobody approves. Servers of 0.4.0 do not."""
-    ca_certs: NotRequired[str]
-    passwords: NotRequired[dict[str, str]]
-
-
-class Workers(TypedDict):
-    """The workers of one slot."""
-
-    names: Sequence[str]
-    units: Sequence[str]
-    end: Sequence[str]
-
-
-class ReleaseGrant(TypedDict):
-    generations: Sequence[Workers]
-    processes: Sequence[str]
-    group: str
-    runtime: str
-
-
-class MigrateGrant(migrate.MigrateUnit):
-    limit: int
-
-
-class PagesGrant(TypedDict):
-    host: str
-    paths: Sequence[str]
-    headers: Sequence[str]
-
-
-Scripts = dict[str, tuple[str, str]]
-"""By name: a script, and the pattern of its argument."""
-
-
-class Grant(TypedDict):
-    """What a key may ask of one server, by verb. `apply` writes it. None and False refuse the verb."""
-
-    app: str
-    hello: Document
-    event: bool
-    lock: bool
-    release: ReleaseGrant | None
-    migrate: MigrateGrant | None
-    collect: collect.CollectUnit | None
-    pages: PagesGrant | None
-    step: Scripts
 
 
 def checked(grant: Grant, request: Document) -> partial[Any]:
@@ -139,92 +66,12 @@ def checked(grant: Grant, request: Document) -> partial[Any]:
     return VERBS[verb](app, granted, request)
 
 
-def matching(pattern: str, value: object, what: str) -> str:
-    if not (isinstance(value, str) and re.fullmatch(pattern, value, re.ASCII)):
-        raise Failed(f"{value!r:.80} is not {what}")
-    return value
-
-
-def release_id(value: object) -> str:
-    return matching("[0-9a-f]{12}", value, "a release")
-
-
-def release_or_none(value: object) -> str:
-    return "" if value == "" else release_id(value)
-
-
-def digest(value: object) -> str:
-    return matching("[0-9a-f]{16}", value, "a layer")
-
-
-def number(value: object, most: float) -> float:
-    if not (isinstance(value, int | float) and not isinstance(value, bool) and 0 <= value <= most):
-        raise Failed(f"{value!r:.80} is not a number from 0 to {most:.0f}")
-    return value
-
-
-def printable(value: object) -> str:
-    """Returns the value as text that is safe in an operator's terminal."""
-    return "".join(letter if letter.isprintable() else " " for letter in str(value)[:500])
-
-
-def moment(value: object) -> str:
-    return matching(TIME, value, "a time")
-
-
-FIELDS: dict[str, Callable[[Any], object]] = {
-    "release": release_id,
-    "target": release_id,
-    "from": release_or_none,
-    "base": release_or_none,
-    "revision": lambda value: None if value is None else printable(value),
-    "runtime": lambda value: matching("python|command|image", value, "a runtime"),
-    "verb": lambda value: matching("deploy|rollback", value, "deploy or rollback"),
-    "at": moment,
-    "since": moment,
-    "who": printable,
-    "disk": printable,
-    "result": printable,
-    "migrating_on": printable,
-    "migrating_until": lambda value: number(value, 1e10),
-    "irreversible": bool,
-    "number": lambda value: int(number(value, 1e15)),
-}
-
-
-def document(values: Document, required: str, optional: str = "") -> Document:
-    names = (*required.split(), *(name for name in optional.split() if name in values))
-    return {name: FIELDS[name](values[name]) for name in names}
-
-
 def granted_workers(granted: ReleaseGrant, field: Literal["names", "units"], request: Document) -> Workers:
     """Returns the granted workers whose `names` or `units` the request has."""
     for own in granted["generations"]:
         if own[field] == request[field]:
             return own
     raise Failed(f"{request[field]!r:.80} are not this app's workers")
-
-
-def entry(values: list[Any]) -> Entry:
-    """Checks the form of an entry. layers.py checks where its path leads."""
-    path, key, executable, time, link, size = values
-    text = r"[^\x00]{1,4096}"
-    return (
-        matching(text, path, "a path"),
-        matching(f"{FOLDER}|{KEY}", key, "the key of a file"),
-        bool(executable),
-        int(time),
-        None if link is None else matching(text, link, "a path"),
-        int(number(size, 1e12)),
-    )
-
-
-def group_names(request: Document) -> dict[str, list[str]]:
-    return {digest(name): [*map(digest, groups)] for name, groups in request["layers"].items()}
-
-
-def layer_kind(value: object) -> str:
-    return matching(KINDS, value, "a part of a release")
 
 
 def release_call(app: str, granted: ReleaseGrant, request: Document) -> partial[Any]:
@@ -342,20 +189,6 @@ def event_call(app: str, granted: bool, request: Document) -> partial[Any]:
     status = None if request["status"] is None else int(number(request["status"], 255))
     client, detail = printable(request["client"]), printable(request["detail"])
     return partial(events.write_event, run, command, client, status, detail, app)
-
-
-def run_script(script: str) -> int:
-    """Runs a granted script with the rest of standard input, of which a part may be in Python's buffer."""
-    process = subprocess.Popen(["/bin/sh", "-c", script], stdin=subprocess.PIPE)
-    if process.stdin:
-        with suppress(BrokenPipeError), process.stdin:
-            shutil.copyfileobj(sys.stdin.buffer, process.stdin)
-    return process.wait()
-
-
-def say_hello(app: str, granted: Document) -> Document:
-    live = release_state.loaded(f"{release_state.root_of(app)}/current/release.json") or {}
-    return {**granted, "python": release_state.PYTHON, "machine": release_state.MACHINE, "runtime": live.get("runtime")}
 
 
 VERBS: dict[str, Callable[[str, Any, Document], partial[Any]]] = {

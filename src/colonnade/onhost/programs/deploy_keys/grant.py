@@ -1,0 +1,72 @@
+"""What a deploy key may ask of a server, as `apply` writes it, and what the server tells the key first."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NotRequired, TypedDict
+
+from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.steps import (
+    collect,
+    migrate,
+)
+
+# In a grant: the places of what the request brings.
+RELEASE, ARGUMENT = "@RELEASE@", "@ARGUMENT@"
+
+
+class Hello(TypedDict):
+    """What a server tells a key first. Only app servers send `ca_certs` and `passwords`."""
+
+    protocol: int
+    terms: Document
+    python: str
+    machine: str
+    runtime: str | None
+    candidates: NotRequired[bool]
+    """Whether the server withdraws a generation that nobody approves. Servers of 0.4.0 do not."""
+    ca_certs: NotRequired[str]
+    passwords: NotRequired[dict[str, str]]
+
+
+class Workers(TypedDict):
+    """The workers of one slot."""
+
+    names: Sequence[str]
+    units: Sequence[str]
+    end: Sequence[str]
+
+
+class ReleaseGrant(TypedDict):
+    generations: Sequence[Workers]
+    processes: Sequence[str]
+    group: str
+    runtime: str
+
+
+class MigrateGrant(migrate.MigrateUnit):
+    limit: int
+
+
+class PagesGrant(TypedDict):
+    host: str
+    paths: Sequence[str]
+    headers: Sequence[str]
+
+
+Scripts = dict[str, tuple[str, str]]
+"""By name: a script, and the pattern of its argument."""
+
+
+class Grant(TypedDict):
+    """What a key may ask of one server, by verb. `apply` writes it. None and False refuse the verb."""
+
+    app: str
+    hello: Document
+    event: bool
+    lock: bool
+    release: ReleaseGrant | None
+    migrate: MigrateGrant | None
+    collect: collect.CollectUnit | None
+    pages: PagesGrant | None
+    step: Scripts

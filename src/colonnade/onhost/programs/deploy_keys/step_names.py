@@ -1,0 +1,47 @@
+"""The names by which a deploy key's requests call steps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from colonnade.onhost.steps import (
+    app_survey,
+    collect,
+    events,
+    generations,
+    https,
+    in_use,
+    lock,
+    migrate,
+    receive_layers,
+    release,
+)
+
+# A key and a server may have different versions of colonnade, so a request names a step by a verb and an `op` that
+# never change. The names of the step's parameters are part of that protocol too.
+NAMES: dict[Callable[..., object], tuple[str, str]] = {
+    lock.hold_lock: ("lock", ""),
+    events.write_event: ("event", ""),
+    app_survey.survey: ("release", "survey"),
+    receive_layers.find_unknown_groups: ("release", "unknown"),
+    receive_layers.find_missing_files: ("release", "lacking"),
+    receive_layers.fill_layer: ("release", "fill"),
+    release.add_release: ("release", "place"),
+    release.set_links: ("release", "point"),
+    release.write_intent: ("release", "intend"),
+    release.mark_migrated: ("release", "migrated"),
+    release.forget_migration: ("release", "forget_migration"),
+    release.add_to_history: ("release", "note"),
+    in_use.prune_releases: ("release", "prune"),
+    generations.start_workers: ("release", "begin"),
+    generations.start_release: ("release", "turn"),
+    generations.retire_workers: ("release", "retire"),
+    generations.renew_candidate: ("release", "renew"),
+    generations.withdraw_candidate: ("release", "withdraw"),
+    app_survey.read_states: ("release", "look"),
+    app_survey.read_logs: ("release", "why"),
+    migrate.run_migration: ("migrate", ""),
+    collect.collect_static: ("collect", "collect"),
+    collect.remove_collected: ("collect", "clear"),
+    https.request_pages: ("pages", ""),
+}
