@@ -16,6 +16,7 @@ from threading import Thread
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
+from colonnade.onhost.lib.answers import not_granted
 
 COPIES = 3
 # A command can use two sites, or other servers later on. A drill connects to every server alone.
@@ -23,7 +24,7 @@ MOST_COPIES = 9
 # Seconds that a command's end waits for the first copy, after a success and after a failure, and for the others.
 SUCCESS_SECONDS, FAILURE_SECONDS, OTHERS_SECONDS = 15.0, 5.0, 1.0
 # What the agent of a deploy key answers until a newer colonnade has been applied.
-OLDER_GRANT = "cannot ask this server for 'event'"
+OLDER_GRANT = not_granted("event")
 
 
 class CommandEvent:

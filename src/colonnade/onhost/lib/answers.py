@@ -22,6 +22,11 @@ class Failed(Exception):
         self.detail = detail
 
 
+def not_granted(name: object) -> str:
+    """Returns how a server refuses a verb or a script to a deploy key. Released servers send this text, and no code."""
+    return f"this key cannot ask this server for {name!r:.80}"
+
+
 def answer(step: Callable[[], object]) -> None:
     """Runs a step, and writes its result or its failure as one line. A generator gets a line for each value."""
     try:

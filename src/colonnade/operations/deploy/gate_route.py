@@ -15,6 +15,7 @@ from colonnade.model.progress import Log, silent
 from colonnade.model.site import Role, Site
 from colonnade.observe.https import Answer, get
 from colonnade.observe.routes import alternate_balancers, unrouted_addresses
+from colonnade.onhost.lib.answers import not_granted
 from colonnade.onhost.steps.https import RETRY_AFTER, Head, request_pages
 from colonnade.operations.deploy.server_steps import in_time
 from colonnade.remote.agent import ask
@@ -104,5 +105,5 @@ def _is_maintenance_page(status: int, headers: Mapping[str, str]) -> bool:
 
 
 def _reason(error: UserError) -> str:
-    is_older = "cannot ask this server" in (error.detail or "")
+    is_older = not_granted("pages") in (error.detail or "")
     return "an older colonnade has applied it" if is_older else error.problem

@@ -22,6 +22,14 @@ async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: s
     return await fleet.run_or_raise(lambda remote: cast(KeyRemote, remote).require_step(step, problem), names)
 
 
+@dataclass(frozen=True, slots=True)
+class GrantedDrain(Drain):
+    """Has the names of granted scripts in place of commands."""
+
+    hold: str = ""
+    """Drains the workers of a candidate."""
+
+
 @dataclass(frozen=True)
 class KeyServers(AppServers):
     has_candidates: bool = True
@@ -39,14 +47,14 @@ class KeyServers(AppServers):
         if not self.has_candidates:
             await self.drain(drains, HOLD_SECONDS)
             return
-        holds = (replace(drain, drain=drain.drain.replace("drain", "hold", 1)) for drain in drains)
+        holds = (replace(drain, drain=cast(GrantedDrain, drain).hold) for drain in drains)
         await self._require(holds, "drain")
 
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
-        """Returns drains that have the names of granted scripts in place of their commands."""
         drain, undrain, drained = (drain_step(verb, server.name, slot) for verb in ("drain", "undrain", "drained"))
+        hold = drain_step("hold", server.name, slot)
         webs = self.layout.with_role(Role.WEB) if server in drainable_servers(self.layout.site, self.app) else ()
-        return tuple(Drain("app", server.name, web.name, drain, undrain, "", drained) for web in webs)
+        return tuple(GrantedDrain("app", server.name, web.name, drain, undrain, "", drained, hold=hold) for web in webs)
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
         await self._require(drains, "drain", "" if lease is None else f"{lease:.0f}")

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Literal
 
-from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.answers import Document, Failed, not_granted
 from colonnade.onhost.programs.deploy_keys.grant import (
     ARGUMENT,
     RELEASE,
@@ -62,7 +62,7 @@ def checked(grant: Grant, request: Document) -> partial[Any]:
     if request.get("modules"):
         raise Failed("this key cannot send code")
     if verb not in VERBS or not (granted := grant.get(verb)):
-        raise Failed(f"this key cannot ask this server for {verb!r}")
+        raise Failed(not_granted(verb))
     return VERBS[verb](app, granted, request)
 
 
@@ -177,7 +177,7 @@ def pages_call(app: str, granted: PagesGrant, request: Document) -> partial[Any]
 
 def script_call(app: str, granted: Scripts, request: Document) -> partial[Any]:
     if request["name"] not in granted:
-        raise Failed(f"this key cannot ask this server for {request['name']!r:.80}")
+        raise Failed(not_granted(request["name"]))
     script, pattern = granted[request["name"]]
     argument = matching(pattern, request["argument"], f"an argument of {request['name']}")
     return partial(run_script, script.replace(ARGUMENT, shlex.quote(argument)))
