@@ -69,16 +69,15 @@ def readings(outline: Outline, units: Mapping[str, Mapping[str, str]], answers: 
     for place in outline.servers:
         server, server_units = _server(place.name, answers), units.get(place.name, {})
         heard = tuple(_of(server, server_units, outline, answers)) if server.heard else ()
-        readings[place.name] = heard or _missing_servers(server_units, "no monitor reaches it")
-    return {name: tuple(_on_standby(outline, name, own, answers)) for name, own in readings.items()}
+        own = heard or _missing_servers(server_units, "no monitor reaches it")
+        readings[place.name] = (*own, *_standby_readings(outline, place.name, answers))
+    return readings
 
 
-def _on_standby(outline: Outline, name: str, own: Sequence[Reading], answers: Answers) -> Iterable[Reading]:
-    """Yield a server's readings. While the site stands by, the follower's reading replaces those of what rests."""
+def _standby_readings(outline: Outline, name: str, answers: Answers) -> Iterable[Reading]:
+    """Yield the readings of a server's role and follower, while the site stands by."""
     if not any(s.labels["__name__"] == STANDS_BY_METRIC and s.value for s in answers.get("standby") or ()):
-        yield from own
         return
-    yield from (reading for reading in own if reading.component not in outline.resting)
     if samples := _server_answers(answers, "standby", name):
         gauges = {sample.labels["__name__"].removeprefix(STANDBY_PREFIX): sample.value for sample in samples}
         yield Reading(STANDBY, "role", *describe_role(outline.partner))
