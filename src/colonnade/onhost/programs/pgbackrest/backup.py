@@ -21,7 +21,7 @@ from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import log
+from colonnade.onhost.programs.pgbackrest.commands import log, refused_write
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,
@@ -83,8 +83,9 @@ def back_up(settings: Settings, wanted: str) -> bool:
         wanted = "full"
     if os.path.exists(f"{settings['state']}/{FULL_DUE}"):
         wanted = "full"
-    if not settings["folder"]:
-        require_writable(settings)
+    # With a bucket that refuses writes, pgBackRest would wait for the archive for half an hour.
+    if not settings["folder"] and refused_write(*command(settings)):
+        raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
     corrupt, is_clean = known_corrupt(settings), True
     while True:
         has_source = any(member["name"] not in corrupt for member in settings["members"])
@@ -133,13 +134,6 @@ def create_repository(settings: Settings) -> None:
             raise BackupError("the bucket has backups of another database: restore --from-nothing brings it back")
         time.sleep(2)
     raise BackupError(f"the repository cannot be created: pgBackRest exited with {status}")
-
-
-def require_writable(settings: Settings) -> None:
-    """Tries a write: with a bucket that refuses writes, pgBackRest would wait for the archive for half an hour."""
-    put = subprocess.run(command(settings, "--raw", "repo-put", "write-test"), input=b"test")
-    if put.returncode or pgbackrest(settings, "repo-rm", "write-test")[0]:
-        raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
 
 
 def copy_database(settings: Settings, backup_type: str, corrupt: set[str]) -> tuple[Backup, str]:

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 import time
-from typing import Any
+from typing import Any, Literal
 
 INTERRUPTED = 128 + signal.SIGPIPE
 PERCENTAGE = re.compile(r"(\d+)[\d.]*%\)")
@@ -29,6 +29,13 @@ def output(*words: str, **options: Any) -> str:
 
 def succeeds(*words: str, **options: Any) -> bool:
     return call(*words, check=False, **options).returncode == 0
+
+
+def refused_write(*pgbackrest: str) -> Literal["put", "remove"] | None:
+    """Puts a file into the repository of this command line, and removes the file. Returns the step that has failed."""
+    if not succeeds(*pgbackrest, "--raw", "repo-put", "write-test", input="test"):
+        return "put"
+    return None if succeeds(*pgbackrest, "repo-rm", "write-test") else "remove"
 
 
 def log(line: str) -> None:

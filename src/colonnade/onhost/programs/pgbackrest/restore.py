@@ -21,7 +21,7 @@ from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, number_of, parse_position, segment_at
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import call, log, succeeds
+from colonnade.onhost.programs.pgbackrest.commands import call, log, refused_write, succeeds
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 
 PGBACKREST = (*AS_POSTGRES, "pgbackrest")
@@ -73,10 +73,11 @@ def renew_identity(data: OwnData) -> None:
 
     pgBackRest then refuses WAL and backups from servers with the former identifier, whichever programs they run.
     """
-    if not succeeds(*PGBACKREST, "repo-put", "--raw", "write-trial", input="\n"):
+    if (refused := refused_write(*PGBACKREST)) == "put":
         log("warning: the bucket takes no writes, so the old servers are not shut out of it: keep them off")
         return
-    call(*PGBACKREST, "repo-rm", "write-trial")
+    if refused:
+        sys.exit("the bucket refuses to delete a file: check the rights of its key")
     with open(f"{data.folder}/global/pg_control", "r+b") as control:
         control.write(struct.pack("=Q", int(time.time() * 2**32)))
     # Forced, because the file's checksum is wrong now. The database was shut down cleanly.
