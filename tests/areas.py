@@ -61,7 +61,7 @@ AREAS = {
     "apps": Area(
         _in("lab", "day_to_day open_connections"),
         "components/app components/pgbouncer observe cli/exec cli/logs cli/psql cli/run_once cli/trace "
-        "onhost/steps/run_attached operations/deploy/run_command",
+        "onhost/steps/run_attached model/step_programs operations/deploy/run_command",
     ),
     "backups": Area(
         _in("lab/backups", "beside rehearsal damage restore"),

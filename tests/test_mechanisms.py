@@ -117,6 +117,17 @@ def test_no_python_is_piped_to_a_server() -> None:
     assert [str(path.relative_to(SOURCE)) for path in files if PIPED_PYTHON.search(path.read_text())] == []
 
 
+PYTHON_AS_ARGUMENT = re.compile(r"""python3(?:[ ",]+-[A-Z]+)*[ ",]+-c\b""")
+
+
+def test_python_travels_with_the_agent_or_in_an_archive() -> None:
+    """Only the few words that start the agent, or a step's archive, are an argument of Python."""
+    assert all(map(PYTHON_AS_ARGUMENT.search, ("python3 -I -S -c {text}", '["/usr/bin/python3", "-I", "-c", text]')))
+    files = (path for path in SOURCE.rglob("*.*") if path.suffix in (".py", ".sh", ".j2"))
+    senders = {str(path.relative_to(SOURCE)) for path in files if PYTHON_AS_ARGUMENT.search(path.read_text())}
+    assert senders == {"remote/agent.py", "model/step_programs.py"}
+
+
 @pytest.mark.parametrize(
     ("pattern", "second_version", "versions"),
     [

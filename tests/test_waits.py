@@ -47,7 +47,7 @@ WITHOUT_DEADLINE = {
     "onhost/steps/pausing.py:stop_app": "each unit has TimeoutStopSec",
     "onhost/steps/packages.py:_report_activity": "reports apt's progress until apt ends",
     "onhost/steps/relay.py:run": "ends after SILENCE",
-    "onhost/steps/run_attached.py:main": "ends with the operator's command or connection",
+    "onhost/steps/run_attached.py:run_attached": "ends with the operator's command or connection",
     "standby/standby_watch.py:main": DAEMON,
     "onhost/steps/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
     "patroni/apply_dynamic.py:restart": "its task has a time limit",

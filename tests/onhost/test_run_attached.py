@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import os
+import shlex
 import subprocess
-import sys
 import time
 from pathlib import Path
 
 import pytest
 
-from colonnade.onhost.steps import run_attached as attended
-
-SOURCE = Path(attended.__file__).read_text()
+from colonnade.model.step_programs import step_command
+from colonnade.onhost.steps.run_attached import run_attached
 
 
 @pytest.fixture
@@ -27,7 +26,7 @@ def systemctl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def start(*words: str) -> subprocess.Popen[bytes]:
-    command = [sys.executable, "-I", "-S", "-c", SOURCE, "some.service", *words]
+    command = [*shlex.split(step_command(run_attached)), "some.service", *words]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 

@@ -12,7 +12,7 @@ from gzip import compress
 from pathlib import Path
 
 from colonnade.lab.host import environment
-from colonnade.operations.recover.in_unit import step_program
+from colonnade.model.step_programs import step_program
 from tests.golden.test_accepted import CONTAINER
 
 # Files instead of pipes: a daemon that a script starts keeps them open.

@@ -2,29 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from functools import cache
-from shlex import quote
+from collections.abc import Iterable
 
 from colonnade.components.base import network_faults
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server
-from colonnade.model.sources import source_text
+from colonnade.model.step_programs import step_command
 from colonnade.onhost.steps.fault_actions import fill_disks, jump_clock, restore_clock
 
 FILL = "colonnade-drill-fill.service"
 RUN_FILLER = f"systemd-run --quiet --collect --unit={FILL} --description='takes all free disk space'"
 OWN_DISK = shell_script("components/base", "has-own-disk")
 MAY_SET_CLOCK = shell_script("components/base", "may-set-clock")
-
-
-@cache
-def python_command(action: Callable[[], None]) -> str:
-    """Returns a shell command that has the text of the function's module, and calls the function."""
-    program = f"{source_text(action.__module__)}{action.__name__}()"
-    return f"/usr/bin/python3 -I -S -c {quote(program)}"
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
@@ -34,7 +25,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         "fill-disk",
         server.name,
         "the file systems under /var/lib are full",
-        inject=f"{RUN_FILLER} {python_command(fill_disks)}",
+        inject=f"{RUN_FILLER} {step_command(fill_disks)}",
         undo=f"! systemctl is-active --quiet {FILL} || systemctl stop {FILL}",
         needs=OWN_DISK,
     )
@@ -43,7 +34,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         "jump-clock",
         server.name,
         "the clock is an hour ahead, and is not corrected",
-        inject=f"systemctl stop chrony.service; {python_command(jump_clock)}",
-        undo=f"{python_command(restore_clock)} && systemctl start --no-block chrony.service",
+        inject=f"systemctl stop chrony.service; {step_command(jump_clock)}",
+        undo=f"{step_command(restore_clock)} && systemctl start --no-block chrony.service",
         needs=MAY_SET_CLOCK,
     )

@@ -5,6 +5,15 @@ from __future__ import annotations
 import io
 from collections.abc import Mapping
 
+MAIN = """import subprocess, sys
+from colonnade.onhost.lib.answers import Failed
+from {module} import {step}
+try:
+    {step}(*{arguments!r}, *sys.argv[1:])
+except (Failed, OSError, subprocess.CalledProcessError) as error:
+    sys.exit(str(error))
+"""
+
 
 def pack(files: Mapping[str, str]) -> bytes:
     """Returns the archive of these texts by their paths. Equal texts give equal bytes on every computer."""
@@ -17,3 +26,8 @@ def pack(files: Mapping[str, str]) -> bytes:
             member.create_system, member.external_attr = 3, 0o644 << 16
             archive.writestr(member, text)
     return packed.getvalue()
+
+
+def pack_step(files: Mapping[str, str], module: str, step: str, *arguments: object) -> bytes:
+    """Returns an archive that Python runs. It calls the step with these arguments, and with those of its command line."""
+    return pack({**files, "__main__.py": MAIN.format(module=module, step=step, arguments=arguments)})

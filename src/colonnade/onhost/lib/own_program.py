@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 from types import ModuleType
 
-from colonnade.onhost.lib.archives import pack
+from colonnade.onhost.lib.archives import pack_step
 from colonnade.version import VERSION
 
 PACKAGES = ("colonnade", "colonnade/onhost", "colonnade/onhost/lib", "colonnade/onhost/steps")
@@ -18,14 +18,12 @@ def own_program(module: str, step: str, *arguments: str) -> bytes:
     """Returns a zip file that Python runs: it calls this step of a loaded module."""
     paths = {name.replace(".", "/"): own for name, own in sys.modules.items()}
     modules = {path: own for path, own in paths.items() if path.rpartition("/")[0] in PACKAGES[2:]}
-    return pack(
-        {
-            "__main__.py": f"from {module} import {step}\n{step}(*{arguments!r})\n",
-            "colonnade/version.py": f"VERSION = {VERSION!r}\n",
-            **{f"{package}/__init__.py": "" for package in PACKAGES},
-            **{f"{path}.py": _source(own) for path, own in modules.items()},
-        }
-    )
+    files = {
+        "colonnade/version.py": f"VERSION = {VERSION!r}\n",
+        **{f"{package}/__init__.py": "" for package in PACKAGES},
+        **{f"{path}.py": _source(own) for path, own in modules.items()},
+    }
+    return pack_step(files, module, step, *arguments)
 
 
 def _source(module: ModuleType) -> str:

@@ -1,7 +1,7 @@
 """Fills the disks and moves the clock, for drills.
 
-A fault's actions are shell commands, which units and timers run after the agent has gone. So this file is sent as an
-argument of `python3 -c`, and imports nothing of ours.
+A fault's actions are shell commands, which units and timers run after the agent has gone. So these steps travel
+in `step_command`.
 """
 
 import os

@@ -1,7 +1,7 @@
 """Runs a command that waits for a systemd unit, for as long as the client reads its output.
 
-This file is sent as an argument of `python3 -c`, so it imports nothing of ours. The agent cannot run it: the agent's
-standard input and output carry requests and answers, but here both belong to the command, and may be a terminal.
+This step travels in `step_command`. The agent's standard input and output carry requests and answers, but here both
+belong to the command, and may be a terminal.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ STANDARD_OUTPUT = 1
 PAUSE = 20
 
 
-def main(unit: str, words: list[str]) -> int:
-    """Runs the command and returns its exit status. Stops the unit when the client has gone."""
+def run_attached(unit: str, *words: str) -> None:
+    """Runs the command and exits with its status. Stops the unit when the client has gone."""
     reader = select.poll()
     # No event is asked for: a closed end is always reported.
     reader.register(STANDARD_OUTPUT, 0)
@@ -25,8 +25,4 @@ def main(unit: str, words: list[str]) -> int:
         if reader.poll(PAUSE):
             subprocess.run(["systemctl", "stop", unit], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             break
-    return process.wait()
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1], sys.argv[2:]))
+    sys.exit(process.wait())

@@ -12,9 +12,10 @@ from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
 from colonnade.model.site import Role, Server, Site
-from colonnade.model.sources import source_text
+from colonnade.model.step_programs import step_command
 from colonnade.onhost.lib.unit_names import is_worker
 from colonnade.onhost.steps.app_settings import pinned
+from colonnade.onhost.steps.run_attached import run_attached
 from colonnade.remote.connection import Remote
 
 LIVE = "current"
@@ -62,8 +63,8 @@ def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
     flags = [f"--property={unit_property}" for unit_property in invocation.properties]
     wait = ("--pty",) if terminal else ("--pipe",)
     start = ["systemd-run", "--quiet", "--wait", "--collect", *wait, f"--unit={unit}", "--expand-environment=no"]
-    source = source_text("colonnade.onhost.steps.run_attached")
-    return shlex.join(["/usr/bin/python3", "-I", "-S", "-c", source, unit, *start, *flags, "--", *invocation.command])
+    words = (unit, *start, *flags, "--", *invocation.command)
+    return f"{step_command(run_attached)} {shlex.join(words)}"
 
 
 def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:

@@ -18,11 +18,12 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, apps_with_uploads
+from colonnade.model.step_programs import step_program
 from colonnade.onhost.lib.wal import format_position
 from colonnade.onhost.steps.new_etcd import NewCluster, make_new_cluster
 from colonnade.onhost.steps.replay_wal import Replay, replay_wal
 from colonnade.operations.recover.decide import STARTING
-from colonnade.operations.recover.in_unit import UNIT, run_in_unit, step_program
+from colonnade.operations.recover.in_unit import UNIT, run_in_unit
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
