@@ -134,9 +134,12 @@ def test_python_travels_with_the_agent_or_in_an_archive() -> None:
         (r"# TYPE |\.prom\b.*\"w", 'file.write(f"# TYPE {name} gauge")', {"onhost/lib/metrics.py"}),
         (r"aws4_request|--aws-sigv4", "curl --aws-sigv4 aws:amz", {"onhost/lib/aws.py"}),
         (r"x-amz-content-sha256|\bboto3\b", "import boto3", {"onhost/lib/bucket.py"}),
+        (r"NOTIFY_SOCKET|systemd-notify", "systemd-notify --ready", {"onhost/lib/systemd.py"}),
     ],
 )
-def test_metrics_signatures_and_requests_to_a_bucket_come_from_the_library(pattern, second_version, versions):
+def test_metrics_signatures_notifications_and_requests_to_a_bucket_come_from_the_library(
+    pattern, second_version, versions
+):
     assert re.search(pattern, second_version)
     files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
     assert {str(path.relative_to(SOURCE)) for path in files if re.search(pattern, path.read_text())} == versions
@@ -173,6 +176,12 @@ def test_one_module_has_the_text(pattern, second_versions, owner):
     sources = {str(path.relative_to(SOURCE)): path.read_text() for path in SOURCE.rglob("*.py")}
     suspects = {name: text for name, text in sources.items() if "colonnade-" in text or "sync " in text}
     assert {name for name, text in suspects.items() if has_string(pattern, text)} <= {owner}
+
+
+def test_scripts_take_their_durable_write_from_the_model():
+    """The exception keeps HAProxy's state. Leases and the grants of deploy keys store its text."""
+    files = {str(path.relative_to(SOURCE)) for path in SOURCE.rglob("*.sh") if SHELL_WRITE.search(path.read_text())}
+    assert files == {"components/shared/scripts/set-haproxy-servers.sh"}
 
 
 def writes_and_renames(source: str) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Annotated
+from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field
 from pydantic_core import PydanticCustomError
@@ -15,6 +15,17 @@ SecretName = Annotated[str, Field(pattern=VARIABLE)]
 
 def wrong_value(problem: str, hint: str) -> PydanticCustomError:
     return PydanticCustomError("spec", "{problem}", {"problem": problem, "hint": hint})
+
+
+def one_or_more(value: Any) -> Any:
+    """A single text is a list of one."""
+    return (value,) if isinstance(value, str) else tuple(value) if isinstance(value, list) else value
+
+
+def require_bucket_keys(bucket: str | None, access_key: str | None, secret_key: str | None) -> None:
+    if bucket and not (access_key and secret_key):
+        hint = 'add access_key = "S3_ID" and secret_key = "S3_KEY", and set both with `colonnade secrets set`'
+        raise wrong_value("a bucket needs access_key and secret_key", hint)
 
 
 def shaped(pattern: str, expected: str, example: str) -> AfterValidator:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from colonnade.errors import UserError
-from colonnade.onhost.steps.events import Event, read_events
+from colonnade.onhost.steps.events import Event, by_run, read_events
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 
@@ -31,10 +31,7 @@ async def read_commands(
 
 def join_copies(events: Iterable[Event], names: Mapping[str, str]) -> list[Command]:
     """Return a command for each run of each key. `names` are for keys that had no name when they were used."""
-    runs: dict[tuple[str, str], list[Event]] = {}
-    for event in sorted(events, key=lambda event: event["at"]):
-        runs.setdefault((event["deploy_key"], event["run"]), []).append(event)
-    return [_command(records, names) for records in runs.values()]
+    return [_command(records, names) for records in by_run(events)]
 
 
 def _command(records: list[Event], names: Mapping[str, str]) -> Command:

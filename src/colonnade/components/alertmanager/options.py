@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from typing import Annotated, Any
+from typing import Annotated
 from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, BeforeValidator, Field, ValidationInfo, field_validator
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.option_values import SecretName, wrong_value
+from colonnade.model.option_values import SecretName, one_or_more, wrong_value
 
 PORTS = {"http": 80, "https": 443}
 IMPLICIT_TLS = 465
@@ -41,14 +41,10 @@ def _server(text: str) -> str:
     return text
 
 
-def _one_or_more(value: Any) -> Any:
-    return (value,) if isinstance(value, str) else tuple(value) if isinstance(value, list) else value
-
-
 Mail = Annotated[str, AfterValidator(_mail)]
 Url = Annotated[str, AfterValidator(_url)]
-Mails = Annotated[tuple[Mail, ...], BeforeValidator(_one_or_more, json_schema_input_type=str | list[str])]
-Urls = Annotated[tuple[Url, ...], BeforeValidator(_one_or_more, json_schema_input_type=str | list[str])]
+Mails = Annotated[tuple[Mail, ...], BeforeValidator(one_or_more, json_schema_input_type=str | list[str])]
+Urls = Annotated[tuple[Url, ...], BeforeValidator(one_or_more, json_schema_input_type=str | list[str])]
 Host = Annotated[str, AfterValidator(_server)]
 
 

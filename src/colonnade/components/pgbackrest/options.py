@@ -10,7 +10,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.app import ONLY_HOST_STYLE
-from colonnade.model.option_values import PORT, Region, SecretName, shaped, wrong_value
+from colonnade.model.option_values import PORT, Region, SecretName, require_bucket_keys, shaped, wrong_value
 from colonnade.model.site import Role, Server, Site
 
 STANZA = "colonnade"
@@ -99,9 +99,7 @@ class BackupOptions(Table):
 
     @model_validator(mode="after")
     def _has_keys(self) -> Self:
-        if self.bucket and not (self.access_key and self.secret_key):
-            hint = 'add access_key = "S3_ID" and secret_key = "S3_KEY", and set both with `colonnade secrets set`'
-            raise wrong_value("a bucket needs access_key and secret_key", hint)
+        require_bucket_keys(self.bucket, self.access_key, self.secret_key)
         return self
 
     @property

@@ -41,9 +41,9 @@ def daemon_faults(daemon: Daemon) -> tuple[Fault, ...]:
     return killed(daemon), frozen(daemon), stopped(daemon)
 
 
-def killed(daemon: Daemon, *, safe: bool = True) -> Fault:
+def killed(daemon: Daemon) -> Fault:
     text = f"SIGKILL to the main process of {daemon.unit}"
-    return _fault(daemon, "kill", text, signal("KILL", "main", daemon.unit), daemon.start, safe)
+    return _fault(daemon, "kill", text, signal("KILL", "main", daemon.unit), daemon.start, safe=True)
 
 
 def workers_killed(daemon: Daemon) -> Fault:

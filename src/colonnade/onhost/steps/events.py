@@ -9,7 +9,7 @@ import json
 import os
 import syslog
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from functools import cache
 
@@ -71,12 +71,17 @@ def journal_line(event: Event) -> str:
     return " ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in shown)
 
 
+def by_run(events: Iterable[Event]) -> list[list[Event]]:
+    """Returns the records of each run of a command, oldest first."""
+    runs: dict[tuple[str, str], list[Event]] = {}
+    for event in sorted(events, key=lambda event: event["at"]):
+        runs.setdefault((event["deploy_key"], event["run"]), []).append(event)
+    return list(runs.values())
+
+
 def read_events(since: float, most: int | None) -> list[Event]:
     """Returns the records of the last commands that were running at that time or later."""
-    runs: dict[tuple[str, str], list[Event]] = {}
-    for event in sorted(_stored_events(), key=lambda event: event["at"]):
-        runs.setdefault((event["deploy_key"], event["run"]), []).append(event)
-    recent = [records for records in runs.values() if records[-1]["at"] >= since]
+    recent = [records for records in by_run(_stored_events()) if records[-1]["at"] >= since]
     return [event for records in recent[-most if most else 0 :] for event in records]
 
 

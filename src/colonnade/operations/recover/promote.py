@@ -16,7 +16,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
-from colonnade.model.scripts import shell_script
+from colonnade.model.scripts import durable_write, shell_script
 from colonnade.model.site import Server, apps_with_uploads
 from colonnade.model.step_programs import step_program
 from colonnade.onhost.lib.wal import format_position
@@ -36,8 +36,9 @@ DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_reco
 
 
 def hold_script(postgres: Postgres) -> str:
-    paths = {"HOLD": UNFINISHED_RECOVERY, "UNIT": UNIT, "DATA": postgres.data, "BIN": postgres.bin}
-    return shell_script("operations/recover", "hold-patroni", **paths, AS_POSTGRES=AS_POSTGRES)
+    write = durable_write(UNFINISHED_RECOVERY, f"printf '%s\\n' '[Unit]' 'AssertPathExists=!{UNFINISHED_RECOVERY}'")
+    paths = {"UNIT": UNIT, "DATA": postgres.data, "BIN": postgres.bin}
+    return shell_script("operations/recover", "hold-patroni", **paths, WRITE_HOLD=write, AS_POSTGRES=AS_POSTGRES)
 
 
 def release_script(postgres: Postgres) -> str:

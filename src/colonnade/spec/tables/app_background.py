@@ -7,7 +7,8 @@ from typing import Annotated
 from pydantic import BeforeValidator, Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.spec.tables.values import CALENDAR, NAME, Line, one_or_more
+from colonnade.model.option_values import one_or_more
+from colonnade.spec.tables.values import CALENDAR, NAME, Line
 
 ServerNames = Annotated[
     tuple[Annotated[str, Field(pattern=NAME)], ...],

@@ -7,7 +7,7 @@ from typing import Annotated, Literal, Self
 from pydantic import BeforeValidator, Field, model_validator
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.option_values import Region, SecretName, wrong_value
+from colonnade.model.option_values import Region, SecretName, require_bucket_keys
 from colonnade.spec.tables.values import (
     BUCKET,
     IMAGE_PATH,
@@ -90,9 +90,7 @@ class UploadsTable(Table):
 
     @model_validator(mode="after")
     def _has_keys(self) -> Self:
-        if self.bucket and not (self.access_key and self.secret_key):
-            hint = 'add access_key = "S3_ID" and secret_key = "S3_KEY", and set both with `colonnade secrets set`'
-            raise wrong_value("a bucket needs access_key and secret_key", hint)
+        require_bucket_keys(self.bucket, self.access_key, self.secret_key)
         return self
 
 

@@ -8,7 +8,7 @@ from pydantic import BeforeValidator, Field
 
 from colonnade.components.nginx.api import BodySize
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.option_values import shaped
+from colonnade.model.option_values import one_or_more, shaped
 from colonnade.spec.tables.app_background import JobTable, ProcessTable, ServerNames
 from colonnade.spec.tables.app_drill import DrillTable
 from colonnade.spec.tables.app_folders import DiskEntry, UploadsEntry
@@ -31,7 +31,6 @@ from colonnade.spec.tables.values import (
     Text,
     Variable,
     command_or_table,
-    one_or_more,
 )
 
 CLOSED_PAGE = r"(/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)+/?"

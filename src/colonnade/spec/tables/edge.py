@@ -8,8 +8,8 @@ from pydantic import BeforeValidator, Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
-from colonnade.model.option_values import SecretName
-from colonnade.spec.tables.values import RULE_PATH, USER, Host, Line, one_or_more
+from colonnade.model.option_values import SecretName, one_or_more
+from colonnade.spec.tables.values import RULE_PATH, USER, Host, Line
 
 RulePath = Annotated[str, Field(pattern=RULE_PATH, max_length=1000)]
 Hosts = Annotated[tuple[Host, ...], BeforeValidator(one_or_more, json_schema_input_type=Host | list[str])]

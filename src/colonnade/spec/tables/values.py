@@ -10,7 +10,7 @@ from pydantic import AfterValidator, BeforeValidator, Field
 
 from colonnade.components.nginx.api import BODY_SIZE
 from colonnade.components.valkey.api import MEMORY
-from colonnade.model.option_values import VARIABLE, wrong_value
+from colonnade.model.option_values import VARIABLE, one_or_more, wrong_value
 from colonnade.model.python_versions import CHOICES
 from colonnade.model.sizes import UNITS, size_in_bytes
 
@@ -115,11 +115,6 @@ Text = Annotated[str, Field(pattern=TEXT)]
 Host = Annotated[str, Field(pattern=HOST, max_length=253)]
 Page = Annotated[str, Field(pattern=URL_PATH)]
 Variable = Annotated[str, Field(pattern=VARIABLE)]
-
-
-def one_or_more(value: Any) -> Any:
-    """A single text is a list of one."""
-    return (value,) if isinstance(value, str) else tuple(value) if isinstance(value, list) else value
 
 
 Addresses = Annotated[

@@ -10,14 +10,13 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import signal
-import socket
 import sys
 from contextlib import suppress
 from typing import Any
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.programs.app.migration_ledger import SHOWN
 from colonnade.onhost.programs.app.migration_relay import Relay
 
@@ -141,18 +140,12 @@ class Guard:
         return await self.cluster.rows(END, app=self.app) == []
 
 
-def notify_systemd() -> None:
-    """Lets the migration's unit start."""
-    if path := os.environ.get("NOTIFY_SOCKET"):
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as connection:
-            connection.sendto(b"READY=1", path)
-
-
 async def guard_migration(app: str, path: str) -> None:
     guard, stopping = Guard(app), asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
     await asyncio.start_unix_server(guard.relay.accept, path)
-    notify_systemd()
+    # Lets the migration's unit start.
+    notify()
     try:
         await guard.watch(stopping)
     finally:

@@ -1,9 +1,8 @@
 #!/bin/sh
-# Stops Patroni, its guards and what an earlier attempt has left running in UNIT. The drop-in HOLD keeps Patroni from starting,
-# also after a reboot: it would promote this server without the commits that the archive has.
+# Stops Patroni, its guards and what an earlier attempt has left running in UNIT. WRITE_HOLD writes a drop-in that keeps Patroni
+# from starting, also after a reboot: it would promote this server without the commits that the archive has.
 set -eu
-printf '[Unit]\nAssertPathExists=!%s\n' "$HOLD" >"$HOLD.new"
-sync "$HOLD.new" && mv "$HOLD.new" "$HOLD" && sync "${HOLD%/*}"
+eval "$WRITE_HOLD" || exit
 systemctl daemon-reload
 # Patterns, because a unit may not exist.
 systemctl stop "$UNIT.*" 'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*' 'patroni.*'
