@@ -13,7 +13,7 @@ from threading import Thread
 
 import pytest
 
-from colonnade.components.keepalived import CHECK, CONFIG, others, priority
+from colonnade.components.keepalived import CHECK, CONFIG, ON_RELEASE, others, priority
 from colonnade.components.keepalived.moved_connections import MovedConnections, moved_connections
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.design import lay_out
@@ -81,6 +81,32 @@ def test_of_an_address_that_went_only_connections_with_a_request_in_flight_stay(
         f"{kill}( dport = :0 or {stay}  )|",
         f"{kill}( dport = :0  )|",
     ]
+
+
+@pytest.mark.parametrize(("slow", "reloads"), [(None, 0), ("0\n", 0), ("1\n", 1)])
+def test_each_released_address_is_looked_after_and_a_slow_haproxy_is_reloaded_once(tmp_path, slow, reloads):
+    design = designed("guestbook")
+    program = install_program(design, "lb1", ON_RELEASE, tmp_path)
+    settings = json.loads(program.with_suffix(".json").read_text())
+    instances = re.findall(r"(?s)vrrp_instance (\w+) .*?notify_stop \"(\S+) (\S+)\"", file_of(design, "lb1", CONFIG))
+    assert instances == [(name, settings["released"], address) for name, address in settings["addresses"].items()]
+    for name in ("released", "systemctl"):
+        (tmp_path / name).symlink_to("/bin/echo")
+    if slow:
+        (tmp_path / "slow").write_text(slow)
+    settings |= {"released": f"{tmp_path}/released", "slow_file": f"{tmp_path}/slow"}
+    program.with_suffix(".json").write_text(json.dumps(settings))
+
+    def output_after(*changes):
+        lines, path = "\n".join(f'INSTANCE "address_{n}" {state} 190' for n, state in changes), {"PATH": str(tmp_path)}
+        return subprocess.check_output([program, "/dev/stdin"], input=f"\n{lines}\n", env=path, text=True).splitlines()
+
+    first, second = settings["addresses"].values()
+    output = output_after((1, "MASTER"), (1, "BACKUP"), (9, "FAULT"), (1, "FAULT"), (2, "FAULT"), (2, "STOP"))
+    reload = "kill --signal=USR2 --kill-whom=main haproxy.service"
+    assert sorted(output) == sorted([first, first, second, *[reload] * reloads])
+    (tmp_path / "released").unlink()
+    assert ["does not start" in line for line in output_after((1, "BACKUP"), (2, "BACKUP"))] == [True, True]
 
 
 def test_connections_stay_at_the_balancers_that_have_an_address_of_their_family() -> None:

@@ -33,11 +33,12 @@ from colonnade.model.layout import Facts, Layout, Listener, Offer
 from colonnade.model.probe import Reading
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit, User
 from colonnade.model.site import Role, Server, Site, VirtualAddress, is_ipv6
-from colonnade.onhost.programs.keepalived import close_connections
+from colonnade.onhost.programs.keepalived import close_connections, on_release
 
 PROGRAMS = "/etc/keepalived"
 CONFIG = f"{PROGRAMS}/keepalived.conf"
 CHECK = f"{PROGRAMS}/haproxy-alive"
+ON_RELEASE = f"{PROGRAMS}/on-release"
 ANNOUNCE = f"{PROGRAMS}/announce"
 DROP_IN = "/etc/systemd/system/keepalived.service.d/50-colonnade.conf"
 HANDED_OVER = f"{FOLDER}/balancer"
@@ -116,11 +117,13 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "MARK": MARK,
         "TABLE": TABLE,
         "LOST": haproxy_watch.LOST,
+        # The on-release of 0.4.0 is a script that reads these three for each change, until keepalived reloads.
         "SLOW": latency_watch.SLOW,
         "RELEASED": f"{PROGRAMS}/{released}",
         "ADDRESSES": " ".join(vip.address for vip in site.vips),
     }
-    names = ["haproxy-alive", "watch-haproxy", "on-release"]
+    names = ["haproxy-alive", "watch-haproxy"]
+    yield from on_release_files(site, f"{PROGRAMS}/{released}")
     if is_moved_by_provider(site):
         yield File(f"{PROGRAMS}/{released}.json", json_settings(close_connections.Settings(haproxy=BALANCER)))
         yield from python_program(f"{PROGRAMS}/{released}", "keepalived.close_connections")
@@ -144,6 +147,17 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from mover.resources(layout, server, before)
     elif not peers:
         yield from announcement(site, public_card(layout.size(server)) or layout.size(server).interface)
+
+
+def on_release_files(site: Site, released: str) -> Iterable[Resource]:
+    """Yields the reader of keepalived's FIFO. New code causes no reload: a holder must not start programs.
+
+    The addresses and `released` are in keepalived's configuration too, so a change of them restarts the reader.
+    """
+    addresses = {f"address_{number}": vip.address for number, vip in enumerate(site.vips, 1)}
+    settings = on_release.Settings(addresses=addresses, released=released, slow_file=latency_watch.SLOW)
+    yield File(f"{ON_RELEASE}.json", json_settings(settings))
+    yield from python_program(ON_RELEASE, "keepalived.on_release")
 
 
 def announcement(site: Site, interface: str) -> Iterable[Resource]:
