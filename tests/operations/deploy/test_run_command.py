@@ -15,6 +15,8 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.probe import Status
 from colonnade.model.resources import File
+from colonnade.model.step_programs import step_command
+from colonnade.onhost.steps.run_attached import run_attached
 from colonnade.operations.deploy.run_command import FIND_PROGRAM, app_servers, exec_command, healthy_server, in_release
 from tests.readings import all_well, lost, spoiled
 from tests.sites import VAULT, designed, example
@@ -75,8 +77,7 @@ def test_a_terminal_only_where_there_is_one() -> None:
 
 def test_the_unit_is_ended_with_its_reader() -> None:
     python = split()
-    assert python[:4] == ["/usr/bin/python3", "-I", "-S", "-c"]
-    assert python[5] == "colonnade-web-exec-1"
+    assert python[:6] == [*shlex.split(step_command(run_attached)), "colonnade-web-exec-1"]
 
 
 def test_the_first_server_that_is_well() -> None:

@@ -29,5 +29,5 @@ def pack(files: Mapping[str, str]) -> bytes:
 
 
 def pack_step(files: Mapping[str, str], module: str, step: str, *arguments: object) -> bytes:
-    """Returns an archive that Python runs. It calls the step with these arguments, and with those of its command line."""
+    """Returns an archive that Python runs. It calls the step with these arguments and its command line's."""
     return pack({**files, "__main__.py": MAIN.format(module=module, step=step, arguments=arguments)})
