@@ -243,7 +243,7 @@ AREAS = {
     ),
     "programs": Area("lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        _in("daemons", "promotion pool tools")
+        _in("daemons", "promotion pool tools sockets")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
         "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "
