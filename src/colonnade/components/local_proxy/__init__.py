@@ -17,7 +17,7 @@ from colonnade.components.local_proxy.paths import (
     SOCKET,
 )
 from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
-from colonnade.components.local_proxy.scripts import QUEUE_SECONDS, has_own_replica, lua_scripts, positions
+from colonnade.components.local_proxy.scripts import QUEUE_SECONDS, has_own_replica, has_shares, lua_scripts, positions
 from colonnade.components.local_proxy.session_logins import session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
 from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
@@ -169,6 +169,8 @@ def config(
         guard_socket=GUARD_SOCKET,
         root=ROOT,
         has_own_replica=own_replica,
+        # Only the proxy of an app server knows the primary.
+        has_shares=web_role and app_role and has_shares(site),
         positions=positions(layout) if app_role else (),
         position_sockets=POSITION_SOCKETS,
         lag=site.option(LocalProxyOptions).replica_lag,

@@ -13,12 +13,13 @@ from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, Site
 
 ON_EVERY_SERVER = ("wait", "checks", "one-primary", "replicas", "sessions", "replaced")
 LOGIN_LUA = f"{ROOT}/login.lua"
 BARRIER_LUA = f"{ROOT}/barrier.lua"
 OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
+SHARES_LUA = (f"{ROOT}/share-rule.lua", f"{ROOT}/shares.lua")
 PAGE_VERSIONS_LUA = f"{ROOT}/page-versions.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
@@ -40,6 +41,12 @@ def has_own_replica(layout: Layout, server: Server) -> bool:
     return server.has(Role.APP) and server.has(Role.DB) and len(layout.with_role(Role.DB)) > 2
 
 
+def has_shares(site: Site) -> bool:
+    """Return whether a server with workers can become the primary, and other servers could take its requests."""
+    servers = site.general_app_servers
+    return len(servers) > 1 and any(server.has(Role.DB) for server in servers)
+
+
 def positions(layout: Layout) -> tuple[Listener, ...]:
     """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
     return layout.listeners_of("positions", "position")
@@ -53,6 +60,8 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
         yield _barrier_script(databases)
     if has_own_replica(layout, server):
         yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=server.name))
+    if server.has(Role.WEB) and server.has(Role.APP) and has_shares(layout.site):
+        yield from _share_scripts()
     if server.has(Role.WEB) and (apps := [app.name for app in layout.site.apps if app.page_cache]):
         yield File(PAGE_VERSIONS_LUA, render("local_proxy", PAGE_VERSIONS_LUA, apps=apps))
     yield _login_script(session_logins(layout) if server.has(Role.APP) else ())
@@ -65,6 +74,11 @@ def _common_scripts(has_probes: bool, has_barrier: bool) -> tuple[File, ...]:
     sockets["postgres_socket"] = POSTGRES_SOCKET
     paths = (f"{ROOT}/{name}.lua" for name in ON_EVERY_SERVER)
     return tuple(File(path, render("local_proxy", path, **settings, **sockets)) for path in paths)
+
+
+@lru_cache
+def _share_scripts() -> tuple[File, ...]:
+    return tuple(File(path, render("local_proxy", path)) for path in SHARES_LUA)
 
 
 @lru_cache
