@@ -7,9 +7,9 @@ import subprocess
 from tests.lab.sites import LabSite
 
 
-def asked(site: LabSite, host: str, path: str, *more: str) -> tuple[int, dict[str, str], str]:
-    """Status, headers and body, through the first virtual address; `more` are options of curl."""
-    address = site.addresses[0].removeprefix("https://").strip("/")
+def asked(site: LabSite, host: str, path: str, *more: str, address: str = "") -> tuple[int, dict[str, str], str]:
+    """Status, headers and body, through `address` or the first virtual address; `more` are options of curl."""
+    address = address or site.addresses[0].removeprefix("https://").strip("/")
     words = ["curl", "-s", "-i", "--http1.1", "--cacert", str(site.ca), "--resolve", f"{host}:443:{address}"]
     output = subprocess.run([*words, *more, f"https://{host}{path}"], capture_output=True, text=True, check=True).stdout
     head, _, body = output.partition("\n\n")
