@@ -23,16 +23,16 @@ def idle_site(spec: Path) -> Iterable[Row]:
         yield skipped("the idle site", why)
         return
     site = load(spec, "lab").site
-    percents = percent_by_unit(site.name)
+    percents = percents_by_unit([site.name], SECONDS)[site.name]
     yield at_most(f"{len(site.servers)} idle machines, of one core", sum(percents.values()), LIMIT, "%", 1)
     yield Row("  by unit", ", ".join(f"{unit} {percent:.1f}" for unit, percent in list(percents.items())[:8]))
 
 
-def percent_by_unit(site: str) -> dict[str, float]:
-    """Returns the percent of one core that each unit takes on all machines in the next minute, the largest first."""
-    machines = machines_on_disk(site)
-    began, before = monotonic(), used_by_units(machines)
-    sleep(SECONDS)
-    used = used_by_units(machines) - before
+def percents_by_unit(sites: Iterable[str], seconds: float) -> dict[str, dict[str, float]]:
+    """Returns for each site the percent of one core that each unit takes in the next seconds, the largest first."""
+    machines = {site: machines_on_disk(site) for site in sites}
+    began, before = monotonic(), {site: used_by_units(machines[site]) for site in machines}
+    sleep(seconds)
     one_percent = (monotonic() - began) * 1e4
-    return {unit: time / one_percent for unit, time in used.most_common()}
+    used = {site: used_by_units(machines[site]) - before[site] for site in machines}
+    return {site: {unit: time / one_percent for unit, time in used[site].most_common()} for site in used}
