@@ -8,14 +8,17 @@ import pytest
 
 from colonnade.apply.plan import NO_OTHER_SERVER, make_plan
 from colonnade.apply.preconditions import require_same_addresses, require_voters_stay
+from colonnade.components.valkey import SENTINEL_DROP_IN
 from colonnade.errors import UserError
+from colonnade.model.plan import RETIRE
 from colonnade.model.site import Role
 from tests.apply.machine import Machine
 from tests.apply.world import applied, carry_out, machines, read
-from tests.sites import changed, design_of, example
+from tests.sites import changed, design_of, example, file_of
 
 THREE = replace(example("trio"), vips=())
 ONE = replace(THREE, servers=THREE.servers[:1])
+SENTINEL = "valkey-sentinel.service"
 
 
 def one_server():
@@ -29,7 +32,32 @@ def test_growing_stops_nothing_that_visitors_need():
     design = design_of(THREE)
     world = {**one_server(), **{name: Machine(design.servers[name]) for name in "bc"}}
     require_voters_stay(THREE, read(world))
-    assert {c.component for c in make_plan(design, read(world)).changes if c.stops} == {"alertmanager"}
+    stopped = {c.target for c in make_plan(design, read(world)).changes if c.stops}
+    assert stopped == {"prometheus-alertmanager.service", "prometheus-node-exporter.service"}
+
+
+def test_sentinel_runs_from_the_second_server_on():
+    world = one_server()
+    assert SENTINEL not in world["a"].manifest["units"]
+    assert "ConditionPathExists=!/etc/colonnade/only-server" in file_of(design_of(ONE), "a", SENTINEL_DROP_IN)
+    design = design_of(THREE)
+    world |= {name: Machine(design.servers[name]) for name in "bc"}
+    changes = make_plan(design, read(world)).changes
+    assert [(c.server, c.action) for c in changes if c.target == SENTINEL] == [(name, "start") for name in "abc"]
+    assert "Condition" not in file_of(design, "a", SENTINEL_DROP_IN)
+
+
+def test_the_sentinel_of_an_earlier_release_is_stopped_last():
+    world = one_server()
+    world["a"].manifest["units"][SENTINEL] = {"component": "valkey", "running": True, "stamps": ["", ""]}
+    (change,) = make_plan(design_of(ONE), read(world)).changes
+    assert (change.component, change.action, change.target) == (RETIRE, "stop", SENTINEL)
+    assert change.effect.startswith("none")
+
+
+def test_the_only_cache_stays_the_first():
+    with pytest.raises(UserError, match="a: has the only copy of the cache, and c would become the primary"):
+        require_voters_stay(replace(THREE, servers=THREE.servers[::-1]), read(one_server()))
 
 
 def test_a_restart_is_announced_as_an_interruption():

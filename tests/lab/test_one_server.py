@@ -124,6 +124,7 @@ def test_it_serves_again_after_a_power_cut(site: LabSite) -> None:
     site.lab("stop", "a")
     site.lab("start", "a")
     site.await_verdict()
+    on(site, "a", "! systemctl is-active valkey-sentinel")
 
 
 def test_it_grows_to_three_and_nobody_notices(site: LabSite) -> None:

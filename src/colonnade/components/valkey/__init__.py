@@ -16,7 +16,7 @@ from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
 from colonnade.components.valkey.instance import DATA, DROP_IN, GUARD, GUARD_UNIT
 from colonnade.components.valkey.options import ValkeyOptions
-from colonnade.components.valkey.probes import primaries_on, probes
+from colonnade.components.valkey.probes import has_sentinels, primaries_on, probes
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import (
     Component,
@@ -69,7 +69,8 @@ JOURNAL = Journal(
 def listen(site: Site, server: Server) -> Iterable[Offer]:
     for app in site.apps:
         yield Listener("valkey", app.name, server.name, app.cache_port, allow=(Role.APP, Role.CACHE))
-    yield Listener("valkey", "sentinel", server.name, SENTINEL_PORT, allow=(Role.CACHE,))
+    if has_sentinels(site):
+        yield Listener("valkey", "sentinel", server.name, SENTINEL_PORT, allow=(Role.CACHE,))
     yield server_certificate("valkey", site, server, "valkey", role=Role.CACHE)
 
 
@@ -82,14 +83,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     # The state holds passwords that open every app's Valkey.
     yield Directory(STATE, "valkey", "valkey", 0o700)
     yield from _files(layout, server)
-    yield Unit(
-        "valkey-sentinel.service",
-        # Programs that run at each start need no restart: what they know of the members changes with every server.
-        restart_on=(SENTINEL_CONF, SENTINEL_DROP_IN, *layout.certificate("valkey", server).paths),
-        ready=f"{ASK_SENTINEL} PING | grep -q PONG",
-        interrupts=False,
-        effect="none while the other Sentinels are up",
-    )
+    # A Sentinel of an earlier release is stopped at the end of an apply, when the monitors no longer expect it.
+    if has_sentinels(layout.site):
+        yield Unit(
+            "valkey-sentinel.service",
+            # Programs that run at each start need no restart, although they list the members.
+            restart_on=(SENTINEL_CONF, SENTINEL_DROP_IN, *layout.certificate("valkey", server).paths),
+            ready=f"{ASK_SENTINEL} PING | grep -q PONG",
+            interrupts=False,
+            effect="none while the other Sentinels are up",
+        )
     for app in layout.site.apps:
         yield from instance.resources(layout, server, app)
     # Debian starts one for everybody, without a password.
@@ -111,11 +114,12 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     def passwords(user: str) -> dict[str, object]:
         return {"user": user, "passwords": {app.name: password(users.purpose(app, user)) for app in site.apps}}
 
-    hashes = instance.hashes(layout, "valkey/sentinel")
-    groups = render("valkey", SENTINEL_CONF, **context, **passwords(users.SENTINEL), sentinel_hashes=hashes)
-    yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
+    if has_sentinels(site):
+        hashes = instance.hashes(layout, "valkey/sentinel")
+        groups = render("valkey", SENTINEL_CONF, **context, **passwords(users.SENTINEL), sentinel_hashes=hashes)
+        yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
+        yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     yield File(ASK, render("valkey", ASK, **context, **passwords(users.OPERATOR)), mode=0o700, secret=True)
-    yield File(ASK_SENTINEL, render("valkey", ASK_SENTINEL, **context), mode=0o700, secret=True)
     settings: Settings = {
         "address": server.address,
         "members": [member.address for member in layout.with_role(Role.CACHE)],
@@ -137,8 +141,9 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     }
     yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
     yield File(f"{ROOT}/reload", script("valkey", "reload.sh"), mode=0o755)
+    only_server = None if has_sentinels(site) else ONLY_SERVER
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
-        yield File(path, render("valkey", path, state=STATE, program=GUARD))
+        yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server))
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
@@ -147,8 +152,8 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         # A primary that stood still takes writes for a moment when it goes on, and they are lost.
         broken = (killed(daemon), frozen(daemon, safe=False), stopped(daemon), starved(daemon))
         yield from (replace(fault, app=app.name) for fault in broken)
-    sentinel = Daemon("valkey", "valkey-sentinel.service", server.name, "-sentinel")
-    yield from daemon_faults(sentinel)
+    if has_sentinels(layout.site):
+        yield from daemon_faults(Daemon("valkey", "valkey-sentinel.service", server.name, "-sentinel"))
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:

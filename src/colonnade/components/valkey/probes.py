@@ -10,8 +10,13 @@ from colonnade.components.valkey.instance import unit
 from colonnade.model.layout import Layout
 from colonnade.model.plurals import counted
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Reading, Result, Status
-from colonnade.model.site import Server
+from colonnade.model.site import Server, Site
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL
+
+
+def has_sentinels(site: Site) -> bool:
+    """Returns whether Sentinel runs. On a site of one server it would have no replica to promote."""
+    return len(site.servers) > 1
 
 
 def read_server(app: str, several: bool, output: Output) -> Result:
@@ -48,7 +53,8 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     for app in layout.site.apps:
         read = partial(read_server, app.name, several)
         yield Probe("valkey", unit(app), f"{ASK} {app.name} INFO replication", read)
-    yield Probe("valkey", "valkey-sentinel.service", f"{ASK_SENTINEL} PING", read_sentinel)
+    if has_sentinels(layout.site):
+        yield Probe("valkey", "valkey-sentinel.service", f"{ASK_SENTINEL} PING", read_sentinel)
 
 
 def primaries_on(readings: Iterable[Reading]) -> tuple[str, ...]:

@@ -40,6 +40,8 @@ def main(app: str) -> None:
 
 
 def find_primary(settings: Settings, app: str) -> str:
+    if settings["members"] == [settings["address"]]:
+        return settings["address"]
     for _ in range(20):
         if primary := ask_for_primary(settings, app):
             break

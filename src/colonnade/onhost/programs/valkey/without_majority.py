@@ -19,7 +19,7 @@ def main() -> None:
         needed = "0" if writes_without_replica(settings) else value_of("min-replicas-to-write", read_config(app))
         if ask(app, "CONFIG", "SET", "min-replicas-to-write", needed).strip() != "OK":
             sys.exit(f"{app}: Valkey does not take min-replicas-to-write {needed}")
-        if os.path.exists(settings["lost"]) and is_primary_down(app):
+        if len(settings["members"]) > 1 and os.path.exists(settings["lost"]) and is_primary_down(app):
             promote_replica(app)
 
 
