@@ -120,3 +120,24 @@ def test_commits_wait_again_once_a_replica_streams_and_not_for_its_copy(member, 
     member.dynamic.return_value, member.sql.return_value = {heal.WITHOUT_REPLICA: True}, streaming
     heal.require_replica_again(member)
     assert member.change.called == is_strict
+
+
+def test_postgresql_is_asked_for_lost_slots_after_it_has_saved_a_slot(member):
+    member.checked_slots = {}
+    member.sql.side_effect = [OSError("no answer"), [], ["c|t||"]]
+    member.saved_slots.side_effect = [{"c": 1}] * 3 + [{"c": 2}] * 2
+    with pytest.raises(OSError, match="no answer"):
+        heal.drop_lost_slots(member)
+    for questions in (2, 2, 3, 3):
+        heal.drop_lost_slots(member)
+        assert member.sql.call_count == questions
+
+
+@pytest.mark.parametrize(
+    ("title", "is_streaming"),
+    [("walreceiver streaming 0/3000148", True), ("walreceiver ", False), ("walsender c streaming 0/3000148", False)],
+)
+def test_only_a_receiver_with_wal_spares_the_look_at_the_journal(tmp_path, title, is_streaming):
+    (tmp_path / "7").mkdir()
+    (tmp_path / "7/cmdline").write_text(f"postgres: trio: {title}\0")
+    assert heal.is_streaming(str(tmp_path)) is is_streaming

@@ -12,15 +12,16 @@ from colonnade.model.resources import Directory, File, Resource, Unit
 from colonnade.model.site import Role, Server
 
 STATEMENTS, SAVED_STATEMENTS = "/etc/colonnade/statements", "/var/lib/colonnade-statements"
-SERVICE, TIMER = (f"/etc/systemd/system/colonnade-statements.{kind}" for kind in ("service", "timer"))
+UNIT = "colonnade-statements.service"
+UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(SAVED_STATEMENTS, "postgres", "postgres", 0o700)
     yield from python_program(STATEMENTS, "statements.statements")
-    yield File(SERVICE, render("statements", SERVICE, program=STATEMENTS, folder=SAVED_STATEMENTS))
-    yield File(TIMER, render("statements", TIMER))
-    yield Unit("colonnade-statements.timer", reload_on=(TIMER,))
+    text = render("statements", UNIT_FILE, program=STATEMENTS, folder=SAVED_STATEMENTS, bin=layout.postgres.bin)
+    yield File(UNIT_FILE, text)
+    yield Unit(UNIT, restart_on=(STATEMENTS, UNIT_FILE), interrupts=False)
 
 
 COMPONENT = Component(

@@ -28,8 +28,8 @@ from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings, exi
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.patroni.pages import PAGES_PER_FILE, RELATION_FILE, first_bad_page, relation_files
 
-# Seconds between two checks.
-INTERVAL = 10
+# Seconds between two checks, and while this member is marked: then an election may wait for two checks.
+INTERVAL, INTERVAL_WHILE_MARKED = 20, 10
 # A failing disk can spoil thousands of files. Each one in the mark is a metric and an alert.
 MOST_FILES = 20
 # Seconds. PostgreSQL remembers its last failure for good, and an old one is not worth reading the whole database.
@@ -70,7 +70,7 @@ def watch(member: Member) -> None:
     watcher = Watcher(member)
     while True:
         watcher.check()
-        time.sleep(INTERVAL)
+        time.sleep(INTERVAL_WHILE_MARKED if member.read_mark() else INTERVAL)
 
 
 def check(member: Member) -> str | None:

@@ -1,4 +1,4 @@
-"""Repairs replication where Patroni does not. Runs on each database server, and keeps nothing between two checks.
+"""Repairs replication where Patroni does not. Runs on each database server, and can be restarted at any time.
 
 - A replica asks for WAL that the primary has removed: fetch it from the archive, or else copy the database anew,
   unless the primary has a bad page.
@@ -33,6 +33,7 @@ INTERVAL = 10
 BATCH = 32
 # The primary's answer. It also proves that the primary runs, and has all that this replica has.
 REMOVED = r"could not receive data from WAL stream: .*requested WAL segment ([0-9A-F]{24}) has already been removed"
+STREAMING_TITLE = rb"postgres: \S+ walreceiver streaming "
 # States in Patroni: of a member whose copy has begun, and of one that will not stream whatever the others do.
 COPYING = ("stopping", "stopped", "creating replica")
 FAILED = ("crashed", "start failed", "restart failed")
@@ -82,9 +83,20 @@ def repair_replica(member: Member) -> None:
 
 def removed_segment() -> str:
     """Returns the segment that this replica asks for in vain, ten times a second, or nothing."""
+    if is_streaming():
+        return ""
     lines = output_of("journalctl", "--quiet", "--unit=patroni", "--output=cat", "--since=-2s")
     segments: list[str] = re.findall(REMOVED, lines)
     return segments[-1] if segments else ""
+
+
+def is_streaming(processes: str = "/proc") -> bool:
+    """Returns whether a process has the title of a WAL receiver that has received WAL. This starts no program."""
+    for path in glob.glob(f"{processes}/[0-9]*/cmdline"):
+        with suppress(OSError), open(path, "rb") as file:
+            if re.match(STREAMING_TITLE, file.read()):
+                return True
+    return False
 
 
 def fetch_wal(member: Member, first: str) -> int:
@@ -110,8 +122,12 @@ def copy_anew(member: Member, segment: str) -> None:
 
 
 def drop_lost_slots(member: Member) -> None:
-    for row in member.sql(DROP_LOST_SLOTS) if member.accepts_connections() else ():
-        warn(DROPPED.format(slot=row.partition("|")[0]))
+    """Asks PostgreSQL only after it has saved a slot, as it does when it invalidates the slot."""
+    saved = member.saved_slots()
+    if saved != member.checked_slots and member.accepts_connections():
+        for row in member.sql(DROP_LOST_SLOTS):
+            warn(DROPPED.format(slot=row.partition("|")[0]))
+        member.checked_slots = saved
 
 
 def allow_election(member: Member) -> None:
@@ -194,6 +210,11 @@ class Member(Cluster):
         super().__init__(settings)
         self.members, self.copy_anew = settings["members"], settings["copy_anew"]
         self.repositories, self.dynamic_file = settings["repositories"], self.paths["dynamic"]
+        self.checked_slots: dict[str, int] = {}
+
+    def saved_slots(self) -> dict[str, int]:
+        """Returns when the file of each replication slot was written."""
+        return {path: os.stat(path).st_mtime_ns for path in glob.glob(f"{self.data}/pg_replslot/*/state")}
 
     def reason_to_wait(self) -> str:
         cluster = self.ask(f"{self.url}/cluster")

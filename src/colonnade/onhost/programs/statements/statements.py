@@ -1,6 +1,6 @@
 """statements FOLDER [SINCE]: what the apps' queries have cost since a moment, in seconds since 1970, as JSON.
 
-pg_stat_statements has only sums. So a timer runs this without SINCE each minute, which saves them in FOLDER.
+pg_stat_statements has only sums. Without SINCE this program runs on, and saves them in FOLDER each minute.
 """
 
 from __future__ import annotations
@@ -10,13 +10,14 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.own_files import read_sql
 
-HOUR, WEEK = 3600, 7 * 86400
+INTERVAL, HOUR, WEEK = 60, 3600, 7 * 86400
 MOST = 100
 # An entry that was reset or evicted begins anew, with another stats_since.
 COUNTERS = read_sql(__name__, "counters.sql")
@@ -26,14 +27,30 @@ Counters = dict[str, list[Any]]
 
 
 def main(folder: str, since: str = "") -> None:
-    saved = {int(file.stem): file for file in Path(folder).glob("*.json")}
-    now, counters = int(time.time()), read_counters(with_texts=bool(since))
-    if not since:
-        sums = json.dumps({key: values[:2] for key, values in counters.items()})
-        write_atomically(f"{folder}/{now}.json", sums, durable=False)
-        for moment in obsolete(saved, now):
-            saved[moment].unlink()
-        return
+    if since:
+        return report(folder, since)
+    # A timer would set up the sandbox and start Python each time, for ten times the cost of the query.
+    while True:
+        # psql fails while PostgreSQL does not run.
+        with suppress(SystemExit):
+            save(folder)
+        time.sleep(INTERVAL)
+
+
+def saved_files(folder: str) -> dict[int, Path]:
+    return {int(file.stem): file for file in Path(folder).glob("*.json")}
+
+
+def save(folder: str) -> None:
+    saved, now, counters = saved_files(folder), int(time.time()), read_counters(with_texts=False)
+    sums = json.dumps({key: values[:2] for key, values in counters.items()})
+    write_atomically(f"{folder}/{now}.json", sums, durable=False)
+    for moment in obsolete(saved, now):
+        saved[moment].unlink()
+
+
+def report(folder: str, since: str) -> None:
+    saved, counters = saved_files(folder), read_counters(with_texts=True)
     start = max((moment for moment in saved if moment <= float(since)), default=min(saved, default=None))
     # A power cut can leave a file empty.
     before = json.loads(saved[start].read_text() or "{}") if start else {}

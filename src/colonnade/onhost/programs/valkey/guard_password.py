@@ -6,10 +6,10 @@ password: so a Valkey has either the password or the permission.
 
 from __future__ import annotations
 
+import select
 import socket
 import ssl
 import time
-from contextlib import suppress
 from io import BufferedIOBase
 from typing import Literal, TypedDict
 
@@ -40,7 +40,10 @@ def change(app: str, permission: str, password: str) -> None:
 
 
 def watch(app: str, settings: Settings) -> None:
-    """Looks four times a second, until the connection fails. `ask` would start a client and TLS each time."""
+    """Looks once a second, until Valkey closes the connection. `ask` would start a client and TLS each time.
+
+    Sentinel and a hand-over close all connections when they change the role, so the next look follows at once.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     # As valkey-cli does, it checks only who has signed the certificate.
     context.check_hostname = False
@@ -57,7 +60,8 @@ def watch(app: str, settings: Settings) -> None:
                 change(app, "+config|get", '""')
             elif role == "replica":
                 change(app, "-config|get", value_of("primaryauth", read_config(app, "live.conf")))
-            time.sleep(0.25)
+            if select.select([tls], [], [], 1)[0]:
+                return
 
 
 def read_answer(answers: BufferedIOBase) -> list[str]:
@@ -77,7 +81,8 @@ def read_answer(answers: BufferedIOBase) -> list[str]:
 def main(app: str) -> None:
     while True:
         settings: Settings = read_settings()
-        # The connection ends with each stop of Valkey.
-        with suppress(OSError):
+        try:
             watch(app, settings)
-        time.sleep(1)
+        except OSError:
+            # Valkey has stopped.
+            time.sleep(1)
